@@ -14,6 +14,7 @@ import crypto, {
 } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { assert } from '../errors.ts';
+import { keepNewest } from '../keep-newest.ts';
 import { lend } from '../lent-bytes.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
@@ -23,6 +24,8 @@ type Curve = 'Ed25519' | 'X25519';
 // Not imported by name: an old Node lacks it, and has to get as far as the error in platform/node.ts.
 const { hash } = crypto;
 
+/** Public keys that stay imported: as many as a group has devices. */
+const MAX_AUTHORS = 256;
 const AEAD = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
@@ -55,13 +58,20 @@ function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'h
 
 function signatures(): Pick<Primitives, 'ed25519PublicKey' | 'ed25519Sign' | 'ed25519Verify'> {
   const secretKey = secretKeys('Ed25519');
+  const authors = new Map<string, KeyObject>();
   return {
     ed25519PublicKey: (seed) => publicBytes(secretKey(seed)),
     ed25519Sign: (seed, message) => sign(null, message, secretKey(seed)),
     ed25519Verify(publicKey, message, signature) {
-      if (publicKey.length !== 32 || signature.length !== 64 || isWeakEd25519Key(publicKey)) return false;
+      if (publicKey.length !== 32 || signature.length !== 64) return false;
+      const name = base64Url(publicKey);
+      if (!authors.has(name)) {
+        if (isWeakEd25519Key(publicKey)) return false;
+        authors.set(name, importPublic('Ed25519', publicKey));
+        keepNewest(authors, MAX_AUTHORS);
+      }
       // OpenSSL refuses S >= L, and compares R as bytes, so only its canonical form passes.
-      return verify(null, message, importPublic('Ed25519', publicKey), signature);
+      return verify(null, message, authors.get(name)!, signature);
     },
   };
 }
@@ -108,9 +118,7 @@ function aead(): Pick<Primitives, 'seal' | 'open'> {
   };
 }
 
-/**
- * Takes 7 µs as JWK, a twentieth of a verification, so caching is not worth it. DER would take OpenSSL 3 about 90 µs.
- */
+/** As JWK: DER would take OpenSSL 3 about 90 µs. */
 function importPublic(crv: Curve, bytes: Uint8Array): KeyObject {
   return createPublicKey({ key: { kty: 'OKP', crv, x: base64Url(bytes) }, format: 'jwk' });
 }

@@ -543,9 +543,24 @@ export class GroupCore {
     return bytes !== undefined && (mark === 'said' ? this.#heardSaid(bytes) : this.#now.heard(bytes, this.nowMs));
   }
 
+  /** Messages that came together are read like a difference. @returns for each whether it may travel on */
+  heardRun(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
+    const opened = run.map((sealed) => {
+      const bytes = sealed && this.#ring.open('said', sealed);
+      this.#isBehind ||= sealed !== undefined && bytes === undefined;
+      return bytes;
+    });
+    const list = opened.filter((bytes) => bytes !== undefined);
+    const genuine = new Map(entriesIn(list, this.#contexts, this.#rules).map((entry) => [entry.signed, entry]));
+    return opened.map((bytes) => bytes !== undefined && this.#takeSaid(genuine.get(bytes)));
+  }
+
   /** A new message is a difference of one. So it is read like those that we missed. */
   #heardSaid(bytes: Uint8Array): boolean {
-    const [entry] = entriesIn([bytes], this.#contexts, this.#rules);
+    return this.#takeSaid(entriesIn([bytes], this.#contexts, this.#rules)[0]);
+  }
+
+  #takeSaid(entry: Entry | undefined): boolean {
     if (entry === undefined) return false;
     const author = this.#members.members.get(entry.author);
     // We know new members soon, and then a neighbour can give it.

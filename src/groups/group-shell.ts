@@ -9,7 +9,7 @@ import type { KeeperLinks } from '../keep/keeper-links.ts';
 import type { MemberShelves } from '../keep/member-shelves.ts';
 import type { NodeLimits } from '../limits.ts';
 import { encodePayload, viewBytes } from '../marks/payload.ts';
-import type { Topic, TopicEvents } from '../topic/topic.ts';
+import type { Heard, Topic, TopicEvents } from '../topic/topic.ts';
 import type { Values, ValuesEvents } from '../topic/values.ts';
 import { topicOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
@@ -233,6 +233,25 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     let travels = false;
     if (sealed !== undefined) this.#do((core) => void (travels = core.heard(mark, sealed)), undefined, mark === 'said');
     return travels;
+  }
+
+  /** Messages that follow each other are one event, and need one check of a signature. */
+  heardAll(all: readonly Heard[]): readonly boolean[] {
+    const verdicts: boolean[] = [];
+    while (verdicts.length < all.length) {
+      const from = verdicts.length;
+      let to = from;
+      while (all[to]?.mark === 'said') to += 1;
+      if (to - from < 2) {
+        verdicts.push(this.heard(all[from]!.mark, all[from]!.payload));
+        continue;
+      }
+      const run = all.slice(from, to).map(({ payload }) => viewBytes(payload));
+      let travels: readonly boolean[] = [];
+      this.#do((core) => void (travels = core.heardRun(run)), undefined, true);
+      for (const i of run.keys()) verdicts.push(travels[i] === true);
+    }
+    return verdicts;
   }
 
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {

@@ -20,10 +20,19 @@ export interface SpreadPort {
    * @returns whether it may travel on; `undefined` if it is not the message with that id
    */
   read(id: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined;
+  /** Reads all new messages of a frame at once, in place of {@link read}. @returns the same for each */
+  readAll?(arrivals: readonly Arrival[], from: PeerId): readonly (boolean | undefined)[];
   /** Sends a frame to a peer that listens to us. @returns `false` if its link is full now */
   tell(to: PeerId, frame: Uint8Array): boolean;
   /** Sends a frame to a peer that we listen to. */
   answer(to: PeerId, frame: Uint8Array): void;
+}
+
+/** A new message in a frame. */
+export interface Arrival {
+  readonly id: string;
+  readonly record: Uint8Array;
+  readonly hops: number;
 }
 
 interface Message {
@@ -122,6 +131,7 @@ export class Spread {
   heard(from: PeerId, frame: Uint8Array, nowMs: number): void {
     const near = this.#near.get(from);
     if (near?.isHeard !== true) return;
+    const arrivals = new Map<string, Arrival>();
     for (reader.open(frame); reader.next();) {
       if (reader.kind !== RUMOR && reader.kind !== OFFER) continue;
       near.received += 1;
@@ -132,9 +142,13 @@ export class Spread {
         near.counts.copies += 1;
         if (!known.at.has(from)) near.counts.spared += 1;
         known.at.add(from);
-      } else if (reader.kind === OFFER) this.#offered(id, from);
-      else this.#arrived(id, from, near);
+      } else if (arrivals.has(id)) near.counts.copies += 1;
+      else if (reader.kind === OFFER) this.#offered(id, from);
+      else if (reader.length > 0)
+        arrivals.set(id, { id, record: reader.bytes.subarray(reader.at, reader.end), hops: reader.hops });
+      else this.#gone(id);
     }
+    if (arrivals.size > 0) this.#arrived([...arrivals.values()], from, near);
   }
 
   /** Reads what a peer answers that listens to us. @throws RangeError when no honest peer sends it */
@@ -170,17 +184,23 @@ export class Spread {
     if (!isTold && !isHeard) this.#near.delete(peer);
   }
 
-  /** The message in the reader is new. Without a body, the peer no longer has it. */
-  #arrived(id: string, from: PeerId, near: Near): void {
-    const { bytes, at, end, hops } = reader;
+  /** The peer no longer has a message that we asked for. */
+  #gone(id: string): void {
     const wanted = this.#wanted.get(id);
-    if (reader.length === 0 && wanted !== undefined) wanted.untilMs = 0;
-    if (reader.length === 0) return;
-    const travels = this.#port.read(id, bytes.subarray(at + HEAD_BYTES, end), from, hops);
-    if (travels === undefined) return;
-    near.counts.heard += 1;
-    this.#wanted.delete(id);
-    this.#add(id, bytes.slice(at, end), travels ? hops - 1 : -1, false, [from, ...(wanted?.from ?? [])]);
+    if (wanted !== undefined) wanted.untilMs = 0;
+  }
+
+  #arrived(arrivals: readonly Arrival[], from: PeerId, near: Near): void {
+    const verdicts =
+      this.#port.readAll?.(arrivals, from) ??
+      arrivals.map(({ id, record, hops }) => this.#port.read(id, record.subarray(HEAD_BYTES), from, hops));
+    for (const [i, { id, record, hops }] of arrivals.entries()) {
+      const [travels, wanted] = [verdicts[i], this.#wanted.get(id)];
+      if (travels === undefined) continue;
+      near.counts.heard += 1;
+      this.#wanted.delete(id);
+      this.#add(id, record.slice(), travels ? hops - 1 : -1, false, [from, ...(wanted?.from ?? [])]);
+    }
   }
 
   #add(id: string, record: Uint8Array, hops: number, isOurs: boolean, at: readonly PeerId[] = []): void {

@@ -7,14 +7,16 @@
 import type { Report } from '../agent.ts';
 import { Alarm } from '../alarm.ts';
 import type { Clock } from '../clock.ts';
+import { HEAD_BYTES } from '../exchange/wire.ts';
 import { HALF_ID_BYTES, writeHex } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
+import type { PeerId, RumorId } from '../ids.ts';
 import type { NodeLimits } from '../limits.ts';
 import { RUMORS_PATH } from '../marks/paths.ts';
 import { encodeRumor, KNOWN_KINDS, parseRumor, rumorId } from '../marks/rumor-bytes.ts';
 import type { PeerMetrics } from '../metrics.ts';
 import type { Listener, RemoteAgents, RemoteWatch } from './port.ts';
 import { Spread } from './spread.ts';
+import type { Arrival } from './spread.ts';
 
 export interface TopicPort {
   readonly our: PeerId;
@@ -35,6 +37,12 @@ export interface TopicPort {
   report(report: Report): void;
 }
 
+/** Bytes for everybody, and their mark. */
+export interface Heard {
+  readonly mark: string;
+  readonly payload: Uint8Array;
+}
+
 /** What a topic tells whoever opened it. No call throws. */
 export interface TopicEvents {
   /** A neighbour hears us from now on, or no longer. */
@@ -42,6 +50,8 @@ export interface TopicEvents {
   left(peer: PeerId): void;
   /** Bytes for everybody, valid until the call returns. @returns whether they may travel on */
   heard(mark: string, payload: Uint8Array, from: PeerId): boolean;
+  /** All that came in one frame, in place of {@link heard}. @returns the same for each */
+  heardAll?(all: readonly Heard[]): readonly boolean[];
   /** Bytes for us alone. Answer once what follows from them is on disk, or with a reason to refuse them. */
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
 }
@@ -75,6 +85,7 @@ export class Topic {
     this.#alarm = new Alarm(port.clock, () => port.soon());
     this.#spread = new Spread({
       read: (id, body, from, hops) => this.#read(id, body, from, hops),
+      ...(events.heardAll && { readAll: (arrivals, from) => this.#readAll(arrivals, from) }),
       tell: (to, frame) => this.#listeners.get(to)?.sink.rumors?.(frame) ?? true,
       answer: (to, frame) => this.#heard.get(to)?.receipts(frame),
     });
@@ -220,12 +231,28 @@ export class Topic {
 
   /** See {@link SpreadPort.read}. */
   #read(half: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined {
+    const read = this.#parse(half, body, from);
+    return read && this.#events.heard(read.mark, read.payload, from) && this.#count(read, from, hops);
+  }
+
+  #readAll(arrivals: readonly Arrival[], from: PeerId): readonly (boolean | undefined)[] {
+    const all = arrivals.map(({ id, record }) => this.#parse(id, record.subarray(HEAD_BYTES), from));
+    const verdicts = this.#events.heardAll!(all.filter((read) => typeof read === 'object'));
+    let next = 0;
+    return all.map((read, i) => read && verdicts[next++] === true && this.#count(read, from, arrivals[i]!.hops));
+  }
+
+  /** @returns `undefined` if it is not the rumor with that id, `false` if we do not know its kind */
+  #parse(half: string, body: Uint8Array, from: PeerId): (Heard & { readonly id: RumorId }) | false | undefined {
     const read = parseRumor(body, this.#port.limits.maxPayloadBytes);
     if (typeof read === 'string') return this.#notice('bad-rumor', from, read);
     const { kind, mark, payload } = read;
     const id = rumorId(this.name, mark, payload);
     if (!id.startsWith(half)) return this.#notice('bad-rumor', from, 'wrong-id');
-    if (!KNOWN_KINDS.includes(kind) || !this.#events.heard(mark, payload, from)) return false;
+    return KNOWN_KINDS.includes(kind) && { id, mark, payload };
+  }
+
+  #count({ id, mark }: Heard & { readonly id: RumorId }, from: PeerId, hops: number): true {
     const rumor = { id, mark, data: undefined, hops, src: from };
     this.counts.received += 1;
     if (hops > 0) this.counts.relayed += 1;
