@@ -62,9 +62,13 @@ export function writeHex(hex: string, into: Uint8Array, at: number, count: numbe
 
 /** The reverse. */
 export function readHex(bytes: Uint8Array, at: number, count: number = ID_BYTES): string {
-  let hex = '';
-  for (let i = at; i < at + count; i += 1) hex += DIGITS[bytes[i]! >>> 4]! + DIGITS[bytes[i]! & 15]!;
-  return hex;
+  // All at once. Digit by digit, the text would be a chain of pieces, which stay in memory with it.
+  const codes = new Array<number>(2 * count);
+  for (let i = 0; i < count; i += 1) {
+    codes[2 * i] = DIGITS.charCodeAt(bytes[at + i]! >>> 4);
+    codes[2 * i + 1] = DIGITS.charCodeAt(bytes[at + i]! & 15);
+  }
+  return String.fromCharCode.apply(undefined, codes);
 }
 
 /** Whether the bytes at `at` are the first half of an id. */

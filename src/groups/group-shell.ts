@@ -9,6 +9,7 @@ import type { KeeperLinks } from '../keep/keeper-links.ts';
 import type { MemberShelves } from '../keep/member-shelves.ts';
 import type { NodeLimits } from '../limits.ts';
 import { encodePayload, viewBytes } from '../marks/payload.ts';
+import type { Saved } from '../store/store.ts';
 import type { Heard, Topic, TopicEvents } from '../topic/topic.ts';
 import type { Values, ValuesEvents } from '../topic/values.ts';
 import { topicOf } from './credentials.ts';
@@ -301,11 +302,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
       hasBegun = true;
       const outcome = this.#core.during(this.#port.clock.now(), () => run(this.#core));
       if (outcome.refused !== undefined) return answer(outcome.refused);
-      const saves = outcome.saves.map(([key, value]) => ({
-        key,
-        value: value === undefined ? value : encodePayload(value, Infinity),
-      }));
-      this.#values.commit(saves, (error) => {
+      this.#values.commit(this.#toWrite(outcome.saves), (error) => {
         if (error !== undefined) return answer('failed', error);
         answer();
         this.#perform(outcome);
@@ -315,6 +312,15 @@ export class GroupShell implements TopicEvents, ValuesEvents {
       if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isForRoom(error));
       answer('failed', error as Error);
     }
+  }
+
+  /** Only the last value of each key. So messages that come with the rest of their block never lie alone on disk. */
+  #toWrite(saves: Outcome['saves']): readonly Saved[] {
+    const changes: Saved[] = [];
+    for (const [key, value] of saves.length > 1 ? new Map(saves) : saves)
+      if (value !== undefined) changes.push({ key, value: encodePayload(value, Infinity) });
+      else if (this.#values.saved.has(key)) changes.push({ key, value });
+    return changes;
   }
 
   #named({ id, hasAll }: Keeper): Keeper {

@@ -60,7 +60,7 @@ export class KeptMessages {
 
   /** @returns whether the message is stored, and was not before */
   take(given: Entry, nowMs: number): boolean {
-    const entry = { ...given, seenAt: nowMs };
+    const entry = seen(given, nowMs);
     const { author, number, signed: bytes } = entry;
     if (this.#keep.isFull === true && author !== this.#our) {
       this.#fresh.push(entry);
@@ -69,7 +69,7 @@ export class KeptMessages {
     const { hasLater } = this.#log;
     if (!this.#log.add(entry)) return false;
     if (this.#log.hasLater && !hasLater) this.#save(HAS_LATER, true);
-    this.blocks.save(author, number, [entry.seenAt, bytes]);
+    this.blocks.save(author, number, [nowMs, bytes]);
     if (entry.isUnreadable !== true) this.#fresh.push(entry);
     if (this.#rules === 1 && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
     this.#compare(this.#log.get(author, number - 1), entry);
@@ -120,4 +120,11 @@ export class KeptMessages {
   #save(key: string, value: unknown): void {
     this.#outcome().saves.push([key, value]);
   }
+}
+
+/** Field by field where possible: a spread with one more field takes ten times as long. */
+function seen(given: Entry, seenAt: number): Entry {
+  if (given.changes !== undefined || given.isLater === true || given.size !== undefined) return { ...given, seenAt };
+  const { author, number, at, order, data, link, signed } = given;
+  return { author, number, at, order, data, link, signed, seenAt };
 }

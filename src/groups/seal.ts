@@ -69,8 +69,14 @@ export function isGenuine(contexts: readonly Uint8Array[], bytes: Uint8Array): b
   return contexts.some((context) => primitives().ed25519Verify(author, concat([context, body]), signature));
 }
 
+/** The last author. Its messages share one string, whose hash the maps then know. */
+let lastAuthor = { key: new Uint8Array(AUTHOR_BYTES), id: '0'.repeat(2 * AUTHOR_BYTES) };
+
 export function authorOf(bytes: Uint8Array): PeerId {
-  return readHex(bytes, 0) as PeerId;
+  let same = 0;
+  while (same < AUTHOR_BYTES && bytes[same] === lastAuthor.key[same]) same += 1;
+  if (same < AUTHOR_BYTES) lastAuthor = { key: new Uint8Array(bytes.subarray(0, AUTHOR_BYTES)), id: readHex(bytes, 0) };
+  return lastAuthor.id as PeerId;
 }
 
 /** @returns `undefined` if it is no payload */

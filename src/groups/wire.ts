@@ -103,7 +103,9 @@ export function entryOf(signed: Uint8Array, rules: number = 1): Entry | undefine
   const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
   // Somebody may have said it with the first rules, and the group has moved since.
   const order = rules === 1 || isFirst ? at : counted;
-  const entry: Entry = { author, number, at, order, ...saidIn(body), link: readHex(link, 0, link.length), signed };
+  const { data, changes } = saidIn(body);
+  const plain: Entry = { author, number, at, order, data, link: readHex(link, 0, link.length), signed };
+  const entry = changes === undefined ? plain : { ...plain, changes };
   return rules === 1 && !isFirst ? { ...entry, isLater: true } : entry;
 }
 
