@@ -393,7 +393,18 @@ export class GroupCore {
   /** Tells members who are online that we have the messages of these authors. Earlier versions would not know it. */
   got(authors: readonly PeerId[]): void {
     const members = [...this.#members.members.values()].filter(({ isIn }) => isIn);
-    if (this.#rules > 1 && members.length <= MAX_TELLERS) this.pass('got', numbersIn(this.#log.summary(), authors));
+    if (this.#rules === 1 || members.length > MAX_TELLERS) return;
+    const summary = this.#log.summary();
+    // A neighbour reads it in a `have`, which needs no signature and bothers nobody else. Its other devices would not.
+    const isNear = (author: PeerId): boolean => {
+      const { person } = members.find(({ device }) => device === author) ?? {};
+      const isAlone = members.filter((member) => member.person === person).length === 1;
+      return this.#isIn && isAlone && this.#sync.versionOf(author) > 1 && summary[author] !== undefined;
+    };
+    for (const author of authors.filter(isNear))
+      this.#packets.add(author, { type: 'have', summaries: { log: { [author]: summary[author] } } });
+    const far = authors.filter((author) => !isNear(author));
+    if (far.length > 0) this.pass('got', numbersIn(summary, far));
   }
 
   /** Something that only matters now. @returns its number, unless it is refused */

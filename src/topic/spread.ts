@@ -3,7 +3,8 @@
  * nothing waits for those who are away, and nothing is on disk.
  *
  * An author sends a new message whole. Others only offer it, since most neighbours have it from the author. Whoever
- * lacks it asks one of those who offered it, and then the next.
+ * lacks it asks one of those who offered it, and then the next. Offers to a neighbour that is known to hear the author,
+ * too, wait a moment, so that many share a frame, or none is needed.
  */
 import { ACK_AT, ACK_DELAY_MS } from '../exchange/peer.ts';
 import { ACK, FrameReader, FrameWriter, HEAD_BYTES, ID_AT, OFFER, recordOf, RUMOR, WANT } from '../exchange/wire.ts';
@@ -41,6 +42,8 @@ interface Message {
   /** How much further those may pass it on who get it from us; -1: it stays here. */
   readonly hops: number;
   readonly isOurs: boolean;
+  /** Who sent it without being asked, which only authors do. */
+  readonly author: PeerId | undefined;
   /** Those who have it, or were told of it. */
   readonly at: Set<PeerId>;
 }
@@ -62,6 +65,13 @@ class Near {
   isStalled = false;
   /** For the peer, in order. */
   news: Message[] = [];
+  /** Neighbours of ours whose messages it gets from themselves. */
+  readonly hears = new Set<PeerId>();
+  /** Until then {@link news} may wait, if there are any. */
+  newsDueMs: number = Infinity;
+  /** It knows that we need no Acks, and it has said the same. */
+  knowsNoAcks = false;
+  needsNoAcks = false;
   /** Ids of messages that it asked for. */
   asked: Uint8Array[] = [];
   /** How many messages and offers came from it, and how many of them it knows that we have. */
@@ -78,6 +88,11 @@ const MAX_MESSAGES = 8_192;
 const MAX_RECORDS = 256;
 /** Messages that wait for one peer. One that reads more slowly misses the oldest (our choice). */
 const MAX_NEWS = 2_048;
+/** How long offers wait that are probably not needed, and how many of them: less than have a record (our choice). */
+const LAZY_MS = 1_000;
+const MAX_LAZY: number = MAX_RECORDS / 4;
+/** In the hops of an Ack, which earlier versions do not read: its sender has no use for Acks itself. */
+const NO_ACKS = 1;
 /** How long we wait for one peer before we ask the next (our choice). */
 const PATIENCE_MS = 2_000;
 
@@ -104,13 +119,15 @@ export class Spread {
 
   /** The peer listens to us from now on, or no longer. */
   setTold(peer: PeerId, isTold: boolean): void {
-    Object.assign(this.#of(peer), { isTold, isStalled: false, news: [], asked: [] });
+    Object.assign(this.#of(peer), { isTold, isStalled: false, news: [], asked: [], needsNoAcks: false });
     this.#tidy(peer);
   }
 
   /** We listen to the peer from now on, or no longer. */
   setHeard(peer: PeerId, isHeard: boolean): void {
     Object.assign(this.#of(peer), { isHeard, received: 0, acked: 0, ackDueMs: Infinity, wants: [] });
+    this.#of(peer).knowsNoAcks = false;
+    if (!isHeard) for (const { hears } of this.#near.values()) hears.delete(peer);
     // It may be the one that we wait for.
     for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
     this.#tidy(peer);
@@ -135,13 +152,17 @@ export class Spread {
     for (reader.open(frame); reader.next();) {
       if (reader.kind !== RUMOR && reader.kind !== OFFER) continue;
       near.received += 1;
-      near.ackDueMs = Math.min(near.ackDueMs, nowMs + ACK_DELAY_MS);
+      if (near.needsNoAcks && near.knowsNoAcks) near.acked = near.received;
+      else near.ackDueMs = Math.min(near.ackDueMs, nowMs + ACK_DELAY_MS);
       const id = readHex(reader.bytes, reader.at + ID_AT, HALF_ID_BYTES);
       const known = this.#messages.get(id);
       if (known !== undefined) {
         near.counts.copies += 1;
         if (!known.at.has(from)) near.counts.spared += 1;
         known.at.add(from);
+        // It is as far from the author as we are.
+        if (reader.kind === OFFER && known.author !== undefined && reader.hops === known.hops)
+          near.hears.add(known.author);
       } else if (arrivals.has(id)) near.counts.copies += 1;
       else if (reader.kind === OFFER) this.#offered(id, from);
       else if (reader.length > 0)
@@ -155,9 +176,13 @@ export class Spread {
   answered(from: PeerId, frame: Uint8Array): void {
     const near = this.#near.get(from);
     for (reader.open(frame); reader.next();) {
+      if (reader.kind === ACK && near !== undefined) near.needsNoAcks = reader.hops === NO_ACKS;
       if (reader.kind !== WANT) continue;
       if (near === undefined || near.asked.length >= MAX_NEWS) throw new RangeError('wants more than it was offered');
       near.asked.push(reader.id);
+      // It no longer hears that author.
+      const { author } = this.#messages.get(readHex(reader.bytes, reader.idAt, HALF_ID_BYTES)) ?? {};
+      if (author !== undefined) near.hears.delete(author);
     }
   }
 
@@ -165,12 +190,21 @@ export class Spread {
   serve(nowMs: number): number {
     let dueMs = this.#wanted.size === 0 ? Infinity : this.#ask(nowMs);
     for (const [peer, near] of this.#near) {
-      if (near.news.length + near.asked.length > 0) this.#tell(peer, near);
+      if (near.news.length > 0) near.newsDueMs = Math.min(near.newsDueMs, nowMs + LAZY_MS);
+      if (near.asked.length > 0 || this.#isDue(near, nowMs)) this.#tell(peer, near);
+      if (near.news.length === 0) near.newsDueMs = Infinity;
+      else if (!near.isStalled) dueMs = Math.min(dueMs, near.newsDueMs);
       if (near.wants.length > 0 || near.ackDueMs <= nowMs || near.received - near.acked >= ACK_AT)
         this.#answer(peer, near, nowMs);
       dueMs = Math.min(dueMs, near.ackDueMs);
     }
     return Math.max(0, dueMs - nowMs);
+  }
+
+  #isDue({ news, newsDueMs, hears }: Near, nowMs: number): boolean {
+    if (news.length === 0) return false;
+    if (newsDueMs <= nowMs || news.length >= MAX_LAZY) return true;
+    return news.some(({ author }) => author === undefined || !hears.has(author));
   }
 
   #of(peer: PeerId): Near {
@@ -204,12 +238,14 @@ export class Spread {
   }
 
   #add(id: string, record: Uint8Array, hops: number, isOurs: boolean, at: readonly PeerId[] = []): void {
-    const message: Message = { record: hops < 0 ? undefined : record, hops, isOurs, at: new Set(at) };
+    const author = at.length === 1 ? at[0] : undefined;
+    const message: Message = { record: hops < 0 ? undefined : record, hops, isOurs, author, at: new Set(at) };
     this.#messages.set(id, message);
     if (this.#messages.size > MAX_MESSAGES) keepNewest(this.#messages, MAX_MESSAGES);
     if (hops < 0) return;
     if (this.#recent.push(message) > MAX_RECORDS) this.#recent.shift()!.record = undefined;
-    for (const { isTold, news } of this.#near.values()) if (isTold && news.push(message) > MAX_NEWS) news.shift();
+    for (const [peer, { isTold, news }] of this.#near)
+      if (isTold && !message.at.has(peer) && news.push(message) > MAX_NEWS) news.shift();
   }
 
   #offered(id: string, from: PeerId): void {
@@ -267,7 +303,8 @@ export class Spread {
     }
     const isWaiting = [...this.#wanted.values()].some(({ from }) => from.includes(to));
     near.ackDueMs = isWaiting ? nowMs + ACK_DELAY_MS : Infinity;
-    if (!isWaiting) writer.count(ACK, (near.acked = near.received));
+    if (!isWaiting) writer.count(ACK | (NO_ACKS << 8), (near.acked = near.received));
+    near.knowsNoAcks ||= !isWaiting;
     if (!writer.isEmpty) this.#port.answer(to, writer.take());
   }
 }
