@@ -6,12 +6,14 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
 import { assert } from '../errors.ts';
+import { Foreseen } from './foreseen.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
 
 /** Also gives @noble/ed25519 its SHA-512, which that package expects from its user. */
 export function makePrimitives(): Primitives {
   ed25519.hashes.sha512 = sha512;
+  const foreseen = new Foreseen();
   return {
     isSame: (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]),
     sha256: (data) => sha256(data),
@@ -26,7 +28,8 @@ export function makePrimitives(): Primitives {
     },
     ed25519PublicKey: (seed) => ed25519.getPublicKey(seed),
     ed25519Sign: (seed, message) => ed25519.sign(message, seed),
-    ed25519Verify: verify,
+    ed25519Verify: (...signed) => foreseen.take(...signed) || verify(...signed),
+    ed25519Foresee: (...signed) => foreseen.check(...signed),
     x25519PublicKey: (secret) => x25519.getPublicKey(secret),
     x25519(secret, publicKey) {
       assert(publicKey.length === 32, 'an X25519 public key has 32 bytes');

@@ -28,6 +28,11 @@ export interface Primitives {
   ed25519Sign(seed: Uint8Array, message: Uint8Array): Uint8Array;
   /** RFC 8032, strict: refuses non-canonical encodings, S >= L and small-order keys. Never throws. */
   ed25519Verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
+  /**
+   * Only where {@link ed25519Verify} is slow, and the system has a fast way that takes a promise. After it, that call
+   * answers at once for a good signature. It changes no answer, and never rejects.
+   */
+  ed25519Foresee?(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void>;
   /** @param secret 32 bytes. @returns 32 bytes */
   x25519PublicKey(secret: Uint8Array): Uint8Array;
   /** @returns 32 bytes, or `undefined` for a public key of small order (an all-zero result). */

@@ -36,7 +36,7 @@ import type { Since } from './renewal.ts';
 import { logReplica, rollReplicas, secretsReplica } from './replicas.ts';
 import { LAST_PASSING, LETTERS, NEXT_NUMBER, RENEWAL, restore } from './saved-group.ts';
 import type { SavedValues } from './saved-group.ts';
-import { isGenuine, Keyring, linkTo, shortHash, signed } from './seal.ts';
+import { foresee, isGenuine, Keyring, linkTo, shortHash, signed } from './seal.ts';
 import { Sync } from './sync.ts';
 import type { Replica, SyncMessage } from './sync.ts';
 import { TOLD, ToldKeepers } from './told-keepers.ts';
@@ -544,6 +544,12 @@ export class GroupCore {
   changed(name?: string): void {
     this.#sync.changed(name === undefined ? undefined : [SHARED + name]);
     if (name !== undefined) this.keepers.run((keeping) => keeping.changed(SHARED + name));
+  }
+
+  /** We are about to hear this. It changes nothing. */
+  async foresee(mark: GossipMark, sealed: Uint8Array): Promise<void> {
+    const bytes = this.#ring.open(mark, sealed);
+    if (bytes !== undefined) await foresee(this.#contexts[0]!, bytes);
   }
 
   /** What somebody published. @returns whether it may travel on */

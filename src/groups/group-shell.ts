@@ -21,7 +21,7 @@ import type { Profile } from './membership.ts';
 import type { Keeper } from './group.ts';
 import { KeeperTalk } from './keeper-talk.ts';
 import type { News } from './news.ts';
-import type { Outcome } from './outcome.ts';
+import type { GossipMark, Outcome } from './outcome.ts';
 
 /** The mark of what neighbours tell each other. */
 const SYNC = 'sync';
@@ -234,6 +234,16 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     let travels = false;
     if (sealed !== undefined) this.#do((core) => void (travels = core.heard(mark, sealed)), undefined, mark === 'said');
     return travels;
+  }
+
+  /** Of a run of messages, only the last signature is needed. */
+  foresee(all: readonly Heard[]): Promise<unknown> {
+    const checks = all.flatMap(({ mark, payload }, i) => {
+      const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
+      const sealed = isNeeded ? viewBytes(payload) : undefined;
+      return sealed === undefined ? [] : this.#core.foresee(mark as GossipMark, sealed);
+    });
+    return Promise.all(checks);
   }
 
   /** Messages that follow each other are one event, and need one check of a signature. */

@@ -7,7 +7,8 @@
 import type { Report } from '../agent.ts';
 import { Alarm } from '../alarm.ts';
 import type { Clock } from '../clock.ts';
-import { HEAD_BYTES } from '../exchange/wire.ts';
+import { primitives } from '../crypto/index.ts';
+import { FrameReader, HEAD_BYTES, RUMOR } from '../exchange/wire.ts';
 import { HALF_ID_BYTES, writeHex } from '../ids.ts';
 import type { PeerId, RumorId } from '../ids.ts';
 import type { NodeLimits } from '../limits.ts';
@@ -52,6 +53,8 @@ export interface TopicEvents {
   heard(mark: string, payload: Uint8Array, from: PeerId): boolean;
   /** All that came in one frame, in place of {@link heard}. @returns the same for each */
   heardAll?(all: readonly Heard[]): readonly boolean[];
+  /** These come once the promise resolves. Only called where signatures can be checked ahead. Never rejects. */
+  foresee?(all: readonly Heard[]): Promise<unknown>;
   /** Bytes for us alone. Answer once what follows from them is on disk, or with a reason to refuse them. */
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
 }
@@ -60,6 +63,9 @@ export interface TopicEvents {
 const MAX_HOPS = 15;
 /** How long we wait after a kick, in ms (Urbit). */
 const KICKED_RETRY_MS = 15_000;
+
+/** Frames that may wait for their signatures. With more, all are read at once, which slows the sender (our choice). */
+const MAX_EARLY = 64;
 
 export class Topic {
   readonly name: string;
@@ -74,6 +80,8 @@ export class Topic {
   /** Peers that ended our subscription. We ask them again later. */
   readonly #kicked = new Set<PeerId>();
   readonly #listeners = new Map<PeerId, Listener>();
+  /** Frames that wait for their signatures, in order. */
+  readonly #early: { readonly peer: PeerId; readonly frame: Uint8Array; isReady: boolean }[] = [];
   #leave: () => void = () => undefined;
   #isClosed = false;
   readonly #alarm: Alarm;
@@ -219,12 +227,41 @@ export class Topic {
   }
 
   #stopHearing(peer: PeerId): void {
+    this.#hearEarly(true);
     this.#spread.setHeard(peer, false);
     this.#port.soon();
   }
 
   /** A frame of rumors. @throws RangeError when no honest peer sends it */
-  #hear(peer: PeerId, frame: Uint8Array): void {
+  #hear(peer: PeerId, given: Uint8Array): void {
+    if (this.#events.foresee === undefined || primitives().ed25519Foresee === undefined)
+      return this.#hearNow(peer, given);
+    const frame = new Uint8Array(given);
+    const all: Heard[] = [];
+    const reader = new FrameReader();
+    for (reader.open(frame); reader.next();) {
+      if (reader.kind !== RUMOR) continue;
+      const read = parseRumor(frame.subarray(reader.bodyAt, reader.end), this.#port.limits.maxPayloadBytes);
+      if (typeof read !== 'string') all.push(read);
+    }
+    const early = { peer, frame, isReady: all.length === 0 };
+    this.#early.push(early);
+    if (early.isReady || this.#early.length > MAX_EARLY) return this.#hearEarly(!early.isReady);
+    void this.#events.foresee(all).then(() => {
+      early.isReady = true;
+      this.#hearEarly(false);
+    });
+  }
+
+  /** @param isAll also those that are not ready */
+  #hearEarly(isAll: boolean): void {
+    while (!this.#isClosed && this.#early.length > 0 && (isAll || this.#early[0]!.isReady)) {
+      const { peer, frame } = this.#early.shift()!;
+      this.#hearNow(peer, frame);
+    }
+  }
+
+  #hearNow(peer: PeerId, frame: Uint8Array): void {
     this.#port.soon();
     this.#spread.heard(peer, frame, this.#port.clock.now());
   }
