@@ -1,6 +1,7 @@
 /** The primitives from the noble packages, for browsers: plain JavaScript, without Node modules or WebAssembly. */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
-import { x25519 } from '@noble/curves/ed25519.js';
+import { pow } from '@noble/curves/abstract/modular.js';
+import { montgomery } from '@noble/curves/abstract/montgomery.js';
 import * as ed25519 from '@noble/ed25519';
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
@@ -9,6 +10,19 @@ import { assert } from '../errors.ts';
 import { Foreseen } from './foreseen.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
+
+const P: bigint = 2n ** 255n - 19n;
+/** RFC 7748, section 5. The ready one of @noble/curves would bring a second Ed25519 into the page. */
+const x25519 = /* @__PURE__ */ montgomery({
+  P,
+  type: 'x25519',
+  powPminus2: (x) => pow(x, P - 2n, P),
+  adjustScalarBytes: (scalar: Uint8Array) => {
+    scalar[0]! &= 0xf8;
+    scalar[31] = (scalar[31]! & 0x7f) | 0x40;
+    return scalar;
+  },
+});
 
 /** Also gives @noble/ed25519 its SHA-512, which that package expects from its user. */
 export function makePrimitives(): Primitives {

@@ -1,20 +1,21 @@
 /** The groups that run. It starts each when somebody needs it, and lets a friend's group take the place of ours. */
 import type { Agent } from '../agent.ts';
 import type { FilesPlace } from '../files/port.ts';
+import { lazily } from '../lazily.ts';
 import type { Invites } from '../pals/invites.ts';
-import { copyGroup } from './bring-along.ts';
 import { credentialsOf, RULES, successorOf, topicOf } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
 import type { Person } from './group.ts';
 import type { GroupApp } from './group-app.ts';
 import type { Keep } from './kept-messages.ts';
-import { GroupHandle } from './group-handle.ts';
-import { runGroup } from './group-shell.ts';
 import type { GroupShell, GroupShellPort } from './group-shell.ts';
-import { stayBehind } from './moving.ts';
 import { OpenGroups } from './open-groups.ts';
 import type { AnyHandle } from './open-groups.ts';
+
+/** An app without groups never loads it. */
+const load = /* @__PURE__ */ lazily(() => import('./group-code.ts'));
+type Code = Awaited<ReturnType<typeof load>>;
 
 export interface RunningPort extends GroupShellPort {
   /** What our user wants to be called. */
@@ -94,9 +95,10 @@ export class RunningGroups {
   }
 
   async #replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
+    const code = await load();
     const old = this.#directory.groups.get(name);
     const early = old && (await this.openForFriends(name));
-    const handle = early ?? this.#handle(name);
+    const handle = early ?? this.#handle(name, code);
     const before = old && credentialsOf(old);
     handle.hold();
     const saved = this.#directory.save(name, { ...group, ...(before && { before }) });
@@ -141,10 +143,10 @@ export class RunningGroups {
   async #start(name: string, keep: Keep): Promise<AnyHandle> {
     if (!this.#directory.groups.has(name))
       await this.#directory.save(name, { creator: this.#port.our, secret: this.#port.newSecret(), rules: RULES });
-    return this.#follow(this.#handle(name), keep);
+    return this.#follow(this.#handle(name, await load()), keep);
   }
 
-  #handle(name: string): AnyHandle {
+  #handle(name: string, { GroupHandle }: Code): AnyHandle {
     const handle: AnyHandle = new GroupHandle(name, {
       our: this.#port.our,
       name: this.#port.name,
@@ -165,6 +167,7 @@ export class RunningGroups {
 
   /** Connects a handle to the group that is saved under its name. First, all of the one before it comes along. */
   async #follow(handle: AnyHandle, keep: Keep): Promise<AnyHandle> {
+    const { copyGroup, runGroup } = await load();
     const { name } = handle;
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
@@ -202,7 +205,7 @@ export class RunningGroups {
 
   /** Nobody waits for this, since it may begin while the directory is letting somebody in. */
   async #forget(name: string, old: GroupShell, app: GroupShell): Promise<void> {
-    if (app.succeeds(old)) await stayBehind(old, app);
+    if (app.succeeds(old)) await (await load()).stayBehind(old, app);
     await old.command((core) => core.wipe());
     await old.close();
     // By now, the group may have moved on.

@@ -20,6 +20,7 @@ import type { Content, NodeOnDisk, Values } from './backup-content.ts';
 import { openBackup, sealBackup } from './backup-file.ts';
 import { letIn, membersOf } from './backup-key.ts';
 import { badBackup, makeWords } from './backup-words.ts';
+import { LAST } from './last-backup.ts';
 import { writeName } from './name.ts';
 
 export interface Backup {
@@ -39,8 +40,6 @@ export interface MadeBackup extends Backup {
 
 export type Unseen = Readonly<Record<string, string>>;
 
-/** Where a node notes when it made its last backup. */
-const LAST = 'backed-up';
 /** The backup that it began with, and its spare key. */
 const BEGAN_WITH = 'backup';
 const SPARE_KEY = 'backup-key';
@@ -61,11 +60,6 @@ export async function makeBackup(device: NodeOnDisk, name: string | undefined): 
   const data = await sealBackup(encodePayload(content, Infinity), words);
   device.store.writeMeta(LAST, encodePayload(device.nowMs));
   return { words, data, unseen: said };
-}
-
-/** When the device made its last backup. */
-export async function lastBackupMs({ store }: NodeOnDisk): Promise<number | undefined> {
-  return dataIn(await store.readMeta(LAST)) as number | undefined;
 }
 
 /**

@@ -15,10 +15,10 @@ import { memberHash } from '../pals/invite-table.ts';
 import { parseInvite } from '../pals/invite.ts';
 import type { NodeEvent } from '../peers/events.ts';
 import type { NodeOnDisk } from './backup-content.ts';
-import { lastBackupMs, makeBackup, spareKeyOf } from './backup.ts';
 import type { Backup } from './backup.ts';
 import type { Door } from './door.ts';
 import type { KnockPort } from './knock.ts';
+import { lastBackupMs } from './last-backup.ts';
 import { FRIEND, ME, meAgent } from './me-agent.ts';
 import type { Knock, MeCommand } from './me-agent.ts';
 import type { Device, Me, StillThere } from './me.ts';
@@ -31,6 +31,7 @@ const load = /* @__PURE__ */ lazily(async () => ({
   ...(await import('./knock.ts')),
 }));
 
+const loadBackups = /* @__PURE__ */ lazily(() => import('./backup.ts'));
 const loadFriends = /* @__PURE__ */ lazily(() => import('./shown-devices.ts'));
 
 /** What `node.me` needs besides the parts that all groups need. */
@@ -143,6 +144,7 @@ export class MeHandle implements Me {
   }
 
   async backup(): Promise<Backup> {
+    const { makeBackup, spareKeyOf } = await loadBackups();
     const mine = await this.#begin();
     await mine.settled();
     const device = this.#port.device();

@@ -1,25 +1,8 @@
 /** What a node needs from its machine, as browsers have it, in a tab or a worker. The same names as in node.ts. */
-import { Buffer as BufferOfPackage } from 'buffer/index.js';
 import { HearsayError } from '../errors.ts';
 import { PageLevel } from './page-level.ts';
 
-type Encoding = 'base64' | 'hex' | 'latin1' | 'utf16le' | 'utf8';
-
-/** The part of Node's Buffer that hearsay uses. The package has it all, but not `base64url`, and its types are old. */
-export interface Buffer extends Uint8Array {
-  subarray(start?: number, end?: number): Buffer;
-  toString(encoding?: Encoding): string;
-  writeUInt32BE(value: number, offset: number): number;
-}
-
-export const Buffer = BufferOfPackage as unknown as {
-  allocUnsafe(length: number): Buffer;
-  byteLength(text: string): number;
-  concat(parts: readonly Uint8Array[]): Buffer;
-  from(text: string, encoding?: Encoding): Buffer;
-  from(bytes: Uint8Array): Buffer;
-  from(memory: ArrayBufferLike, offset: number, length: number): Buffer;
-};
+export { Buffer } from './page-buffer.ts';
 
 /** A call that waits for the next turn of the event loop. */
 export interface Turn {
@@ -141,7 +124,8 @@ const REMAINDERS: Uint32Array = Uint32Array.from({ length: 256 }, (_, byte) => {
 /** The CRC-32 of zlib. @param start the checksum of the bytes before these */
 export function crc32(bytes: Uint8Array, start: number = 0): number {
   let crc = ~start;
-  for (const byte of bytes) crc = (crc >>> 8) ^ REMAINDERS[(crc ^ byte) & 0xff]!;
+  // An iterator takes several times as long.
+  for (let i = 0; i < bytes.length; i += 1) crc = (crc >>> 8) ^ REMAINDERS[(crc ^ bytes[i]!) & 0xff]!;
   return ~crc >>> 0;
 }
 

@@ -1,11 +1,13 @@
 /** The topics that a node has joined. */
 import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
+import { lazily } from '../lazily.ts';
 import { checkJoin } from './options.ts';
-import { SharedTopic } from './shared-topic.ts';
-import type { TopicsPort } from './shared-topic.ts';
+import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic.ts';
-import { TopicHandle } from './topic-handle.ts';
+
+/** An app without topics never loads it. */
+const load = /* @__PURE__ */ lazily(() => import('./topic-code.ts'));
 
 export class Topics {
   readonly #port: TopicsPort;
@@ -21,8 +23,9 @@ export class Topics {
   /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_CLOSED`, and what `node.run` throws */
   async join(given: JoinOptions): Promise<Topic> {
     const options = await checkJoin(given, this.#port.limits);
+    const { SharedTopic: Shared, TopicHandle } = await load();
     if (this.#closed) throw closed();
-    const shared = this.#shared(options.name);
+    const shared = this.#shared(options.name, Shared);
     // Keeps the topic open until there is a handle, even if others leave.
     const joining = {};
     shared.hold(joining);
@@ -49,10 +52,10 @@ export class Topics {
     await Promise.all(this.#leaving.values());
   }
 
-  #shared(name: string): SharedTopic {
+  #shared(name: string, Shared: typeof SharedTopic): SharedTopic {
     const joined = this.#joined.get(name);
     if (joined !== undefined) return joined;
-    const shared: SharedTopic = new SharedTopic(name, this.#port, this.#leaving.get(name), (over) => {
+    const shared: SharedTopic = new Shared(name, this.#port, this.#leaving.get(name), (over) => {
       if (this.#joined.get(name) === shared) this.#joined.delete(name);
       this.#leaving.set(name, over);
       void over.then(() => {

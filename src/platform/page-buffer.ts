@@ -1,0 +1,71 @@
+/** The part of Node's Buffer that hearsay uses. The package `buffer` would add 27 KB to a page. */
+
+type Encoding = 'base64' | 'hex' | 'latin1' | 'utf16le' | 'utf8';
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+/** Arguments of one call. */
+const AT_ONCE = 4_096;
+
+class PageBuffer extends Uint8Array {
+  override toString(encoding: Encoding = 'utf8'): string {
+    if (encoding === 'utf8') return decoder.decode(this);
+    if (encoding === 'hex') return Array.from(this, (byte) => byte.toString(16).padStart(2, '0')).join('');
+    if (encoding === 'utf16le') return textOf(new Uint16Array(Uint8Array.from(this).buffer, 0, this.length >> 1));
+    return encoding === 'latin1' ? textOf(this) : btoa(textOf(this));
+  }
+
+  writeUInt32BE(value: number, offset: number): number {
+    new DataView(this.buffer, this.byteOffset, this.length).setUint32(offset, value);
+    return offset + 4;
+  }
+}
+
+export interface Buffer extends Uint8Array {
+  subarray(start?: number, end?: number): Buffer;
+  toString(encoding?: Encoding): string;
+  writeUInt32BE(value: number, offset: number): number;
+}
+
+export const Buffer = {
+  allocUnsafe: (length: number) => new PageBuffer(length),
+  byteLength: (text: string) => encoder.encode(text).length,
+  concat(parts: readonly Uint8Array[]) {
+    const all = new PageBuffer(parts.reduce((sum, { length }) => sum + length, 0));
+    parts.reduce((at, part) => (all.set(part, at), at + part.length), 0);
+    return all;
+  },
+  from(given: string | Uint8Array | ArrayBuffer, how?: Encoding | number, length?: number) {
+    if (typeof given === 'string') return new PageBuffer(bytesOf(given, how as Encoding | undefined));
+    return typeof how === 'number' ? new PageBuffer(given as ArrayBuffer, how, length) : new PageBuffer(given as never);
+  },
+} as unknown as {
+  allocUnsafe(length: number): Buffer;
+  byteLength(text: string): number;
+  concat(parts: readonly Uint8Array[]): Buffer;
+  from(text: string, encoding?: Encoding): Buffer;
+  from(bytes: Uint8Array): Buffer;
+  from(memory: ArrayBufferLike, offset: number, length: number): Buffer;
+};
+
+function textOf(units: Uint8Array | Uint16Array): string {
+  let text = '';
+  for (let at = 0; at < units.length; at += AT_ONCE)
+    text += String.fromCharCode.apply(undefined, units.subarray(at, at + AT_ONCE) as unknown as number[]);
+  return text;
+}
+
+/** As in Node, this never throws: hex ends at the first other letter, and base64 skips those. */
+function bytesOf(text: string, encoding: Encoding = 'utf8'): ArrayLike<number> {
+  const unitsOf = (all: string): number[] => Array.from({ length: all.length }, (_, i) => all.charCodeAt(i));
+  if (encoding === 'utf8') return encoder.encode(text);
+  if (encoding === 'hex') return text.match(/[0-9a-f]{2}/giy)?.map((pair) => parseInt(pair, 16)) ?? [];
+  if (encoding === 'utf16le') return new Uint8Array(Uint16Array.from(unitsOf(text)).buffer);
+  if (encoding === 'latin1') return unitsOf(text);
+  const digits = text
+    .split('=')[0]!
+    .replaceAll('-', '+')
+    .replaceAll('_', '/')
+    .replace(/[^A-Za-z0-9+/]/g, '');
+  return unitsOf(atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits));
+}

@@ -1,0 +1,3 @@
+/** What only a topic that runs needs. It is loaded with the first one. */
+export { SharedTopic } from './shared-topic.ts';
+export { TopicHandle } from './topic-handle.ts';
