@@ -5,6 +5,7 @@ import {
   close,
   closeSync,
   fdatasync,
+  fstatSync,
   fsyncSync,
   ftruncateSync,
   openSync,
@@ -89,9 +90,12 @@ export class JournalFile implements Journal {
       const fd = openSync(name, 'r+');
       this.#files.push({ name, fd, from: start });
       if (starts[i + 1]! <= needed) continue;
-      const all = await readFile(name);
-      const first = Math.min(Math.max(0, needed - start), all.length);
-      const bytes = all.subarray(first);
+      // Mostly the database has all of it, and a file has many MiB.
+      const { size } = fstatSync(fd);
+      const first = Math.min(Math.max(0, needed - start), size);
+      const tail = new Uint8Array(size - first <= SYNC_BYTES ? size - first : 0);
+      const isRead = tail.length === size - first && readNow(fd, tail, first);
+      const bytes = isRead ? tail : (await readFile(name)).subarray(first);
       const { end: read, gaps } = readRecords(bytes, this.#secret, (at) => reader(start + first + at));
       for (const gap of gaps) {
         writeSync(fd, coverOf(gap, this.#secret), 0, undefined, first + gap.at);
