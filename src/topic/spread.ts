@@ -198,6 +198,8 @@ export class Spread {
         this.#answer(peer, near, nowMs);
       dueMs = Math.min(dueMs, near.ackDueMs);
     }
+    // Only now, or the first messages of a long turn would never leave.
+    for (const message of this.#recent.splice(0, this.#recent.length - MAX_RECORDS)) message.record = undefined;
     return Math.max(0, dueMs - nowMs);
   }
 
@@ -243,7 +245,7 @@ export class Spread {
     this.#messages.set(id, message);
     if (this.#messages.size > MAX_MESSAGES) keepNewest(this.#messages, MAX_MESSAGES);
     if (hops < 0) return;
-    if (this.#recent.push(message) > MAX_RECORDS) this.#recent.shift()!.record = undefined;
+    if (this.#recent.push(message) > MAX_NEWS) this.#recent.shift()!.record = undefined;
     for (const [peer, { isTold, news }] of this.#near)
       if (isTold && !message.at.has(peer) && news.push(message) > MAX_NEWS) news.shift();
   }
