@@ -7,12 +7,16 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
 import { assert } from '../errors.ts';
-import { Foreseen } from './foreseen.ts';
+import { lazily } from '../lazily.ts';
+import { Preverifier } from './preverifier.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
 
+/** Only backups and networks with a password need scrypt. */
+const loadScrypt = /* @__PURE__ */ lazily(() => import('@noble/hashes/scrypt.js'));
+
 const P: bigint = 2n ** 255n - 19n;
-/** RFC 7748, section 5. The ready one of @noble/curves would bring a second Ed25519 into the page. */
+/** X25519 (RFC 7748, section 5). The `x25519` of @noble/curves would add a second Ed25519 to the bundle. */
 const x25519 = /* @__PURE__ */ montgomery({
   P,
   type: 'x25519',
@@ -27,7 +31,7 @@ const x25519 = /* @__PURE__ */ montgomery({
 /** Also gives @noble/ed25519 its SHA-512, which that package expects from its user. */
 export function makePrimitives(): Primitives {
   ed25519.hashes.sha512 = sha512;
-  const foreseen = new Foreseen();
+  const preverifier = new Preverifier();
   return {
     isSame: (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]),
     sha256: (data) => sha256(data),
@@ -35,15 +39,14 @@ export function makePrimitives(): Primitives {
     sha256HexOf: (head, rest) => bytesToHex(sha256.create().update(head).update(rest).digest()),
     hmacSha256: (key, data) => hmac(sha256, key, data),
     randomBytes: (length) => randomBytes(length),
-    // Few pages need it.
     scrypt: async (password, salt, log2Cost) => {
-      const { scryptAsync } = await import('@noble/hashes/scrypt.js');
+      const { scryptAsync } = await loadScrypt();
       return scryptAsync(password, salt, { N: 2 ** log2Cost, r: 8, p: 1, dkLen: 32 });
     },
     ed25519PublicKey: (seed) => ed25519.getPublicKey(seed),
     ed25519Sign: (seed, message) => ed25519.sign(message, seed),
-    ed25519Verify: (...signed) => foreseen.take(...signed) || verify(...signed),
-    ed25519Foresee: (...signed) => foreseen.check(...signed),
+    ed25519Verify: (...signed) => preverifier.take(...signed) || verify(...signed),
+    ed25519Foresee: (...signed) => preverifier.verify(...signed),
     x25519PublicKey: (secret) => x25519.getPublicKey(secret),
     x25519(secret, publicKey) {
       assert(publicKey.length === 32, 'an X25519 public key has 32 bytes');

@@ -29,8 +29,8 @@ export interface Primitives {
   /** RFC 8032, strict: refuses non-canonical encodings, S >= L and small-order keys. Never throws. */
   ed25519Verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
   /**
-   * Only where {@link ed25519Verify} is slow, and the system has a fast way that takes a promise. After it, that call
-   * answers at once for a good signature. It changes no answer, and never rejects.
+   * Pre-verifies a signature with WebCrypto, so that the next {@link ed25519Verify} of the same arguments returns from
+   * a cache. Changes no result, and never rejects. Absent where {@link ed25519Verify} is native code.
    */
   ed25519Foresee?(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void>;
   /** @param secret 32 bytes. @returns 32 bytes */

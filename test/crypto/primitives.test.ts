@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { x25519 } from '@noble/curves/ed25519.js';
 import * as fc from 'fast-check';
 import { primitives } from '../../src/crypto/index.ts';
 import { makePrimitives as noblePrimitives } from '../../src/crypto/noble.ts';
@@ -243,4 +244,20 @@ describe('node and noble', () => {
       { numRuns: 20 },
     );
   });
+});
+
+test('X25519 in browsers agrees with @noble/curves and OpenSSL on random keys, also non-canonical ones', () => {
+  const random = fc.uint8Array({ minLength: 32, maxLength: 32 });
+  const aboveP = fc.integer({ min: 0xef, max: 0xff }).map((low) => Uint8Array.of(low, ...new Uint8Array(31).fill(255)));
+  fc.assert(
+    fc.property(random, fc.oneof(random, aboveP), (secret, theirs) => {
+      const before = [...secret];
+      const shared = noble.x25519(secret, theirs);
+      expect([...noble.x25519PublicKey(secret)]).toEqual([...x25519.getPublicKey(secret)]);
+      expect([...(shared ?? [])]).toEqual([...(node.x25519(secret, theirs) ?? [])]);
+      if (shared !== undefined) expect([...shared]).toEqual([...x25519.getSharedSecret(secret, theirs)]);
+      expect([...secret]).toEqual(before);
+    }),
+    { seed: 1, numRuns: 50 },
+  );
 });
