@@ -3,8 +3,8 @@
  * nothing waits for those who are away, and nothing is on disk.
  *
  * An author sends a new message whole. Others only offer it, since most neighbours have it from the author. Whoever
- * lacks it asks one of those who offered it, and then the next. Offers to a neighbour that is known to hear the author,
- * too, wait a moment, so that many share a frame, or none is needed.
+ * lacks it asks one of those who offered it, and then the next. Offers are lazy towards a neighbour that has its own
+ * link to the author: they wait up to a second, so that they share a frame or become unnecessary.
  */
 import { ACK_AT, ACK_DELAY_MS } from '../exchange/peer.ts';
 import { ACK, FrameReader, FrameWriter, HEAD_BYTES, ID_AT, OFFER, recordOf, RUMOR, WANT } from '../exchange/wire.ts';
@@ -21,7 +21,7 @@ export interface SpreadPort {
    * @returns whether it may travel on; `undefined` if it is not the message with that id
    */
   read(id: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined;
-  /** Reads all new messages of a frame at once, in place of {@link read}. @returns the same for each */
+  /** Reads the new messages of a frame as a batch, in place of {@link read}. @returns its result for each */
   readAll?(arrivals: readonly Arrival[], from: PeerId): readonly (boolean | undefined)[];
   /** Sends a frame to a peer that listens to us. @returns `false` if its link is full now */
   tell(to: PeerId, frame: Uint8Array): boolean;
@@ -29,7 +29,7 @@ export interface SpreadPort {
   answer(to: PeerId, frame: Uint8Array): void;
 }
 
-/** A new message in a frame. */
+/** A received message whose id is new. `record` is a view of the frame. */
 export interface Arrival {
   readonly id: string;
   readonly record: Uint8Array;
@@ -42,7 +42,7 @@ interface Message {
   /** How much further those may pass it on who get it from us; -1: it stays here. */
   readonly hops: number;
   readonly isOurs: boolean;
-  /** Who sent it without being asked, which only authors do. */
+  /** The neighbour that pushed the message without an offer, which only its author does. */
   readonly author: PeerId | undefined;
   /** Those who have it, or were told of it. */
   readonly at: Set<PeerId>;
@@ -65,12 +65,13 @@ class Near {
   isStalled = false;
   /** For the peer, in order. */
   news: Message[] = [];
-  /** Neighbours of ours whose messages it gets from themselves. */
+  /** Authors among our neighbours that this peer has its own link to, judging by the hops of its offers. */
   readonly hears = new Set<PeerId>();
-  /** Until then {@link news} may wait, if there are any. */
+  /** The deadline of the lazy offers in {@link news}. */
   newsDueMs: number = Infinity;
-  /** It knows that we need no Acks, and it has said the same. */
+  /** We sent the peer an Ack with {@link NO_ACKS} on our current subscription. */
   knowsNoAcks = false;
+  /** The peer's last Ack had {@link NO_ACKS}. Once both flags are set, we stop acknowledging. */
   needsNoAcks = false;
   /** Ids of messages that it asked for. */
   asked: Uint8Array[] = [];
@@ -83,15 +84,20 @@ class Near {
   readonly counts = { told: 0, heard: 0, copies: 0, spared: 0 };
 }
 
-/** Messages that we know again, and those that we can still give (our choice). */
+/** Message ids retained for deduplication (our choice). */
 const MAX_MESSAGES = 8_192;
+/**
+ * Records retained to answer Wants and to fill a link that stalled: the newest 256, and up to {@link MAX_NEWS} while
+ * all together fit into 1 MiB, so that a burst of small messages survives a relay (our choice).
+ */
 const MAX_RECORDS = 256;
+const MAX_RECORD_BYTES: number = 1_024 * 1_024;
 /** Messages that wait for one peer. One that reads more slowly misses the oldest (our choice). */
 const MAX_NEWS = 2_048;
-/** How long offers wait that are probably not needed, and how many of them: less than have a record (our choice). */
+/** How long lazy offers wait, and how many may wait for one peer: fewer than keep their record (our choice). */
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
-/** In the hops of an Ack, which earlier versions do not read: its sender has no use for Acks itself. */
+/** A flag in the hops byte of an Ack: its sender needs no Acks. `src/exchange` needs them, and ignores that byte. */
 const NO_ACKS = 1;
 /** How long we wait for one peer before we ask the next (our choice). */
 const PATIENCE_MS = 2_000;
@@ -108,6 +114,7 @@ export class Spread {
   readonly #near = new Map<PeerId, Near>();
   /** Messages with a record, oldest first. */
   readonly #recent: Message[] = [];
+  #recentBytes = 0;
 
   constructor(port: SpreadPort) {
     this.#port = port;
@@ -125,8 +132,14 @@ export class Spread {
 
   /** We listen to the peer from now on, or no longer. */
   setHeard(peer: PeerId, isHeard: boolean): void {
-    Object.assign(this.#of(peer), { isHeard, received: 0, acked: 0, ackDueMs: Infinity, wants: [] });
-    this.#of(peer).knowsNoAcks = false;
+    Object.assign(this.#of(peer), {
+      isHeard,
+      received: 0,
+      acked: 0,
+      ackDueMs: Infinity,
+      wants: [],
+      knowsNoAcks: false,
+    });
     if (!isHeard) for (const { hears } of this.#near.values()) hears.delete(peer);
     // It may be the one that we wait for.
     for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
@@ -160,9 +173,7 @@ export class Spread {
         near.counts.copies += 1;
         if (!known.at.has(from)) near.counts.spared += 1;
         known.at.add(from);
-        // It is as far from the author as we are.
-        if (reader.kind === OFFER && known.author !== undefined && reader.hops === known.hops)
-          near.hears.add(known.author);
+        if (reader.kind === OFFER) this.#learnRoute(near, known, reader.hops);
       } else if (arrivals.has(id)) near.counts.copies += 1;
       else if (reader.kind === OFFER) this.#offered(id, from);
       else if (reader.length > 0)
@@ -180,7 +191,7 @@ export class Spread {
       if (reader.kind !== WANT) continue;
       if (near === undefined || near.asked.length >= MAX_NEWS) throw new RangeError('wants more than it was offered');
       near.asked.push(reader.id);
-      // It no longer hears that author.
+      // The peer missed a message of that author, so their link may be down.
       const { author } = this.#messages.get(readHex(reader.bytes, reader.idAt, HALF_ID_BYTES)) ?? {};
       if (author !== undefined) near.hears.delete(author);
     }
@@ -198,8 +209,8 @@ export class Spread {
         this.#answer(peer, near, nowMs);
       dueMs = Math.min(dueMs, near.ackDueMs);
     }
-    // Only now, or the first messages of a long turn would never leave.
-    for (const message of this.#recent.splice(0, this.#recent.length - MAX_RECORDS)) message.record = undefined;
+    // Evict after sending, or the first messages of a burst would never leave.
+    while (this.#recent.length > MAX_RECORDS && this.#recentBytes > MAX_RECORD_BYTES) this.#evictRecord();
     return Math.max(0, dueMs - nowMs);
   }
 
@@ -207,6 +218,12 @@ export class Spread {
     if (news.length === 0) return false;
     if (newsDueMs <= nowMs || news.length >= MAX_LAZY) return true;
     return news.some(({ author }) => author === undefined || !hears.has(author));
+  }
+
+  /** An offer with as many hops as ours shows that the peer also got the message straight from its author. */
+  #learnRoute(near: Near, { author, hops }: Message, offeredHops: number): void {
+    if (author !== undefined && offeredHops === hops && this.#near.get(author)?.isHeard === true)
+      near.hears.add(author);
   }
 
   #of(peer: PeerId): Near {
@@ -245,9 +262,16 @@ export class Spread {
     this.#messages.set(id, message);
     if (this.#messages.size > MAX_MESSAGES) keepNewest(this.#messages, MAX_MESSAGES);
     if (hops < 0) return;
-    if (this.#recent.push(message) > MAX_NEWS) this.#recent.shift()!.record = undefined;
+    this.#recentBytes += record.length;
+    if (this.#recent.push(message) > MAX_NEWS) this.#evictRecord();
     for (const [peer, { isTold, news }] of this.#near)
       if (isTold && !message.at.has(peer) && news.push(message) > MAX_NEWS) news.shift();
+  }
+
+  #evictRecord(): void {
+    const oldest = this.#recent.shift()!;
+    this.#recentBytes -= oldest.record!.length;
+    oldest.record = undefined;
   }
 
   #offered(id: string, from: PeerId): void {

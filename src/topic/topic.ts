@@ -18,6 +18,7 @@ import type { PeerMetrics } from '../metrics.ts';
 import type { Listener, RemoteAgents, RemoteWatch } from './port.ts';
 import { Spread } from './spread.ts';
 import type { Arrival } from './spread.ts';
+import { VerifyQueue } from './verify-queue.ts';
 
 export interface TopicPort {
   readonly our: PeerId;
@@ -38,7 +39,7 @@ export interface TopicPort {
   report(report: Report): void;
 }
 
-/** Bytes for everybody, and their mark. */
+/** A received broadcast message. */
 export interface Heard {
   readonly mark: string;
   readonly payload: Uint8Array;
@@ -51,9 +52,9 @@ export interface TopicEvents {
   left(peer: PeerId): void;
   /** Bytes for everybody, valid until the call returns. @returns whether they may travel on */
   heard(mark: string, payload: Uint8Array, from: PeerId): boolean;
-  /** All that came in one frame, in place of {@link heard}. @returns the same for each */
+  /** The new messages of one frame as a batch, in place of {@link heard}. @returns whether each may be relayed */
   heardAll?(all: readonly Heard[]): readonly boolean[];
-  /** These come once the promise resolves. Only called where signatures can be checked ahead. Never rejects. */
+  /** Pre-verifies the signatures of a frame's messages, where WebCrypto is faster. Must change no state. */
   foresee?(all: readonly Heard[]): Promise<unknown>;
   /** Bytes for us alone. Answer once what follows from them is on disk, or with a reason to refuse them. */
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
@@ -63,9 +64,6 @@ export interface TopicEvents {
 const MAX_HOPS = 15;
 /** How long we wait after a kick, in ms (Urbit). */
 const KICKED_RETRY_MS = 15_000;
-
-/** Frames that may wait for their signatures. With more, all are read at once, which slows the sender (our choice). */
-const MAX_EARLY = 64;
 
 export class Topic {
   readonly name: string;
@@ -80,8 +78,7 @@ export class Topic {
   /** Peers that ended our subscription. We ask them again later. */
   readonly #kicked = new Set<PeerId>();
   readonly #listeners = new Map<PeerId, Listener>();
-  /** Frames that wait for their signatures, in order. */
-  readonly #early: { readonly peer: PeerId; readonly frame: Uint8Array; isReady: boolean }[] = [];
+  readonly #verifying = new VerifyQueue();
   #leave: () => void = () => undefined;
   #isClosed = false;
   readonly #alarm: Alarm;
@@ -178,6 +175,8 @@ export class Topic {
 
   /** A peer sends bytes to us alone. */
   poked(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
+    // A link delivers in order: a poke must not overtake rumors that wait for pre-verification.
+    this.#verifying.flush();
     this.#events.told(from, mark, payload, answer);
   }
 
@@ -227,41 +226,37 @@ export class Topic {
   }
 
   #stopHearing(peer: PeerId): void {
-    this.#hearEarly(true);
+    this.#verifying.flush();
     this.#spread.setHeard(peer, false);
     this.#port.soon();
   }
 
   /** A frame of rumors. @throws RangeError when no honest peer sends it */
-  #hear(peer: PeerId, given: Uint8Array): void {
+  #hear(peer: PeerId, frame: Uint8Array): void {
     if (this.#events.foresee === undefined || primitives().ed25519Foresee === undefined)
-      return this.#hearNow(peer, given);
-    const frame = new Uint8Array(given);
-    const all: Heard[] = [];
+      return this.#deliver(peer, frame);
+    // The link reuses the frame's memory once this call returns.
+    const copy = new Uint8Array(frame);
+    const rumors = this.#rumorsIn(copy);
+    const preverify = (): Promise<unknown> | undefined =>
+      rumors.length === 0 ? undefined : this.#events.foresee?.(rumors);
+    this.#verifying.add(copy.length, preverify, () => this.#deliver(peer, copy));
+  }
+
+  /** @throws RangeError for a malformed frame, so that it ends the link before the frame is queued */
+  #rumorsIn(frame: Uint8Array): readonly Heard[] {
+    const rumors: Heard[] = [];
     const reader = new FrameReader();
     for (reader.open(frame); reader.next();) {
       if (reader.kind !== RUMOR) continue;
       const read = parseRumor(frame.subarray(reader.bodyAt, reader.end), this.#port.limits.maxPayloadBytes);
-      if (typeof read !== 'string') all.push(read);
+      if (typeof read !== 'string') rumors.push(read);
     }
-    const early = { peer, frame, isReady: all.length === 0 };
-    this.#early.push(early);
-    if (early.isReady || this.#early.length > MAX_EARLY) return this.#hearEarly(!early.isReady);
-    void this.#events.foresee(all).then(() => {
-      early.isReady = true;
-      this.#hearEarly(false);
-    });
+    return rumors;
   }
 
-  /** @param isAll also those that are not ready */
-  #hearEarly(isAll: boolean): void {
-    while (!this.#isClosed && this.#early.length > 0 && (isAll || this.#early[0]!.isReady)) {
-      const { peer, frame } = this.#early.shift()!;
-      this.#hearNow(peer, frame);
-    }
-  }
-
-  #hearNow(peer: PeerId, frame: Uint8Array): void {
+  #deliver(peer: PeerId, frame: Uint8Array): void {
+    if (this.#isClosed) return;
     this.#port.soon();
     this.#spread.heard(peer, frame, this.#port.clock.now());
   }

@@ -1,5 +1,5 @@
 /** Messages among neighbours, without a network: the test carries the frames. */
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { Exchange } from '../../src/exchange/exchange.ts';
 import type { Readable } from '../../src/exchange/exchange.ts';
 import type { Peer } from '../../src/exchange/peer.ts';
@@ -264,4 +264,126 @@ test('a link that gets room again after its peer has left is not remembered', ()
   core.setTold('a'.repeat(64) as PeerId, false);
   core.drained('a'.repeat(64) as PeerId);
   expect(core.metrics).toEqual([]);
+});
+
+/** Members who are all linked. Each has learnt from a first message that the others hear the author. */
+function clique(size: number, make: (i: number) => typeof spread = () => spread): [Neighbourhood, Member[]] {
+  const world = new Neighbourhood();
+  const all = Array.from({ length: size }, (_, i) => world.add(`n${i}`, make(i)));
+  for (const [i, one] of all.entries()) for (const other of all.slice(i + 1)) world.link(one, other);
+  all[0]!.say('first');
+  world.pass(5_000);
+  return [world, all];
+}
+
+describe('lazy offers', () => {
+  test('a message among members who all hear its author costs only its copies at first', () => {
+    const [world, [ann]] = clique(4);
+    const { traffic } = world;
+    ann!.say('second');
+    world.pass(999);
+    expect(world.traffic - traffic).toBe(3 * recordOf(idOf('second'), bytes('second')).length);
+  });
+
+  test('a member whose link to the author breaks gets one message a second late, and the next at once', () => {
+    const [world, [ann, , cat]] = clique(3);
+    world.link(ann!, cat!, false);
+    ann!.say('late');
+    world.pass(999);
+    expect(cat!.heard).toEqual(['first']);
+    world.pass(1);
+    ann!.say('at once');
+    world.pass();
+    expect(cat!.heard).toEqual(['first', 'late', 'at once']);
+  });
+
+  test('offers that wait leave at once when the relay loses the author', () => {
+    const [world, [ann, bob, cat]] = clique(3);
+    world.link(ann!, cat!, false);
+    ann!.say('last words');
+    world.pass();
+    world.link(ann!, bob!, false);
+    world.pass();
+    expect(cat!.heard).toEqual(['first', 'last words']);
+  });
+
+  test('offers that wait for a link that breaks are dropped, and another relay delivers', () => {
+    const [world, [ann, bob, cat]] = clique(4);
+    world.link(ann!, cat!, false);
+    ann!.say('second');
+    world.pass(500);
+    world.link(bob!, cat!, false);
+    world.pass(500);
+    expect(cat!.heard).toEqual(['first', 'second']);
+    world.pass(5_000);
+    expect(bob!.serve(world.nowMs)).toBe(Infinity);
+  });
+
+  test('an offer that arrives after its author has left does not make later offers lazy', () => {
+    const [world, [ann, bob, cat]] = clique(3);
+    ann!.say('second');
+    world.pass();
+    world.link(ann!, bob!, false);
+    world.pass(5_000);
+    // An offer of Cat's that was slow on its way.
+    const writer = new FrameWriter();
+    writer.head(OFFER, 13, 100, idOf('second'));
+    bob!.news(cat!.id, writer.take());
+    world.link(ann!, bob!);
+    world.link(ann!, cat!, false);
+    ann!.say('third');
+    world.pass();
+    expect(cat!.heard).toContain('third');
+  });
+});
+
+test.each([
+  ['no Acks from a member that needs none', spread, 0],
+  ['Acks on to a member that runs the exchange', exchange, 8],
+])('after the first Ack, a member sends %s', (_name, author, ackBytes) => {
+  const [world, [ann, bob]] = clique(2, (i) => (i === 0 ? author : spread));
+  bob!.say('answer');
+  world.pass(5_000);
+  const { traffic } = world;
+  ann!.say('second');
+  world.pass(5_000);
+  expect(bob!.heard).toEqual(['first', 'second']);
+  expect(world.traffic - traffic).toBe(recordOf(idOf('second'), bytes('second')).length + ackBytes);
+});
+
+test('1,000 messages of one turn reach a neighbour and its neighbour in order, without any timer', () => {
+  const world = new Neighbourhood();
+  const [ann, bob, cat] = [world.add('ann'), world.add('bob'), world.add('cat')];
+  world.link(ann, bob);
+  world.link(bob, cat);
+  const burst = Array.from({ length: 1_000 }, (_, i) => `${i}`);
+  for (const message of burst) ann.say(message);
+  world.pass();
+  expect([bob.heard, cat.heard]).toEqual([burst, burst]);
+});
+
+test.each([
+  { count: 3_000, size: 10, kept: 2_048 },
+  { count: 1_000, size: 2_024, kept: 512 },
+  { count: 300, size: 10_000, kept: 256 },
+])('of $count messages of $size bytes, the newest $kept can still be asked for', ({ count, size, kept }) => {
+  const peer = 'peer' as PeerId;
+  const given: boolean[] = [];
+  const core = new Spread({
+    read: () => true,
+    tell: (_to, frame) => {
+      const reader = new FrameReader();
+      for (reader.open(frame); reader.next();) given.push(reader.length > 0);
+      return true;
+    },
+    answer: () => undefined,
+  });
+  for (let i = 0; i < count; i += 1) core.publish(idOf(`${i}`), new Uint8Array(size), 3);
+  core.serve(0);
+  core.setTold(peer, true);
+  const writer = new FrameWriter();
+  for (const i of [count - kept - 1, count - kept]) writer.head(WANT, 0, 0, idOf(`${i}`));
+  core.answered(peer, writer.take());
+  core.serve(0);
+  expect(given).toEqual([false, true]);
 });

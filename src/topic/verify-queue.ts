@@ -1,0 +1,48 @@
+/**
+ * A bounded FIFO queue of received frames that wait for the asynchronous pre-verification of their signatures. Shell.
+ * Pre-verification only saves time, so a frame may be delivered before it has finished, but never out of order.
+ */
+
+/** Past either bound the queue is flushed. Synchronous verification then applies backpressure (our choice). */
+const MAX_FRAMES = 64;
+const MAX_BYTES: number = 1_024 * 1_024;
+
+interface Waiting {
+  readonly bytes: number;
+  readonly deliver: () => void;
+  isReady: boolean;
+}
+
+export class VerifyQueue {
+  readonly #waiting: Waiting[] = [];
+  #bytes = 0;
+
+  /**
+   * Calls `deliver` once, after the frames before it.
+   * @param preverify starts the pre-verification, and returns `undefined` if the frame has nothing to verify
+   */
+  add(bytes: number, preverify: () => Promise<unknown> | undefined, deliver: () => void): void {
+    const frame = { bytes, deliver, isReady: false };
+    this.#waiting.push(frame);
+    this.#bytes += bytes;
+    if (this.#waiting.length > MAX_FRAMES || this.#bytes > MAX_BYTES) return this.flush();
+    const ready = (): void => {
+      frame.isReady = true;
+      while (this.#waiting[0]?.isReady === true) this.#deliverNext();
+    };
+    const verified = preverify();
+    if (verified === undefined) ready();
+    else verified.then(ready, ready);
+  }
+
+  /** Delivers all frames now. */
+  flush(): void {
+    while (this.#waiting.length > 0) this.#deliverNext();
+  }
+
+  #deliverNext(): void {
+    const { bytes, deliver } = this.#waiting.shift()!;
+    this.#bytes -= bytes;
+    deliver();
+  }
+}
