@@ -90,12 +90,9 @@ export class JournalFile implements Journal {
       const fd = openSync(name, 'r+');
       this.#files.push({ name, fd, from: start });
       if (starts[i + 1]! <= needed) continue;
-      // Mostly the database has all of it, and a file has many MiB.
       const { size } = fstatSync(fd);
       const first = Math.min(Math.max(0, needed - start), size);
-      const tail = new Uint8Array(size - first <= SYNC_BYTES ? size - first : 0);
-      const isRead = tail.length === size - first && readNow(fd, tail, first);
-      const bytes = isRead ? tail : (await readFile(name)).subarray(first);
+      const bytes = shortTail(fd, first, size) ?? (await readFile(name)).subarray(first);
       const { end: read, gaps } = readRecords(bytes, this.#secret, (at) => reader(start + first + at));
       for (const gap of gaps) {
         writeSync(fd, coverOf(gap, this.#secret), 0, undefined, first + gap.at);
@@ -208,6 +205,16 @@ function writeNow(fd: number, pieces: readonly Uint8Array[], position: number, l
 
 function shortfall(written: number, length: number): Error | null {
   return written === length ? null : new Error(`no space left on device: ${written} of ${length} bytes written`);
+}
+
+/**
+ * Reads the bytes from `first` to `size`. After a clean shutdown the database has applied nearly all of a file of many
+ * MiB, so this tail is short. @returns `undefined` if it is too long for a synchronous read, or the read fails
+ */
+function shortTail(fd: number, first: number, size: number): Uint8Array | undefined {
+  if (size - first > SYNC_BYTES) return undefined;
+  const tail = new Uint8Array(size - first);
+  return readNow(fd, tail, first) ? tail : undefined;
 }
 
 function readNow(fd: number, into: Uint8Array, position: number): boolean {
