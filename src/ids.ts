@@ -60,9 +60,14 @@ export function writeHex(hex: string, into: Uint8Array, at: number, count: numbe
   for (let i = 0; i < count; i += 1) into[at + i] = byteOf(hex, i);
 }
 
-/** The reverse. */
+/** Each digit is an argument of one call, and too many overflow the stack. */
+const MAX_HEX_BYTES = 1_024;
+
+/** Reads an id, or `count` bytes, as hex. */
 export function readHex(bytes: Uint8Array, at: number, count: number = ID_BYTES): string {
-  // All at once. Digit by digit, the text would be a chain of pieces, which stay in memory with it.
+  if (count > MAX_HEX_BYTES)
+    return readHex(bytes, at, count >> 1) + readHex(bytes, at + (count >> 1), count - (count >> 1));
+  // Concatenation would build a rope in V8, whose pieces stay in memory as long as the string.
   const codes = new Array<number>(2 * count);
   for (let i = 0; i < count; i += 1) {
     codes[2 * i] = DIGITS.charCodeAt(bytes[at + i]! >>> 4);

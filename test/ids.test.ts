@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { isPeerId, isRumorId, madeRumorId } from '../src/ids.ts';
+import { isPeerId, isRumorId, madeRumorId, readHex } from '../src/ids.ts';
 
 const HEX_64 = /^[0-9a-f]{64}$/;
 
@@ -45,4 +45,9 @@ describe.each([
 test('madeRumorId makes its hash a rumor id, and no other text', () => {
   const made = madeRumorId('12'.repeat(32));
   expect([isRumorId(made), isRumorId('12'.repeat(31)), isRumorId('x'.repeat(64))]).toEqual([true, false, false]);
+});
+
+test.each([0, 32, 1_025, 2 ** 20])('readHex reads %i bytes', (count) => {
+  const bytes = new Uint8Array(count + 3).map((_, i) => i * 7);
+  expect(readHex(bytes, 3, count) === Buffer.from(bytes.subarray(3)).toString('hex')).toBe(true);
 });

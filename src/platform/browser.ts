@@ -30,6 +30,20 @@ export function expectFiles(): void {
   return undefined;
 }
 
+/** Leaves the network to the requests that a page needs first (our choice). */
+const PREFETCH_AFTER_MS = 2_000;
+let isPrefetchPlanned = false;
+
+/**
+ * Calls `load` once per page, shortly after the first call, so that on-demand code is there if the page's host goes
+ * away. Waits while the browser is offline, because Chromium caches a failed `import()` until the page reloads.
+ */
+export function prefetch(load: () => unknown): void {
+  if (isPrefetchPlanned) return;
+  isPrefetchPlanned = true;
+  setTimeout(() => (navigator.onLine ? load() : addEventListener('online', load, { once: true })), PREFETCH_AFTER_MS);
+}
+
 /** A tab ends with all its timers. */
 export function unref(timer: number): number {
   return timer;
@@ -124,7 +138,7 @@ const REMAINDERS: Uint32Array = Uint32Array.from({ length: 256 }, (_, byte) => {
 /** The CRC-32 of zlib. @param start the checksum of the bytes before these */
 export function crc32(bytes: Uint8Array, start: number = 0): number {
   let crc = ~start;
-  // An iterator takes several times as long.
+  // Indexed, because `for…of` over a typed array takes several times as long.
   for (let i = 0; i < bytes.length; i += 1) crc = (crc >>> 8) ^ REMAINDERS[(crc ^ bytes[i]!) & 0xff]!;
   return ~crc >>> 0;
 }

@@ -62,6 +62,11 @@ export function expectFiles(): void {
   }
 }
 
+/** Node reads on-demand code from its own disk, so it prefetches nothing. */
+export function prefetch(_load: () => unknown): void {
+  return undefined;
+}
+
 /** Lets the process end while this timer waits. */
 export function unref(timer: NodeJS.Timeout): NodeJS.Timeout {
   return timer.unref();

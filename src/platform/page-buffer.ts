@@ -1,11 +1,11 @@
-/** The part of Node's Buffer that hearsay uses. The package `buffer` would add 27 KB to a page. */
+/** The subset of Node's Buffer that hearsay uses, for browsers. The package `buffer` is 25 KB when minified. */
 
 type Encoding = 'base64' | 'hex' | 'latin1' | 'utf16le' | 'utf8';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-/** Arguments of one call. */
-const AT_ONCE = 4_096;
+/** Code units per call of `String.fromCharCode`. Too many arguments overflow the stack. */
+const MAX_ARGUMENTS = 4_096;
 
 class PageBuffer extends Uint8Array {
   override toString(encoding: Encoding = 'utf8'): string {
@@ -32,7 +32,11 @@ export const Buffer = {
   byteLength: (text: string) => encoder.encode(text).length,
   concat(parts: readonly Uint8Array[]) {
     const all = new PageBuffer(parts.reduce((sum, { length }) => sum + length, 0));
-    parts.reduce((at, part) => (all.set(part, at), at + part.length), 0);
+    let at = 0;
+    for (const part of parts) {
+      all.set(part, at);
+      at += part.length;
+    }
     return all;
   },
   from(given: string | Uint8Array | ArrayBuffer, how?: Encoding | number, length?: number) {
@@ -50,22 +54,28 @@ export const Buffer = {
 
 function textOf(units: Uint8Array | Uint16Array): string {
   let text = '';
-  for (let at = 0; at < units.length; at += AT_ONCE)
-    text += String.fromCharCode.apply(undefined, units.subarray(at, at + AT_ONCE) as unknown as number[]);
+  for (let at = 0; at < units.length; at += MAX_ARGUMENTS)
+    text += String.fromCharCode.apply(undefined, units.subarray(at, at + MAX_ARGUMENTS) as unknown as number[]);
   return text;
 }
 
-/** As in Node, this never throws: hex ends at the first other letter, and base64 skips those. */
+/** Never throws, as in Node: hex ends at the first invalid pair, and base64 skips invalid characters. */
 function bytesOf(text: string, encoding: Encoding = 'utf8'): ArrayLike<number> {
-  const unitsOf = (all: string): number[] => Array.from({ length: all.length }, (_, i) => all.charCodeAt(i));
   if (encoding === 'utf8') return encoder.encode(text);
-  if (encoding === 'hex') return text.match(/[0-9a-f]{2}/giy)?.map((pair) => parseInt(pair, 16)) ?? [];
   if (encoding === 'utf16le') return new Uint8Array(Uint16Array.from(unitsOf(text)).buffer);
-  if (encoding === 'latin1') return unitsOf(text);
-  const digits = text
+  // The other encodings read only the low byte of each code unit.
+  const low = Uint8Array.from(unitsOf(text));
+  if (encoding === 'latin1') return low;
+  const letters = textOf(low);
+  if (encoding === 'hex') return letters.match(/[0-9a-f]{2}/giy)?.map((pair) => parseInt(pair, 16)) ?? [];
+  const digits = letters
     .split('=')[0]!
     .replaceAll('-', '+')
     .replaceAll('_', '/')
     .replace(/[^A-Za-z0-9+/]/g, '');
   return unitsOf(atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits));
+}
+
+function unitsOf(text: string): number[] {
+  return Array.from({ length: text.length }, (_, i) => text.charCodeAt(i));
 }
