@@ -6,7 +6,7 @@ export default {
   runtime: '<rootDir>/test/support/runtime.js',
   testSequencer: '<rootDir>/test/support/sequencer.js',
   globalSetup: '<rootDir>/test/support/run-folder.js',
-  setupFiles: ['<rootDir>/test/support/rubbish.ts'],
+  setupFiles: ['<rootDir>/test/support/rubbish.ts', '<rootDir>/test/support/reset.ts'],
   extensionsToTreatAsEsm: ['.ts'],
   roots: ['<rootDir>/test'],
   testMatch: ['**/*.test.ts'],

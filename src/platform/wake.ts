@@ -21,10 +21,15 @@ export function onWake(run: () => void): () => void {
   }
   return () => {
     listeners.delete(listener);
-    if (listeners.size > 0) return;
-    clearInterval(timer);
-    timer = undefined;
+    if (listeners.size === 0) resetWake();
   };
+}
+
+/** Drops all listeners and the interval that they share. Test files in one process call it, to start alike. */
+export function resetWake(): void {
+  listeners.clear();
+  clearInterval(timer);
+  timer = undefined;
 }
 
 function look(): void {

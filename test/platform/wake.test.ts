@@ -1,6 +1,6 @@
 import os from 'node:os';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { onWake } from '../../src/platform/wake.ts';
+import { onWake, resetWake } from '../../src/platform/wake.ts';
 
 let woken = 0;
 let stop: () => void = () => undefined;
@@ -71,4 +71,17 @@ test('a clock that is set back is noticed, too', () => {
 test('who stopped listening is not called, and nobody looks any more', () => {
   stop();
   expect(jest.getTimerCount()).toBe(0);
+});
+
+test('after a reset, a listener that was never removed does not keep new listeners on its interval', () => {
+  stop();
+  jest.useRealTimers();
+  const stopLeftover = onWake(() => (woken += 100));
+  resetWake();
+  jest.useFakeTimers();
+  stop = onWake(() => (woken += 1));
+  stopLeftover();
+  interfaces.mockReturnValue(hosts('10.0.0.7'));
+  jest.advanceTimersByTime(2_000);
+  expect(woken).toBe(1);
 });

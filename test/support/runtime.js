@@ -1,7 +1,7 @@
 /**
  * Jest's module loader, which keeps the modules of `src` and of packages from one test file to the next. To load and
  * warm them up again took each of 300 files a third of a second. Test files and what they import from `test` are new
- * each time.
+ * each time. Module state that one file could leave to the next belongs in reset.ts.
  */
 import { sep } from 'node:path';
 import Runtime from 'jest-runtime';

@@ -51,10 +51,10 @@ export async function connectPeer(
   );
 }
 
-/** When many join, there are hundreds of dials a second. */
+/** Cached, because many joining peers cause hundreds of dials a second. Fake timers can set the clock back. */
 function ownHosts(): readonly string[] {
   const nowMs = performance.now();
-  if (nowMs - askedMs > HOSTS_MS) [hosts, askedMs] = [localHosts(), nowMs];
+  if (Math.abs(nowMs - askedMs) > HOSTS_MS) [hosts, askedMs] = [localHosts(), nowMs];
   return hosts;
 }
 

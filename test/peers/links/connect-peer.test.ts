@@ -42,5 +42,8 @@ test('however many peers are dialled at once, the system lists its networks once
   clock.mockReturnValue(1e9 + 6_000);
   await dial();
   expect(asked).toHaveBeenCalledTimes(2);
+  clock.mockReturnValue(0);
+  await dial();
+  expect(asked).toHaveBeenCalledTimes(3);
   jest.restoreAllMocks();
 });
