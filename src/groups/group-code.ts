@@ -1,4 +1,4 @@
-/** What only a group that runs needs. It is loaded with the first one. */
+/** The code-splitting entry for groups: loaded on demand, when the first group opens. */
 export { copyGroup } from './bring-along.ts';
 export { GroupHandle } from './group-handle.ts';
 export { runGroup } from './group-shell.ts';

@@ -395,7 +395,7 @@ export class GroupCore {
     const members = [...this.#members.members.values()].filter(({ isIn }) => isIn);
     if (this.#rules === 1 || members.length > MAX_TELLERS) return;
     const summary = this.#log.summary();
-    // A neighbour reads it in a `have`, which needs no signature and bothers nobody else. Its other devices would not.
+    // An author who is a neighbour takes an unsigned `have` as a receipt. Its other devices need the signed broadcast.
     const isNear = (author: PeerId): boolean => {
       const { person } = members.find(({ device }) => device === author) ?? {};
       const isAlone = members.filter((member) => member.person === person).length === 1;
@@ -546,7 +546,7 @@ export class GroupCore {
     if (name !== undefined) this.keepers.run((keeping) => keeping.changed(SHARED + name));
   }
 
-  /** We are about to hear this. It changes nothing. */
+  /** Pre-verifies the signature of a broadcast that {@link heard} gets next. Changes no state. */
   async foresee(mark: GossipMark, sealed: Uint8Array): Promise<void> {
     const bytes = this.#ring.open(mark, sealed);
     if (bytes !== undefined) await foresee(this.#contexts[0]!, bytes);
@@ -560,7 +560,7 @@ export class GroupCore {
     return bytes !== undefined && (mark === 'said' ? this.#heardSaid(bytes) : this.#now.heard(bytes, this.nowMs));
   }
 
-  /** Messages that came together are read like a difference. @returns for each whether it may travel on */
+  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */
   heardRun(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
     const opened = run.map((sealed) => {
       const bytes = sealed && this.#ring.open('said', sealed);

@@ -236,7 +236,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return travels;
   }
 
-  /** Of a run of messages, only the last signature is needed. */
+  /** Pre-verifies every ephemeral message, and the last stored message of each run: it proves the hash chain. */
   foresee(all: readonly Heard[]): Promise<unknown> {
     const checks = all.flatMap(({ mark, payload }, i) => {
       const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
@@ -246,7 +246,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return Promise.all(checks);
   }
 
-  /** Messages that follow each other are one event, and need one check of a signature. */
+  /** Consecutive stored messages of a frame are one event and one commit. */
   heardAll(all: readonly Heard[]): readonly boolean[] {
     const verdicts: boolean[] = [];
     while (verdicts.length < all.length) {
@@ -324,7 +324,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     }
   }
 
-  /** Only the last value of each key. So messages that come with the rest of their block never lie alone on disk. */
+  /** Coalesces an event's writes: the last value of each key, and no delete of a key that was never stored. */
   #toWrite(saves: Outcome['saves']): readonly Saved[] {
     const changes: Saved[] = [];
     for (const [key, value] of saves.length > 1 ? new Map(saves) : saves)

@@ -122,7 +122,7 @@ export class KeptMessages {
   }
 }
 
-/** Field by field where possible: a spread with one more field takes ten times as long. */
+/** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
 function seen(given: Entry, seenAt: number): Entry {
   if (given.changes !== undefined || given.isLater === true || given.size !== undefined) return { ...given, seenAt };
   const { author, number, at, order, data, link, signed } = given;

@@ -13,7 +13,7 @@ import type { GroupShell, GroupShellPort } from './group-shell.ts';
 import { OpenGroups } from './open-groups.ts';
 import type { AnyHandle } from './open-groups.ts';
 
-/** An app without groups never loads it. */
+/** Load this before changing anything, since a page's host may be unreachable. */
 const load = /* @__PURE__ */ lazily(() => import('./group-code.ts'));
 type Code = Awaited<ReturnType<typeof load>>;
 
@@ -81,6 +81,7 @@ export class RunningGroups {
    * along: the same line of code may have made it before the link was there.
    */
   async replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
+    await load();
     if (this.#directory.groups.has(name)) await this.#port.leaves(name);
     return this.#replace(name, group, keep);
   }
@@ -141,9 +142,10 @@ export class RunningGroups {
   }
 
   async #start(name: string, keep: Keep): Promise<AnyHandle> {
+    const code = await load();
     if (!this.#directory.groups.has(name))
       await this.#directory.save(name, { creator: this.#port.our, secret: this.#port.newSecret(), rules: RULES });
-    return this.#follow(this.#handle(name, await load()), keep);
+    return this.#follow(this.#handle(name, code), keep);
   }
 
   #handle(name: string, { GroupHandle }: Code): AnyHandle {

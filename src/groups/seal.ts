@@ -69,13 +69,13 @@ export function isGenuine(contexts: readonly Uint8Array[], bytes: Uint8Array): b
   return contexts.some((context) => primitives().ed25519Verify(author, concat([context, body]), signature));
 }
 
-/** Makes {@link isGenuine} fast for these bytes, in a browser. */
+/** Pre-verifies signed bytes with WebCrypto, so that {@link isGenuine} finds the result cached. For browsers. */
 export async function foresee(context: Uint8Array, bytes: Uint8Array): Promise<void> {
   const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
   await primitives().ed25519Foresee?.(author, concat([context, bytes.subarray(BODY_AT)]), signature);
 }
 
-/** The last author. Its messages share one string, whose hash the maps then know. */
+/** Interns the last author's id: its messages share one string, which maps then hash only once. */
 let lastAuthor = { key: new Uint8Array(AUTHOR_BYTES), id: '0'.repeat(2 * AUTHOR_BYTES) };
 
 export function authorOf(bytes: Uint8Array): PeerId {

@@ -1,8 +1,8 @@
-/** What every start needs of backups. The rest is loaded when somebody makes or opens one. */
+/** The time of the last backup, which every start reads. The rest of the backup code is loaded on demand. */
 import { dataIn } from '../marks/payload.ts';
 import type { NodeOnDisk } from './backup-content.ts';
 
-/** Where the time of the last one is saved. */
+/** The store's meta key for that time, in ms since 1970. */
 export const LAST = 'backed-up';
 
 /** When the device made its last backup. */
