@@ -4,15 +4,14 @@
  */
 import type { PeerId } from '../ids.ts';
 import { tipOf } from '../keep/tip.ts';
-import { MAX_LETTER_BYTES } from '../keep/wire.ts';
 import type { Post, Put } from '../keep/wire.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
 import { mix32 } from '../random.ts';
+import type { Keeper } from './group.ts';
 import { Keeping } from './keeping.ts';
-import { sealLetter } from './letters.ts';
+import { KeyMail } from './key-mail.ts';
 import type { News } from './news.ts';
 import type { Membership } from './membership.ts';
-import { authorOf, SECRET_BYTES } from './seal.ts';
 import type { Keyring } from './seal.ts';
 import type { Progress } from './shelf.ts';
 import type { Replica, Sync } from './sync.ts';
@@ -34,15 +33,6 @@ export type KeeperWish =
     }
   | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put }
   | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
-
-/** Letters about one change, and the keepers that have them. */
-interface Mail {
-  readonly atMs: number;
-  readonly letters: readonly (readonly [to: PeerId, bytes: Uint8Array])[];
-  readonly at: readonly PeerId[];
-  /** The shelves that the group had before. Whoever is no friend of a keeper has to name one. */
-  readonly shelves?: readonly (readonly [keeper: PeerId, shelf: string])[];
-}
 
 export interface GroupKeepersPort {
   readonly our: PeerId;
@@ -68,12 +58,6 @@ export interface GroupKeepersPort {
 const FIRST = ['roll', 'more'];
 /** Where a member saves its place in each chain. `null`: it has to read everything again. */
 const PLACES = 'keeper/';
-/** Where a member saves the letters that some keeper may lack yet. */
-const MAIL = 'keeper-mail';
-/** Changes that we write letters about: more than happen in a month (our choice). */
-const MAX_MAIL = 8;
-/** As long as keepers keep letters. */
-const MAIL_MS: number = 30 * 24 * 60 * 60 * 1000;
 /** In place of a keeper, for a number that all members can make. */
 const NOBODY = '0'.repeat(64) as PeerId;
 /** Friends whom we ask to keep for the group (our choice). */
@@ -86,6 +70,8 @@ const REASONS = {
   lost: 'no longer has everything that this device put there. It gets it again',
   changed: 'gave something else than members put there. This device reads it again later',
 } as const;
+const TOO_LARGE =
+  'the new key of this group needs a statement that is too large for keepers. Members get it when they are online together';
 
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
@@ -95,18 +81,17 @@ export class GroupKeepers {
   isAsking = false;
   /** Whether something is on its way that members who are online keep. */
   isReading = false;
-  #mail: readonly Mail[];
+  readonly #mail: KeyMail;
+  /** The keepers and the secrets, as they were when the mail last noted their shelves. */
+  #shelves = '';
   /** What the app knows. */
   #told = '[]';
   /** Where friends of others are, as we last said it. */
   readonly #found = new Map<PeerId, string>();
-  /** The last shelf at each keeper where we saw something, or that the group had when we started. */
-  readonly #lastShelves = new Map<PeerId, string>();
 
   /** @param saved what the group has on disk */
   constructor(port: GroupKeepersPort, saved: ReadonlyMap<string, unknown>) {
     this.#port = port;
-    this.#mail = (saved.get(MAIL) as readonly Mail[] | undefined) ?? [];
     const { ring } = port;
     const wish = (one: KeeperWish): void => void port.outcome().wishes.push(one);
     const save = (key: string, place: Progress | null | undefined): void =>
@@ -114,6 +99,19 @@ export class GroupKeepers {
     const keys = [...saved.keys()].filter((key) => key.startsWith(PLACES));
     const places = keys.map(
       (key) => [key.slice(PLACES.length), (saved.get(key) as Progress | null) ?? undefined] as const,
+    );
+    this.#mail = new KeyMail(
+      {
+        our: port.our,
+        members: port.members,
+        ring,
+        now: () => port.now(),
+        save: (key, value) => void port.outcome().saves.push([key, value]),
+        post: (keeper, post) => wish({ type: 'post', keeper, post }),
+        tooLarge: () => port.outcome().news.push({ type: 'event', event: { name: 'too-large', reason: TOO_LARGE } }),
+      },
+      saved,
+      keys.length > 0,
     );
     this.#keeping = new Keeping(
       {
@@ -149,7 +147,7 @@ export class GroupKeepers {
 
   /** Whether some keeper has everything that we have, and we have read what is there. */
   get hasAll(): boolean {
-    return [...this.#keeping.keepers.values()].some(Boolean);
+    return this.#keepers.some(({ hasAll }) => hasAll);
   }
 
   add(name: string, replica: Replica): void {
@@ -175,27 +173,26 @@ export class GroupKeepers {
   run(act: (keeping: Keeping) => void): void {
     act(this.#keeping);
     this.isReading = this.#keeping.isReading;
-    const keepers = [...this.#keeping.keepers].map(([id, hasAll]) => ({ id, hasAll }));
+    const ids = [...this.#keeping.keepers.keys()];
+    const shelves = `${ids.join()} ${this.#port.members.secrets.join()}`;
+    if (shelves !== this.#shelves) for (const id of ids) this.#mail.noteShelf(id, true);
+    this.#shelves = shelves;
+    this.#mail.look({ keeping: ids, answering: this.#keeping.answering, isClosed: this.#keeping.isClosed });
+    const keepers = this.#keepers;
     const told = JSON.stringify(keepers);
-    const ids = keepers.map(({ id }) => id);
-    if (told !== this.#told) {
-      this.#port.outcome().news.push({ type: 'keepers', keepers });
-      for (const id of ids) this.#lastShelves.set(id, this.#port.ring.shelf(id)?.id ?? '');
-    }
+    if (told !== this.#told) this.#port.outcome().news.push({ type: 'keepers', keepers });
     this.#told = told;
-    if (this.#mail.length > 0) this.#post(ids);
     if (this.#port.told.hasNews) this.#port.told.tell(ids.filter((id) => this.#friends.includes(id)));
   }
 
-  /**
-   * Writes the group's secrets to each device that is in, with the statements that name them. Members who are away find
-   * the next shelf by it.
-   * @param only the one device that lacks them
-   */
-  writeSecrets(only?: PeerId): void {
-    const { ring, members } = this.#port;
-    const { secrets, keyPapers } = members;
-    if (secrets.length > 0) this.#write([...ring.secrets(secrets), ...keyPapers], only);
+  /** A keeper does not have everything before it has our letters: without them, nobody finds the new shelf. */
+  get #keepers(): readonly Keeper[] {
+    return [...this.#keeping.keepers].map(([id, hasAll]) => ({ id, hasAll: hasAll && !this.#mail.isWaiting(id) }));
+  }
+
+  /** Call it after this device has made a secret. Members who are away find the next shelf by its letters. */
+  writeSecrets(): void {
+    this.#mail.writeSecrets();
   }
 
   /**
@@ -203,30 +200,14 @@ export class GroupKeepers {
    * no longer look at the one that we know.
    */
   askForSecrets(): void {
-    this.#write(this.#port.members.ourPapers);
+    this.#mail.askForSecrets();
   }
 
-  /** @param letter its content. Without secrets, a member sent it to ask for them */
+  /** @param letter its content, once that is merged */
   answer(letter: readonly Uint8Array[]): void {
-    const profile = letter.at(-1);
-    if (profile !== undefined && letter.every(({ length }) => length !== SECRET_BYTES))
-      this.writeSecrets(authorOf(profile));
-  }
-
-  #write(content: readonly Uint8Array[], only?: PeerId): void {
-    const { our, members, now } = this.#port;
-    const nowMs = now();
-    const bytes = encodePayload(content);
-    const letters = [...members.members.values()].flatMap(({ device, isIn }) => {
-      const isFor = isIn && device !== our && (only === undefined || device === only);
-      const key = isFor ? members.letterKey(device) : undefined;
-      const letter = key && sealLetter(key, bytes);
-      return letter !== undefined && letter.length <= MAX_LETTER_BYTES ? [[device, letter] as const] : [];
-    });
-    const recent = this.#mail.filter(({ atMs }) => atMs + MAIL_MS > nowMs);
-    // Until somebody begins the new shelf, an old one is all that the keeper knows of the group.
-    const shelves = [...new Map([...this.#lastShelves, ...recent.flatMap((mail) => mail.shelves ?? [])])];
-    if (letters.length > 0) this.#save([...recent, { atMs: nowMs, letters, at: [], shelves }].slice(-MAX_MAIL));
+    this.#mail.answer(letter);
+    // Our user may close the app before the next tick.
+    this.run(() => undefined);
   }
 
   /** A friend says where it can be dialled, so that other members find it. */
@@ -234,33 +215,9 @@ export class GroupKeepers {
     this.#port.told.introduced(keeper, addresses);
   }
 
-  /** A keeper was gone before it got a letter. */
+  /** A keeper refused a letter, or was gone before it got one. */
   returned(keeper: PeerId): void {
-    this.#save(this.#mail.map((mail) => ({ ...mail, at: mail.at.filter((one) => one !== keeper) })));
-  }
-
-  #post(keepers: readonly PeerId[]): void {
-    const { ring, outcome } = this.#port;
-    let isNew = false;
-    const mail = this.#mail.map((one) => {
-      const shelves = new Map(one.shelves);
-      // On the new shelf there may be nothing yet.
-      const reached = new Set([...keepers, ...this.#keeping.answering.filter((keeper) => shelves.has(keeper))]);
-      const next = [...reached].filter((keeper) => !one.at.includes(keeper));
-      isNew ||= next.length > 0;
-      for (const keeper of next) {
-        const shelf = shelves.get(keeper) ?? ring.shelf(keeper)?.id ?? '';
-        for (const [to, bytes] of one.letters)
-          outcome().wishes.push({ type: 'post', keeper, post: { to, bytes, shelf } });
-      }
-      return { ...one, at: [...one.at, ...next] };
-    });
-    if (isNew) this.#save(mail);
-  }
-
-  #save(mail: readonly Mail[]): void {
-    this.#mail = mail;
-    this.#port.outcome().saves.push([MAIL, mail]);
+    this.#mail.returned(keeper);
   }
 
   /** @param friends the peers that our user added */
@@ -306,7 +263,7 @@ export class GroupKeepers {
       const text = addresses.join();
       if (this.#found.get(keeper) !== text) outcome().wishes.push({ type: 'find', keeper, addresses });
       this.#found.set(keeper, text);
-      if (!this.#lastShelves.has(keeper)) this.#lastShelves.set(keeper, this.#port.ring.shelf(keeper)?.id ?? '');
+      this.#mail.noteShelf(keeper, false);
       return keeper;
     });
   }

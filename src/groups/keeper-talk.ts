@@ -15,7 +15,7 @@ export interface KeeperTalkPort {
   said(run: (keeping: Keeping, nowMs: number) => void): void;
   /** A friend says where it can be dialled. */
   introduced(keeper: PeerId, addresses: unknown): void;
-  /** A keeper was gone before it got a letter. */
+  /** A keeper refused a letter, or was gone before it got one. */
   returned(keeper: PeerId): void;
 }
 
@@ -40,7 +40,7 @@ export class KeeperTalk {
     if (wish.type === 'find') return keepers.find(keeper, wish.addresses);
     if (wish.type === 'post')
       return keepers.post(keeper, wish.post, (refused) => {
-        if (refused === 'unreachable') returned(keeper);
+        if (refused !== undefined) returned(keeper);
       });
     const shelf = wish.type === 'put' ? wish.put.shelf : wish.shelf;
     if (wish.type === 'follow') return this.#follow(keeper, shelf, wish.isInside);

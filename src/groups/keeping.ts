@@ -149,6 +149,11 @@ export class Keeping {
     return shelves.flatMap(({ keeper, isInside, isOld, states }) => (isInside || isOld || !states ? [] : keeper));
   }
 
+  /** Whether a member has closed a shelf that we take for the current one. Then it has a secret that we lack. */
+  get isClosed(): boolean {
+    return [...this.#shelves.values()].some(({ isClosed, isOld, isInside }) => isClosed && !isOld && !isInside);
+  }
+
   /** Whether something is on its way that members who are online keep for us, or this device itself. */
   get isReading(): boolean {
     return [...this.#shelves.values()].some((shelf) => {

@@ -8,6 +8,8 @@ import { primitives } from '../crypto/index.ts';
 
 /** Bytes of a key for letters, public or secret. */
 export const LETTER_KEY_BYTES = 32;
+/** What sealing adds to the content: the key and the tag. */
+export const LETTER_OVERHEAD_BYTES: number = LETTER_KEY_BYTES + 16;
 /** Each letter has a key of its own, so all can have the same nonce. */
 const NONCE = new Uint8Array(12);
 const TAG: Uint8Array = new TextEncoder().encode('hearsay/1 letter\0');

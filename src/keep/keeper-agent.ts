@@ -8,6 +8,7 @@ import type { Agent, Bowl, Effect } from '../agent.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
+import { keepNewest } from '../keep-newest.ts';
 import { Letters } from './letters.ts';
 import type { LetterLimits, WaitingLetter } from './letters.ts';
 import { Shelves } from './shelves.ts';
@@ -50,7 +51,7 @@ export const SHELF_LIMITS: ShelfLimits = Object.freeze({
   replacedMs: DAY_MS,
 });
 /** At most 16 MiB, and mostly a tenth of that. */
-const LETTER_LIMITS: LetterLimits = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096, keptMs: MONTH_MS };
+const LETTER_LIMITS: LetterLimits = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096 };
 
 const ID = /^[0-9a-f]{32}$/;
 const id = z.string().check(z.regex(ID));
@@ -100,6 +101,8 @@ class Keeper {
   #letters = new Letters(LETTER_LIMITS);
   /** The paths of the shelves that somebody follows, once for each who does. */
   readonly #followed: string[] = [];
+  /** Devices that took a letter. They may answer it, although the only shelf that they can name has expired. */
+  readonly #readers = new Set<PeerId>();
 
   constructor(port: KeeperPort) {
     this.#port = port;
@@ -126,7 +129,7 @@ class Keeper {
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
     // Some follow a shelf for longer than a month.
     const used = this.#followed.flatMap((path) => this.#shelves.use(path.slice('/shelf/'.length), now));
-    await this.#write([...used, ...this.#shelves.tidy(now), ...this.#letters.tidy(now)]);
+    await this.#write([...used, ...this.#shelves.tidy(now)]);
     return [wait('/tidy', DAY_MS)];
   }
 
@@ -147,9 +150,12 @@ class Keeper {
         const given = post.safeParse(data).data;
         return given === undefined ? refuse('bad-form') : this.#post(given, bowl);
       }
-      default:
-        await this.#write(this.#letters.take(bowl.src, numbers.safeParse(data).data ?? []));
+      default: {
+        const taken = this.#letters.take(bowl.src, numbers.safeParse(data).data ?? []);
+        if (taken.length > 0) keepNewest(this.#readers.add(bowl.src), LETTER_LIMITS.maxLetters);
+        await this.#write(taken);
         return [];
+      }
     }
   }
 
@@ -185,7 +191,7 @@ class Keeper {
   }
 
   async #post({ to, bytes, shelf }: Post, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
-    if (!this.#port.isFriend(src) && !this.#shelves.has(shelf)) return refuse('forbidden');
+    if (!this.#port.isFriend(src) && !this.#shelves.has(shelf) && !this.#readers.has(src)) return refuse('forbidden');
     const { letter, changes } = this.#letters.post(src, to, bytes, now);
     await this.#write(changes);
     return fact([`/letters/${to}`], 'letter', received(letter));

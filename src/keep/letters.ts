@@ -1,8 +1,9 @@
 /**
  * Letters that wait at a keeper: a few bytes for one device, which takes them out. Pure.
  *
- * Whoever has too many letters here loses the oldest ones. At a receiver, that is the writer with the most letters, so
- * nobody can push out those of others.
+ * Letters do not expire, since a device may return after years. Counts bound them: the writer with the most letters
+ * loses the oldest one, so nobody can push out those of others. It is one for the receiver who has most of that
+ * writer's, so each device keeps its newest.
  */
 import type { PeerId } from '../ids.ts';
 import type { Change } from './shelves.ts';
@@ -14,7 +15,6 @@ export interface LetterLimits {
   readonly maxWaiting: number;
   /** In all. */
   readonly maxLetters: number;
-  readonly keptMs: number;
 }
 
 export interface WaitingLetter {
@@ -57,10 +57,10 @@ export class Letters {
     this.#letters.set(letter.number, letter);
     const changes: Change[] = [{ key: `letter/${letter.number}`, value: letter }];
     const written = [...this.#letters.values()].filter((one) => one.by === by);
-    if (written.length > maxWritten) changes.push(this.#drop(written[0]!));
+    if (written.length > maxWritten) changes.push(this.#drop(surplus(written)));
     const waiting = this.for(to);
-    if (waiting.length > maxWaiting) changes.push(this.#drop(oldestOfMost(waiting)));
-    if (this.#letters.size > maxLetters) changes.push(this.#drop(oldestOfMost([...this.#letters.values()])));
+    if (waiting.length > maxWaiting) changes.push(this.#drop(surplus(waiting)));
+    if (this.#letters.size > maxLetters) changes.push(this.#drop(surplus([...this.#letters.values()])));
     return { letter, changes };
   }
 
@@ -70,21 +70,22 @@ export class Letters {
     return taken.map((letter) => this.#drop(letter));
   }
 
-  tidy(nowMs: number): readonly Change[] {
-    const old = [...this.#letters.values()].filter(({ atMs }) => atMs + this.#limits.keptMs < nowMs);
-    return old.map((letter) => this.#drop(letter));
-  }
-
   #drop({ number }: WaitingLetter): Change {
     this.#letters.delete(number);
     return { key: `letter/${number}`, value: undefined };
   }
 }
 
-/** The oldest letter of the writer who has most of these. */
-function oldestOfMost(letters: readonly WaitingLetter[]): WaitingLetter {
+/** The letter that goes first, of these. */
+function surplus(letters: readonly WaitingLetter[]): WaitingLetter {
+  return ofMost(ofMost(letters, 'by'), 'to')[0]!;
+}
+
+/** The letters of the writer, or the receiver, who has most of these. */
+function ofMost(letters: readonly WaitingLetter[], role: 'by' | 'to'): readonly WaitingLetter[] {
   const counts = new Map<PeerId, number>();
-  for (const { by } of letters) counts.set(by, (counts.get(by) ?? 0) + 1);
+  for (const letter of letters) counts.set(letter[role], (counts.get(letter[role]) ?? 0) + 1);
   const most = Math.max(...counts.values());
-  return letters.find(({ by }) => counts.get(by) === most)!;
+  const first = letters.find((letter) => counts.get(letter[role]) === most)!;
+  return letters.filter((letter) => letter[role] === first[role]);
 }

@@ -3,6 +3,7 @@ import type { GroupCore } from '../../src/groups/group-core.ts';
 import type { KeeperWish } from '../../src/groups/group-keepers.ts';
 import type { Keeping } from '../../src/groups/keeping.ts';
 import type { PeerId } from '../../src/ids.ts';
+import { MAX_LETTER_BYTES } from '../../src/keep/wire.ts';
 import { tipOf } from '../../src/keep/tip.ts';
 import { KeeperCircle as KeeperCircle, HonestKeeper } from '../../src/sim/keepers/circle.ts';
 import type { Codec } from '../../src/sim/keepers/circle.ts';
@@ -45,7 +46,8 @@ export class Cat {
       said((keeping) => keeping.told(wish.shelf, this.#shelves.state(wish.shelf), nowMs));
     } else if (wish.type === 'close') this.#shelves.close(wish.shelf);
     else if (wish.type === 'post') {
-      if (isFriend || this.#begun.has(wish.post.shelf)) this.letters.push(wish.post);
+      const isAllowed = isFriend || this.#begun.has(wish.post.shelf);
+      if (isAllowed && wish.post.bytes.length <= MAX_LETTER_BYTES) this.letters.push(wish.post);
     } else if (wish.type === 'ask')
       said((keeping) =>
         keeping.summarized(wish.shelf, wish.chain, this.#shelves.summary(wish.shelf, wish.chain), nowMs),

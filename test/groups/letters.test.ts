@@ -87,7 +87,8 @@ test('once a month a member makes a new secret, which reaches those who are away
   circle.nowMs += 32 * DAY_MS;
   cat.visit(ann, (core) => core.tick());
   cat.visit(ann, (core) => core.say({ data: 'two' }));
-  expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id]);
+  // After a month without a keeper, Ann also asks whether she has missed a secret.
+  expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id, bob.identity.id]);
   cat.visit(bob, (core) => core.tick());
   cat.visit(bob, (core) => core.say({ data: 'three' }));
   cat.visit(ann);
@@ -114,7 +115,8 @@ test('a member who is no friend of the keeper can make a new secret, too, and it
   circle.nowMs += 32 * DAY_MS;
   cat.visit(bob, (core) => core.tick());
   cat.visit(bob, (core) => core.say({ data: 'two' }));
-  expect(cat.letters.map(({ to }) => to)).toEqual([ann.identity.id]);
+  // His request after a month without a keeper, and his secret.
+  expect(cat.letters.map(({ to }) => to)).toEqual([ann.identity.id, ann.identity.id]);
   cat.visit(ann, (core) => core.say({ data: 'three' }));
   cat.visit(bob);
   cat.visit(ann);
@@ -172,4 +174,50 @@ test('whoever leaves says so at the keeper, since nobody else may be online', ()
     cat.visit(member);
     expect(member.people.filter(({ isIn }) => isIn).map(({ name }) => name)).toEqual(['Ann', 'Bob']);
   }
+});
+
+test('a member whose letter was lost finds the shelf closed, asks, and gets the secret', () => {
+  const { circle, cat, members } = apart('Ann', 'Bob', 'Mal');
+  const [ann, bob, mal] = members as [Member, Member, Member];
+  for (const member of members) cat.visit(member, (core) => core.say({ data: 'hello' }));
+  cat.visit(ann, (core) => core.remove([mal.identity.id]));
+  cat.visit(ann, (core) => core.say({ data: 'without Mal' }));
+  cat.letters.length = 0;
+  for (const member of [bob, mal])
+    cat.visit(member, (core) => {
+      core.nowMs = circle.nowMs += 5_000;
+      core.tick();
+    });
+  expect(cat.letters.filter(({ to }) => to === ann.identity.id)).toHaveLength(2);
+  for (const member of [ann, bob, mal]) cat.visit(member);
+  expect([bob, mal].map(({ texts }) => texts.includes('without Mal'))).toEqual([true, false]);
+});
+
+test('statements that fill more than one letter arrive in several, and their reader does not answer them', () => {
+  const { circle, cat, members } = apart('Ann', 'Bob');
+  const [ann, bob] = members as [Member, Member];
+  cat.visit(bob, (core) => core.say({ data: 'hello' }));
+  ann.connect();
+  // Each device has let in the next one, so the last one needs a long chain of statements.
+  let last = ann;
+  for (let i = 0; i < 12; i += 1) {
+    const next = new Member(circle, 'Guest', ann.creator);
+    last.act((core) => core.letIn(next.identity.id, false, 'G'.repeat(60)));
+    circle.members.push(next);
+    next.connect();
+    circle.pass(5_000);
+    last.disconnect();
+    last = next;
+  }
+  const own = circle.join('Guest', last);
+  circle.pass(5_000);
+  for (const member of [last, own]) member.disconnect();
+  cat.visit(last, (core) => core.remove([own.identity.id]));
+  cat.visit(last, (core) => core.say({ data: 'from far below' }));
+  const { length } = cat.letters;
+  expect(cat.letters.filter(({ to }) => to === bob.identity.id).length).toBeGreaterThan(1);
+  cat.visit(bob);
+  expect(cat.letters).toHaveLength(length);
+  for (const member of [last, bob]) cat.visit(member);
+  expect(bob.texts).toContain('from far below');
 });

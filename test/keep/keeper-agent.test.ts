@@ -244,3 +244,16 @@ test('a letter waits for its receiver alone, who takes it out', async () => {
   expect(await later.watch(`/letters/${STRANGER}`, STRANGER)).toEqual([]);
   expect(await later.watch(`/letters/${FRIEND}`)).toHaveLength(1);
 });
+
+test('a letter waits for years, and its receiver may answer it without knowing a shelf', async () => {
+  const { keeper } = await Keeper.open(await place());
+  const answer = { to: FRIEND, bytes: Uint8Array.of(2), shelf: SHELF };
+  await keeper.poke('post', { to: STRANGER, bytes: Uint8Array.of(1), shelf: '' });
+  keeper.nowMs += 1_000 * DAY_MS;
+  await keeper.tidy();
+  await keeper.poke('took', [7], STRANGER);
+  expect(await keeper.poke('post', answer, STRANGER)).toBe('forbidden');
+  const [letter] = (await keeper.watch(`/letters/${STRANGER}`, STRANGER)) as [Letter];
+  await keeper.poke('took', [letter.number], STRANGER);
+  expect(await keeper.poke('post', answer, STRANGER)).toBeUndefined();
+});

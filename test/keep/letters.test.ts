@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../src/ids.ts';
 import { Letters } from '../../src/keep/letters.ts';
 
-const LIMITS = { maxWritten: 5, maxWaiting: 4, maxLetters: 8, keptMs: 1_000 };
+const LIMITS = { maxWritten: 5, maxWaiting: 4, maxLetters: 8 };
 const [ANN, BOB, CAT, MALLORY] = ['a', 'b', 'c', 'e'].map((digit) => digit.repeat(64)) as [
   PeerId,
   PeerId,
@@ -26,11 +26,15 @@ test('whoever writes too many letters to many loses the oldest ones', () => {
   expect([BOB, CAT, ANN].flatMap((to) => textsFor(letters, to)).sort((a, b) => a - b)).toEqual([1, 15, 16, 17, 18, 19]);
 });
 
-test('letters go after their time, and numbers never come again', () => {
-  const letters = new Letters(LIMITS);
-  const { letter } = letters.post(ANN, BOB, Uint8Array.of(1), 1_000);
-  expect(letters.tidy(2_000)).toEqual([]);
-  expect(letters.tidy(2_001)).toEqual([{ key: `letter/${letter.number}`, value: undefined }]);
+test('a writer with too many letters keeps the only one for a device, however old it is', () => {
+  const letters = new Letters({ ...LIMITS, maxWaiting: 8 });
+  letters.post(ANN, CAT, Uint8Array.of(1), 1);
+  for (let i = 10; i < 20; i += 1) letters.post(ANN, BOB, Uint8Array.of(i), i);
+  expect([CAT, BOB].map((to) => textsFor(letters, to))).toEqual([[1], [16, 17, 18, 19]]);
+});
+
+test('the numbers of letters never come again, also after a restart with none', () => {
+  const { letter } = new Letters(LIMITS).post(ANN, BOB, Uint8Array.of(1), 1_000);
   const { letter: next } = new Letters(LIMITS).post(ANN, BOB, Uint8Array.of(2), 2_001);
   expect(next.number).toBeGreaterThan(letter.number);
 });
