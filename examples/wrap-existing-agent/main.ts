@@ -1,67 +1,49 @@
-/**
- * Adds gossip to an existing app, `notes`. Its code and its saved notes stay as they are, and pals now share their
- * notes.
- */
+/** Adds gossip to two apps that stay as they are: an ordinary class, `Tips`, and then an agent, `notes`. */
 import { join } from 'node:path';
-import { createNode, defineMarks, withGossip } from 'hearsay';
-import type { Agent, App } from 'hearsay';
-import { filter, firstValueFrom } from 'rxjs';
+import { createNode, withGossip } from 'hearsay';
+import type { HearsayNode, ObjectApp } from 'hearsay';
+import { firstValueFrom } from 'rxjs';
 import * as z from 'zod';
 import { inScratchDir } from '../scratch-dir.ts';
-import { notes } from './notes.ts';
-import type { Note } from './notes.ts';
+import { shareNotes } from './share-notes.ts';
+import { Tips } from './tips.ts';
 
-const marks = defineMarks({ note: z.object({ by: z.string(), text: z.string() }) });
+const methods = { add: z.object({ film: z.string() }) };
 
-/** Publishes each new note, and adds the notes of others as if they were pokes. */
-const sharing: Agent = {
-  ...notes,
-  onPoke: (poked, bowl) => [...notes.onPoke(poked, bowl), marks.invent('note', poked.data as Note)],
-  onAgent: (wire, sign, bowl) => {
-    const heard = marks.heard(wire, sign);
-    return heard?.mark === 'note' ? notes.onPoke(heard, bowl) : undefined;
-  },
-};
+function share(node: HearsayNode, tips: Tips): Promise<ObjectApp<typeof methods>> {
+  return node.run('tips', withGossip(tips, { methods, reset: () => tips.clear(), hops: 2 }));
+}
 
 export async function main(print: (line: string) => void): Promise<void> {
   await inScratchDir(async (dir) => {
-    await before(join(dir, 'ann'), print);
-    await after(join(dir, 'ann'), join(dir, 'bob'), print);
+    await shareTips(join(dir, 'ann'), join(dir, 'bob'), print);
+    await restart(join(dir, 'bob'), print);
   });
+  await inScratchDir((dir) => shareNotes(dir, print));
 }
 
-/** Runs the app without gossip. */
-async function before(dir: string, print: (line: string) => void): Promise<void> {
-  await using ann = await createNode({ dir });
-  const app = await ann.run('notes', notes);
-  await app.poke('note', { by: 'ann', text: 'milk' });
-  print(`without gossip, ann has: ${texts(app)}`);
-}
-
-/** Runs the wrapped app under the same name, in the same directory. */
-async function after(annDir: string, bobDir: string, print: (line: string) => void): Promise<void> {
+async function shareTips(annDir: string, bobDir: string, print: (line: string) => void): Promise<void> {
   await using ann = await createNode({ dir: annDir, listen: 'ws://127.0.0.1:0' });
   await using bob = await createNode({ dir: bobDir });
-  const atAnn = await ann.run('notes', withGossip(sharing, { marks }));
-  const atBob = await bob.run('notes', withGossip(sharing, { marks }));
-  print(`with gossip, ann still has: ${texts(atAnn)}`);
-  const noted = (app: App, text: string): Promise<unknown> =>
-    firstValueFrom(app.watch('/notes').pipe(filter(({ data }) => (data as Note).text === text)));
+  const [annsTips, bobsTips] = [new Tips(), new Tips()];
+  const [atAnn, atBob] = [await share(ann, annsTips), await share(bob, bobsTips)];
 
-  // Bob is a new subscriber, so he also gets the note from before.
-  const milk = noted(atBob, 'milk');
+  // Bob is a new subscriber, so he also gets the call from before.
+  await atAnn.call.add({ film: 'Stalker' });
+  const stalker = firstValueFrom(atBob.received$);
   await bob.pals.redeem(await ann.pals.invite());
-  await milk;
-  const eggs = noted(atBob, 'eggs');
-  await atAnn.poke('note', { by: 'ann', text: 'eggs' });
-  await eggs;
-  const bread = noted(atAnn, 'bread');
-  await atBob.poke('note', { by: 'bob', text: 'bread' });
-  await bread;
-  print(`ann has: ${texts(atAnn)}`);
-  print(`bob has: ${texts(atBob)}`);
+  await stalker;
+  const alien = firstValueFrom(atAnn.received$);
+  await atBob.call.add({ film: 'Alien' });
+  await alien;
+  print(`ann's tips: ${annsTips.list().join(', ')}`);
+  print(`bob's tips: ${bobsTips.list().join(', ')}`);
 }
 
-function texts(app: App): string {
-  return (app.peek('/notes') as readonly Note[]).map(({ by, text }) => `${text} (${by})`).join(', ');
+/** The class keeps its tips in memory only. hearsay replays the stored calls. */
+async function restart(dir: string, print: (line: string) => void): Promise<void> {
+  await using bob = await createNode({ dir });
+  const tips = new Tips();
+  await share(bob, tips);
+  print(`after a restart: ${tips.list().join(', ')}`);
 }

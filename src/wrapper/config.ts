@@ -101,6 +101,11 @@ function expectRoomToPass(change: Partial<GossipConfig>, config: GossipConfig, c
   expect(false, 'pass', rule, config.pass);
 }
 
+/** For an object whose methods take their author. @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function expectNoPass({ pass = false }: Partial<GossipConfig>): void {
+  expect(pass === false, 'pass', 'to be false with `by`, since passing hides the author', pass);
+}
+
 function mayPass({ pass, hops }: GossipConfig, code: GossipConfig): boolean {
   return pass === false || (hops >= MIN_HOPS_TO_PASS && (pass === true || code.hops >= MIN_HOPS_TO_PASS));
 }

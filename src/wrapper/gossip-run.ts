@@ -6,7 +6,7 @@ import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumo
 import { isPeerId } from '../ids.ts';
 import type { PeerId, RumorId } from '../ids.ts';
 import { RUMORS_PATH, SOURCE_PATH, isReserved } from '../marks/paths.ts';
-import { configChange } from './config.ts';
+import { configChange, expectNoPass } from './config.ts';
 import type { GossipConfig } from './config.ts';
 import { FORBIDDEN } from './core/audience.ts';
 import { GossipCore } from './core/core.ts';
@@ -225,13 +225,12 @@ export class GossipRun {
     return effects.length === 0 ? NO_EFFECTS : effects.map((effect) => hostEffect(effect, bowl));
   }
 
-  #configure(change: unknown, bowl: Bowl): Effects {
+  #configure(given: unknown, bowl: Bowl): Effects {
     if (!bowl.admin) return refuse('forbidden');
     try {
-      return this.#step(
-        { type: 'Configured', change: configChange(change, this.#code.maxHops, this.config, this.#code.given) },
-        bowl,
-      );
+      const change = configChange(given, this.#code.maxHops, this.config, this.#code.given);
+      if (this.#code.needsAuthors) expectNoPass(change);
+      return this.#step({ type: 'Configured', change }, bowl);
     } catch (error) {
       if (bowl.src === bowl.our) throw error;
       return refuse('bad-config');

@@ -1,10 +1,13 @@
 import { expect, test } from '@jest/globals';
 import { main } from '../../examples/wrap-existing-agent/main.ts';
 
-test('wrap-existing-agent: the app keeps its notes, and shares new ones', async () => {
+test('wrap-existing-agent: a class shares its tips, and an agent keeps its notes and shares new ones', async () => {
   const printed: string[] = [];
   await main((line) => printed.push(line));
   expect(printed).toEqual([
+    "ann's tips: Stalker, Alien",
+    "bob's tips: Stalker, Alien",
+    'after a restart: Stalker, Alien',
     'without gossip, ann has: milk (ann)',
     'with gossip, ann still has: milk (ann)',
     'ann has: milk (ann), eggs (ann), bread (bob)',

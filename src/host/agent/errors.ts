@@ -36,8 +36,13 @@ function textOf(thrown: unknown): string {
   }
 }
 
+const NOT_OPEN_HELP = ' Give it an `onPoke`. To share an ordinary object, give `withGossip` its `methods`.';
+
 export function refusal(name: string, reason: string): HearsayError {
+  const help = reason === 'not-open' ? NOT_OPEN_HELP : '';
   const message =
-    reason === 'no-such-agent' ? `The agent \`${name}\` is not running.` : `The agent \`${name}\` refused: ${reason}.`;
+    reason === 'no-such-agent'
+      ? `The agent \`${name}\` is not running.`
+      : `The agent \`${name}\` refused: ${reason}.${help}`;
   return new HearsayError('HEARSAY_REFUSED', { field: name, message, value: reason });
 }

@@ -27,6 +27,8 @@ export interface Code {
   readonly maxHops: number;
   /** The config that the code gives. */
   readonly given: GossipConfig;
+  /** The app relies on proven authors, so `pass` has to stay off. */
+  readonly needsAuthors: boolean;
 }
 
 /**

@@ -1,0 +1,25 @@
+/** `app.call`: one function for each shared method of a wrapped object. */
+import type { WrappedObject } from '../agent.ts';
+import { HearsayError } from '../errors.ts';
+import { copyPlain } from './copy-plain.ts';
+
+type Call = (data?: unknown) => Promise<void>;
+
+/** The functions work without `this`, so a store can take them in place of its own. */
+export function callsOf(
+  wrapped: WrappedObject,
+  app: { poke(mark: string, data: unknown): Promise<void> },
+): Readonly<Record<string, Call>> {
+  const callOf =
+    (method: string): Call =>
+    (data) => {
+      // Thrown, and not rejected, so that the outer method fails even if it ignores the promise.
+      if (wrapped.isInside())
+        throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
+          field: method,
+          message: `\`app.call.${method}\` was called from inside a shared method, so every node would publish it again at every replay. Call the object's own method there.`,
+        });
+      return app.poke(method, copyPlain(data));
+    };
+  return Object.freeze(Object.fromEntries(wrapped.methods.map((method) => [method, callOf(method)])));
+}

@@ -1,0 +1,94 @@
+/**
+ * The log of a wrapped object's calls and its latest snapshot, stored among the agent's saved values.
+ *
+ * Each call begins as a value of its own. A snapshot packs the calls that it covers into one segment, so a start reads
+ * a few large values and decodes none of them. Packed calls stay: new subscribers need them, and so does the replay
+ * after a call that sorts before the snapshot.
+ */
+import { forget, save } from '../../agent.ts';
+import type { Bowl, Effect } from '../../agent.ts';
+import { byOrder } from './call.ts';
+import type { Call } from './call.ts';
+
+const CALLS = '/object/call/';
+const SEGMENTS = '/object/segment/';
+const SNAPSHOT = '/object/snapshot';
+
+/** The state of the object after all packed calls. */
+export interface Snapshot {
+  /** The last packed call. */
+  readonly last: Pick<Call, 'count' | 'id'>;
+  /** The Lamport clock when the snapshot was taken. */
+  readonly clock: number;
+  /** Names the code that computed `state`. */
+  readonly version: string;
+  /** Encoded, so that each load gets a copy of its own. */
+  readonly state: Uint8Array;
+}
+
+interface SavedSnapshot extends Snapshot {
+  /** The number of segments, which are numbered from 0. */
+  readonly segments: number;
+}
+
+/** Reads saved values and returns effects, so it never disagrees with the disk about an event that failed. */
+export class CallLog {
+  readonly #saved: Bowl['saved'];
+  /** The ids in the first `segments` segments. Filled when a call first arrives that sorts among them. */
+  readonly #index = { ids: new Set<string>(), segments: 0 };
+
+  /** @param saved the live view of one run */
+  constructor(saved: Bowl['saved']) {
+    this.#saved = saved;
+  }
+
+  get snapshot(): Snapshot | undefined {
+    return this.#snapshot;
+  }
+
+  has(call: Call): boolean {
+    if (this.#saved.has(CALLS + call.id)) return true;
+    const snapshot = this.#snapshot;
+    if (snapshot === undefined || byOrder(call, snapshot.last) > 0) return false;
+    const index = this.#index;
+    for (; index.segments < snapshot.segments; index.segments += 1)
+      for (const { id } of this.#segment(index.segments)) index.ids.add(id);
+    return index.ids.has(call.id);
+  }
+
+  /** The calls that arrived since the last snapshot, in order. */
+  unpacked(): readonly Call[] {
+    const keys = [...this.#saved.keys()].filter((key) => key.startsWith(CALLS));
+    return keys.map((key) => this.#saved.get(key) as Call).sort(byOrder);
+  }
+
+  /** All calls, in order. */
+  all(): readonly Call[] {
+    const segments = Array.from({ length: this.#snapshot?.segments ?? 0 }, (_, number) => this.#segment(number));
+    return [...segments.flat(), ...this.unpacked()].sort(byOrder);
+  }
+
+  append(call: Call): Effect {
+    return save(CALLS + call.id, call);
+  }
+
+  /** Replaces the snapshot, and packs the calls up to its `last`, which must not sort before that of the old one. */
+  pack(snapshot: Snapshot): readonly Effect[] {
+    const covered = this.unpacked().filter((call) => byOrder(call, snapshot.last) <= 0);
+    const segments = this.#snapshot?.segments ?? 0;
+    if (covered.length === 0) return [save(SNAPSHOT, { ...snapshot, segments })];
+    return [
+      ...covered.map(({ id }) => forget(CALLS + id)),
+      save(SEGMENTS + segments, covered),
+      save(SNAPSHOT, { ...snapshot, segments: segments + 1 }),
+    ];
+  }
+
+  get #snapshot(): SavedSnapshot | undefined {
+    return this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined;
+  }
+
+  #segment(number: number): readonly Call[] {
+    return this.#saved.get(SEGMENTS + number) as readonly Call[];
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * A call of a shared method: its payload on the wire, and its place in the total order of calls.
+ *
+ * The mark is the method's name. The payload is the map `{ count, nonce, data }`, signed like that of a `signed` mark
+ * unless the caller hides with `pass`. `count` is a Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
+ */
+import type { Bowl, Mark } from '../../agent.ts';
+import { expect } from '../../errors.ts';
+import type { PeerId, RumorId } from '../../ids.ts';
+import { isBytes } from '../../is-bytes.ts';
+import { claimedAuthor, defineMarks } from '../../marks/define-marks.ts';
+import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
+import { decodePayload } from '../../marks/payload.ts';
+import { validate } from '../../marks/schema.ts';
+import type { Schema } from '../../marks/schema.ts';
+
+/** A call as the log stores it. */
+export interface Call {
+  readonly count: number;
+  readonly id: RumorId;
+  readonly method: Mark;
+  /** As it travels, so that a greeting can repeat it with its author's signature. */
+  readonly payload: Uint8Array;
+  /** The proven author. Missing from calls that were made with `pass`. */
+  readonly by?: PeerId;
+  /** It had hops left at this node, so new subscribers may get it. */
+  readonly mayTravel: boolean;
+}
+
+/** The data of a call's rumor, between the object's agent and the wrapper. */
+export interface CallMessage {
+  readonly count: number;
+  readonly payload: Uint8Array;
+  /** The method's argument, for the app's streams. */
+  readonly data?: unknown;
+}
+
+interface Body {
+  readonly count: number;
+  /** Makes two calls of equal count and argument two rumors. */
+  readonly nonce: number;
+  readonly data: unknown;
+}
+
+/** Sorts calls into the order in which every node applies them. */
+export function byOrder(a: Pick<Call, 'count' | 'id'>, b: Pick<Call, 'count' | 'id'>): number {
+  return a.count - b.count || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
+}
+
+/** The marks of a wrapped object. Nodes with and without `pass` share an object, so it reads both forms of a call. */
+export class CallCodec implements MarkCodec {
+  readonly #schemas: ReadonlyMap<Mark, Schema>;
+  readonly #signed: MarkCodec;
+  readonly #unsigned: MarkCodec;
+  readonly #needsAuthor: boolean;
+
+  /** @param needsAuthor unsigned calls are invalid */
+  constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean) {
+    const bodies = [...schemas].map(([method, schema]) => [method, bodySchema(schema)] as const);
+    this.#schemas = schemas;
+    this.#signed = defineMarks(Object.fromEntries(bodies.map(([name, schema]) => [name, { schema, signed: true }])));
+    this.#unsigned = defineMarks(Object.fromEntries(bodies));
+    this.#needsAuthor = needsAuthor;
+  }
+
+  has(mark: Mark): boolean {
+    return this.#schemas.has(mark);
+  }
+
+  /** Checks and encodes a call of ours. @throws HearsayError as {@link MarkCodec.encode} */
+  payloadOf(method: Mark, count: number, data: unknown, isSigned: boolean, bowl: Bowl): Uint8Array {
+    const nonce = bowl.random.below(2 ** 21) * 2 ** 32 + bowl.random.below(2 ** 32);
+    const marks = isSigned ? this.#signed : this.#unsigned;
+    return marks.encode(method, { count, nonce, data } satisfies Body, bowl.limits.maxPayloadBytes, bowl);
+  }
+
+  /** The agent has encoded the call with {@link payloadOf}, because it stores the same bytes. */
+  encode(mark: Mark, message: unknown): Uint8Array {
+    const { payload } = (message ?? {}) as Partial<CallMessage>;
+    expect(isBytes(payload), 'mark', 'to be published with `app.call`', mark);
+    return payload;
+  }
+
+  decode(mark: Mark, payload: Uint8Array, agent?: string): MarkVerdict {
+    const isSigned = this.#needsAuthor || claimedAuthor(payload) !== undefined;
+    const found = (isSigned ? this.#signed : this.#unsigned).decode(mark, payload, agent);
+    if (found.verdict !== 'valid') return found;
+    const { count, data } = found.data as Body;
+    // `payload` is part of a frame, which is overwritten after this call.
+    return { ...found, data: { count, data, payload: new Uint8Array(payload) } satisfies CallMessage };
+  }
+
+  /**
+   * The argument of a stored call. It is decoded anew each time, so a method may keep and change it.
+   * @throws Error if this version of the app no longer accepts the call
+   */
+  argumentOf({ method, payload, by }: Call): unknown {
+    const schema = this.#schemas.get(method);
+    const decoded = decodePayload(payload);
+    if (schema === undefined || !decoded.ok) throw new Error(`\`${method}\` is not among \`methods\`.`);
+    if (this.#needsAuthor && by === undefined) throw new Error(`This call of \`${method}\` has no author for \`by\`.`);
+    const body = (Array.isArray(decoded.value) ? decoded.value[2] : decoded.value) as Body;
+    return checked(schema, body.data);
+  }
+}
+
+function bodySchema(argument: Schema): Schema {
+  return (given): Body => {
+    const { count, nonce, data } = (given ?? {}) as Body;
+    if (!Number.isSafeInteger(count) || count < 1 || !Number.isSafeInteger(nonce)) throw new Error('not a call');
+    return { count, nonce, data: checked(argument, data) };
+  };
+}
+
+function checked(schema: Schema, data: unknown): unknown {
+  const result = validate(schema, data);
+  if (!result.ok) throw new Error(result.reason);
+  return result.value;
+}

@@ -1,0 +1,152 @@
+/**
+ * Makes an agent of any object. A poke is a call of a shared method: the agent applies it, logs it and publishes it.
+ * The agent knows nothing of its audience. It publishes and hears as every agent under `withGossip` does.
+ */
+import { fact, wait } from '../../agent.ts';
+import type { Agent, Bowl, Effect, MarkedData, Sign, WrappedObject } from '../../agent.ts';
+import { HearsayError } from '../../errors.ts';
+import type { MarkCodec } from '../../marks/define-marks.ts';
+import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
+import { rumorId } from '../../marks/rumor-bytes.ts';
+import { expectNoPass } from '../config.ts';
+import { readConfig } from '../configure.ts';
+import { CallCodec } from './call.ts';
+import type { Call, CallMessage } from './call.ts';
+import { CallLog } from './call-log.ts';
+import type { Target } from './options.ts';
+import { failure, Replica } from './replica.ts';
+import { andThen, attempt } from './steps.ts';
+import type { Step } from './steps.ts';
+
+/** The timer of a replay. Each late call sets it anew, so calls that arrive together share one replay. */
+const REPLAY_WIRE = '/object/replay';
+
+/** The run that each object belongs to. An object in two apps would mix their calls. */
+const owners = new WeakMap<object, object>();
+
+/** @returns the agent, the marks of its calls, and what `node.run` needs for `app.call` */
+export function objectAgent(target: Target): {
+  readonly agent: Agent;
+  readonly marks: MarkCodec;
+  readonly wrapped: WrappedObject;
+} {
+  const marks = new CallCodec(target.schemas, target.by);
+  let current: ObjectRun | undefined;
+  const start = (bowl: Bowl): Step<readonly Effect[]> => {
+    if (owners.has(target.object))
+      throw new HearsayError('HEARSAY_ALREADY_RUNNING', {
+        field: 'object',
+        message: `The object of \`${bowl.agent}\` already runs in another app. Close that app, or wrap another object.`,
+      });
+    owners.set(target.object, bowl.run);
+    current = new ObjectRun(target, marks, bowl);
+    return current.replica.replay(bowl);
+  };
+  /** `undefined` in a run whose start was refused. */
+  const runOf = ({ run }: Bowl): ObjectRun | undefined => (owners.get(target.object) === run ? current : undefined);
+  const agent: Agent = {
+    onInit: start,
+    onLoad: start,
+    onPoke: (command, bowl) => runOf(bowl)?.call(command, bowl),
+    onAgent: (wire, sign, bowl) => (wire === RUMORS_PATH ? runOf(bowl)?.hear(sign, bowl) : undefined),
+    onWatch: (path, bowl) => (path === SOURCE_PATH ? runOf(bowl)?.greeting(bowl) : undefined),
+    onWake: (_wire, bowl) => runOf(bowl)?.wake(bowl),
+    onFail: (_error, bowl) => runOf(bowl)?.undo(bowl),
+    onStop(run) {
+      if (owners.get(target.object) !== run) return;
+      owners.delete(target.object);
+      current?.replica.stop();
+      current = undefined;
+    },
+  };
+  const wrapped: WrappedObject = {
+    methods: [...target.methods.keys()],
+    isInside: () => current?.replica.isInside === true,
+    argumentOf: (message) => (message as CallMessage).data,
+  };
+  return { agent, marks, wrapped };
+}
+
+class ObjectRun {
+  readonly replica: Replica;
+  readonly #target: Target;
+  readonly #codec: CallCodec;
+  readonly #log: CallLog;
+  /** The last call that the object got. If its event fails, the log lacks it. */
+  #latest: Call | undefined;
+
+  constructor(target: Target, codec: CallCodec, { saved }: Bowl) {
+    this.#target = target;
+    this.#codec = codec;
+    this.#log = new CallLog(saved);
+    this.replica = new Replica(target, codec, this.#log);
+  }
+
+  /** A call of our user. All checks come before the object changes, and a method that throws publishes nothing. */
+  call({ mark: method, data }: MarkedData, bowl: Bowl): Step<readonly Effect[]> {
+    const config = readConfig(bowl);
+    // The saved config may be older than the option `by`.
+    if (this.#target.by) expectNoPass(config);
+    const [count, isSigned] = [this.replica.clock + 1, config.pass === false];
+    const payload = this.#codec.payloadOf(method, count, data, isSigned, bowl);
+    const id = rumorId(bowl.agent, method, payload);
+    const call: Call = { count, id, method, payload, ...(isSigned && { by: bowl.our }), mayTravel: config.hops > 0 };
+    const logged = this.#append(call, bowl);
+    const published = fact([SOURCE_PATH], method, { count, payload, data } satisfies CallMessage);
+    // The method decides on the state that it will see at other nodes.
+    return andThen(this.replica.isOutOfOrder ? this.replica.replay(bowl) : [], (replayed) =>
+      andThen(this.#apply(call), () => [...replayed, ...logged, published, ...this.#timer()]),
+    );
+  }
+
+  /** A call of somebody else. It is logged even if the method throws, since it may succeed in its final place. */
+  hear(sign: Sign, bowl: Bowl): Step<readonly Effect[]> {
+    if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
+    const { id, mark: method, by } = sign;
+    const { count, payload } = sign.data as CallMessage;
+    // A rumor that we hold as a proxy is not in the seen-set, and has all its hops.
+    const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
+    const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
+    if (this.#log.has(call)) return [];
+    const effects = [...this.#append(call, bowl)];
+    const applied = attempt(
+      () => this.#apply(call),
+      // Out of order, the replay has the last word.
+      (error) => void (this.replica.isOutOfOrder || effects.push(failure('call-failed', error))),
+    );
+    return andThen(applied, () => [...effects, ...this.#timer()]);
+  }
+
+  /** Every call that has hops left here, whoever made it. So a greeting does not show which unsigned calls are ours. */
+  greeting({ seen }: Bowl): readonly Effect[] {
+    return this.#log
+      .all()
+      .filter(({ id, mayTravel }) => mayTravel || (seen(id)?.hops ?? 0) > 0)
+      .map(({ method, count, payload }) => fact([], method, { count, payload } satisfies CallMessage));
+  }
+
+  wake(bowl: Bowl): Step<readonly Effect[]> {
+    return this.replica.isReplayDue ? this.replica.replay(bowl) : [];
+  }
+
+  /** After a failed event: takes back the call that the object got in it, if there was one. */
+  undo(bowl: Bowl): Step<readonly Effect[]> {
+    const latest = this.#latest;
+    this.#latest = undefined;
+    return latest === undefined || this.#log.has(latest) ? [] : this.replica.replay(bowl);
+  }
+
+  #apply(call: Call): Step {
+    this.#latest = call;
+    return this.replica.apply(call);
+  }
+
+  /** @throws HearsayError `HEARSAY_TOO_LARGE` if the log is full */
+  #append(call: Call, bowl: Bowl): readonly Effect[] {
+    return this.#target.replay ? bowl.check([this.#log.append(call)]) : [];
+  }
+
+  #timer(): readonly Effect[] {
+    return this.replica.isReplayDue ? [wait(REPLAY_WIRE, 0)] : [];
+  }
+}

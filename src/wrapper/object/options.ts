@@ -1,0 +1,96 @@
+/** The options of `withGossip` for an object that is no agent: their types, and their checks. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { expect } from '../../errors.ts';
+import type { PeerId } from '../../ids.ts';
+import { isMark } from '../../marks/names.ts';
+import { isSchema } from '../../marks/schema.ts';
+import type { InputOf, Schema } from '../../marks/schema.ts';
+
+type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);
+type AuthorIf<By> = By extends true ? [by: PeerId] : [];
+
+/** For each shared method of `T`, the schema of its one argument. With `By`, a method may also take the author. */
+export type Methods<T, By extends boolean = false> = {
+  readonly [K in keyof T]?: T[K] extends (data: infer Data, ...rest: AuthorIf<By>) => unknown ? SchemaFor<Data> : never;
+};
+
+/** `app.call`: each function resolves once the object has had the call and the call is on disk. */
+export type Calls<M> = {
+  readonly [K in keyof M]: (
+    ...data: undefined extends InputOf<M[K]> ? [data?: InputOf<M[K]>] : [data: InputOf<M[K]>]
+  ) => Promise<void>;
+};
+
+/** Lets a node start from the object's stored state, in place of all its calls. A snapshot never leaves the node. */
+export interface SnapshotOptions<State = unknown> {
+  /** Returns all shared state of the object, as plain data. */
+  save(): State;
+  /** Gives the object the state that `save` returned. `reset` has just run. */
+  load(state: State): void;
+  /** Change it when a method, a schema or the form of the state changes. The next start then replays all calls. */
+  readonly version?: string | number;
+}
+
+/** How the calls of an object are applied. */
+export interface ObjectRules<By extends boolean = boolean, State = unknown> {
+  /**
+   * Returns the object to its state before any call. With it, nodes that have the same calls have the same state: at
+   * each start, and when a call arrives that sorts before others, hearsay resets the object and replays the calls in
+   * order. Without it, calls are applied as they arrive.
+   */
+  readonly reset?: () => unknown;
+  /** Keeps starts and replays short. Needs `reset`. */
+  readonly snapshot?: SnapshotOptions<State>;
+  /**
+   * `false` for an object with a database of its own: hearsay stores no calls, replays none, and has none for new
+   * subscribers. After a crash the object may get the last calls again.
+   * @defaultValue true
+   */
+  readonly replay?: boolean;
+  /** With `true`, each method gets the proven author as its second argument. Excludes `pass`. @defaultValue false */
+  readonly by?: By;
+}
+
+/** An object with its checked options. */
+export interface Target {
+  readonly object: object;
+  readonly schemas: ReadonlyMap<string, Schema>;
+  /** Bound when the object is wrapped, because a store may later get `app.call` in their place. */
+  readonly methods: ReadonlyMap<string, (...given: readonly unknown[]) => unknown>;
+  readonly reset: (() => unknown) | undefined;
+  readonly snapshot: SnapshotOptions | undefined;
+  readonly replay: boolean;
+  readonly by: boolean;
+}
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function targetOf(object: object, given: unknown, rules: ObjectRules): Target {
+  const isMap = typeof given === 'object' && given !== null && !Array.isArray(given) && Object.keys(given).length > 0;
+  expect(isMap, 'methods', 'to give the schema of each shared method, as in { add: z.string() }', given);
+  const schemas = new Map(Object.entries(given as Readonly<Record<string, Schema>>));
+  const methods = new Map([...schemas].map(([name, schema]) => [name, methodOf(object, name, schema)]));
+  const { reset, snapshot, replay = true, by = false } = rules;
+  expect(reset === undefined || typeof reset === 'function', 'reset', 'to be a function', reset);
+  expect(typeof replay === 'boolean', 'replay', 'to be true or false', replay);
+  expect(typeof by === 'boolean', 'by', 'to be true or false', by);
+  expect(replay || reset === undefined, 'reset', 'to be left out with `replay: false`', reset);
+  if (snapshot !== undefined) expectSnapshot(snapshot, reset);
+  return { object, schemas, methods, reset, snapshot, replay, by };
+}
+
+function methodOf(object: object, name: string, schema: unknown): (...given: readonly unknown[]) => unknown {
+  const field = `methods.${name}`;
+  const method: unknown = Reflect.get(object, name);
+  expect(isMark(name), field, 'to have a name of 1 to 64 bytes that does not start with gossip-', name);
+  expect(typeof method === 'function', field, 'to name a method of the object', typeof method);
+  expect(isSchema(schema), field, 'to be a Standard Schema or a function', typeof schema);
+  return (...given): unknown => Reflect.apply(method, object, given);
+}
+
+function expectSnapshot(snapshot: SnapshotOptions, reset: unknown): void {
+  const isWhole = typeof snapshot?.save === 'function' && typeof snapshot.load === 'function';
+  expect(isWhole, 'snapshot', 'to have the functions `save` and `load`', snapshot);
+  const { version = '' } = snapshot;
+  expect(['string', 'number'].includes(typeof version), 'snapshot.version', 'to be a string or a number', version);
+  expect(reset !== undefined, 'reset', 'to be given with `snapshot`', reset);
+}
