@@ -27,6 +27,8 @@ export interface NodeOnDisk {
   readonly store: Store;
   readonly identity: Identity;
   readonly limits: NodeLimits;
+  /** Where the files of its groups lie. `undefined` if its database came without a directory. */
+  readonly dir?: string | undefined;
   /** Where others can dial it, if it runs. */
   readonly addresses?: readonly string[];
   /** Ms since 1970. */
