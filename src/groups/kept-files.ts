@@ -13,7 +13,7 @@ import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import type { KeeperLinks } from '../keep/keeper-links.ts';
 import { tipOf } from '../keep/tip.ts';
-import { PART_BYTES } from '../keep/wire.ts';
+import { FILE_CHAIN, PART_BYTES } from '../keep/wire.ts';
 import type { ShelfState } from '../keep/wire.ts';
 import type { Message } from './group.ts';
 
@@ -23,8 +23,6 @@ const KEPT_BYTES: number = 8 * 2 ** 20;
 const MAX_KEPT = 32;
 /** Files that we remember to have brought: more than four keepers have. */
 const MAX_BROUGHT = 1_000;
-/** The only chain of such a shelf. */
-const CHAIN = '0'.repeat(16);
 /** How long a keeper may take for an answer, in ms. */
 const PATIENCE_MS = 30_000;
 const NONCE_BYTES = 12;
@@ -110,7 +108,11 @@ export class KeptFiles {
     const ours = this.#port.history().flatMap(({ from, data }) => (from.me ? attachmentsIn(data) : []));
     const latest = ours.filter(({ size }) => size <= KEPT_BYTES).slice(-MAX_KEPT);
     let bytes = 0;
-    return latest.reverse().filter(({ size }) => (bytes += size) <= KEPT_BYTES);
+    // Oldest first, since a full keeper drops what came first.
+    return latest
+      .reverse()
+      .filter(({ size }) => (bytes += size) <= KEPT_BYTES)
+      .reverse();
   }
 
   async #bringOne(keeper: PeerId, attachment: Attachment): Promise<void> {
@@ -128,10 +130,10 @@ export class KeptFiles {
     const content = await this.#port.content(attachment.file);
     if (content === undefined) return false;
     const beside = this.#port.shelfAt(keeper);
-    let [part, after] = state.chains[CHAIN] ?? [0, ''];
+    let [part, after] = state.chains[FILE_CHAIN] ?? [0, ''];
     for (; part * PART_BYTES < content.length; part += 1) {
       const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
-      const put = { shelf, chain: CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
+      const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#within<string | undefined>('late', (done) => {
         this.#port.links.put(keeper, put, done);
         return () => undefined;
@@ -149,7 +151,7 @@ export class KeptFiles {
     const parts: Uint8Array[] = [];
     while (parts.length * PART_BYTES < attachment.size) {
       const items = await this.#within<readonly Uint8Array[]>([], (done) =>
-        this.#port.links.read(keeper, shelf, CHAIN, parts.length, done),
+        this.#port.links.read(keeper, shelf, FILE_CHAIN, parts.length, done),
       );
       for (const item of items) {
         const bytes = open(parts.length, item);

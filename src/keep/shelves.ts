@@ -5,11 +5,13 @@
  * it counts against their share of the room.
  */
 import type { PeerId } from '../ids.ts';
+import { FILE_CHAIN } from './wire.ts';
 import type { ChainState, Put, ShelfState } from './wire.ts';
 
 export interface ShelfLimits {
-  /** Of everything. Past it, the friend who takes up most loses the oldest items of the largest chain. */
+  /** Of everything. Past it, the person who takes up most loses the oldest files, and then the oldest messages. */
   readonly maxBytes: number;
+  /** Past it, the friend with the most shelves loses the oldest file. Without one, a new shelf is refused. */
   readonly maxShelves: number;
   /** On one shelf. */
   readonly maxChains: number;
@@ -183,10 +185,11 @@ export class Shelves {
     const refusal = this.#refusalOf(known, before, put.after);
     if (refusal !== undefined) return refusal;
     this.#changes = [...this.use(put.shelf, nowMs)];
+    if (known === undefined && this.#shelves.size >= this.#limits.maxShelves && !this.#freeShelf()) return 'full';
     const shelf = known ?? this.#add(put.shelf, [by, nowMs, false]);
     if (known === undefined) this.#changes.push(saved(shelf));
     else if (shelf.by !== by) this.#give(shelf, by);
-    this.#write(shelf, before ?? this.#begin(shelf, put.chain, [0, '', '', 1, 0, src]), put, tip, nowMs);
+    this.#write(shelf, before ?? this.#begin(shelf, put.chain, [0, '', '', 1, nowMs, src]), put, tip, nowMs);
     while (this.#bytes > this.#limits.maxBytes) this.#makeRoom();
     return { changes: this.#changes, news: this.#takeNews() };
   }
@@ -194,10 +197,7 @@ export class Shelves {
   #refusalOf(shelf: Shelf | undefined, chain: Chain | undefined, after: string): string | undefined {
     if (shelf?.isClosed === true) return 'closed';
     if ((chain?.tip ?? '') !== after) return 'behind';
-    const { maxShelves, maxChains } = this.#limits;
-    if (shelf === undefined ? this.#shelves.size >= maxShelves : chain === undefined && shelf.chains.size >= maxChains)
-      return 'full';
-    return undefined;
+    return chain === undefined && (shelf?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
   }
 
   /** From now on, members can only read what is there. */
@@ -274,22 +274,49 @@ export class Shelves {
     this.#changed.set(chain, shelf);
   }
 
-  /** The friend who takes up most loses the oldest item: of the member who does so there, and of the largest chain. */
+  /**
+   * Drops something of the friend who takes up most, and there of the person who has put most: the oldest file, or else
+   * the oldest item of the largest chain. Shelves that a new secret has closed come first, since their items are older.
+   */
   #makeRoom(): void {
     const [most] = [...this.#sharesOfPeople()].reduce((a, b) => (b[1] > a[1] ? b : a));
     const shelves = [...this.#shelves.values()].filter(({ by }) => this.#personOf(by) === most);
-    const chains = shelves.flatMap((shelf) => [...shelf.chains.values()].map((chain) => ({ shelf, chain })));
-    const byWriter = new Map<PeerId, number>();
-    for (const { chain } of chains) byWriter.set(chain.by, (byWriter.get(chain.by) ?? 0) + bytesOf(chain));
-    const [writer] = [...byWriter].reduce((a, b) => (b[1] > a[1] ? b : a));
-    const { shelf, chain } = chains
-      .filter(({ chain: { by } }) => by === writer)
-      .reduce((a, b) => (bytesOf(b.chain) > bytesOf(a.chain) ? b : a));
+    const all = shelves.flatMap((shelf) => [...shelf.chains.values()].map((chain) => ({ shelf, chain })));
+    if (all.length === 0) return this.#remove(shelves[0]!);
+    const chains = heaviest(
+      all,
+      ({ chain }) => this.#personOf(chain.by),
+      ({ chain }) => bytesOf(chain),
+    );
+    const file = oldestFile(chains.map(({ shelf }) => shelf));
+    if (file !== undefined) return this.#dropFile(file);
+    const closed = chains.filter(({ shelf }) => shelf.isClosed);
+    const { shelf, chain } = (closed.length > 0 ? closed : chains).reduce((a, b) =>
+      bytesOf(b.chain) > bytesOf(a.chain) ? b : a,
+    );
     const [oldest] = chain.items.keys();
-    // Without its first part, a file is of no use.
-    const isFile = shelf.isClosed && chain.summaryBytes === 0;
-    if (oldest === undefined || isFile) this.#end(shelf, chain);
+    if (oldest === undefined) this.#end(shelf, chain);
     else this.#drop(shelf, chain, oldest);
+  }
+
+  /** A file goes whole. Its shelf stays, closed and empty, so that its writer does not put it again. */
+  #dropFile(shelf: Shelf): void {
+    this.#end(shelf, shelf.chains.get(FILE_CHAIN)!);
+    shelf.isClosed = true;
+    this.#changes.push(saved(shelf));
+  }
+
+  /** Many small files must not keep groups from beginning shelves. @returns whether a shelf went */
+  #freeShelf(): boolean {
+    const all = [...this.#shelves.values()];
+    const most = heaviest(
+      all,
+      ({ by }) => this.#personOf(by),
+      () => 1,
+    );
+    const shelf = all.find(({ chains }) => chains.size === 0) ?? oldestFile(most);
+    if (shelf !== undefined) this.#remove(shelf);
+    return shelf !== undefined;
   }
 
   #sharesOfPeople(): ReadonlyMap<string, number> {
@@ -390,6 +417,23 @@ export class Shelves {
 function saved({ id, by, usedMs, isClosed }: Shelf): Change {
   const value: SavedShelf = [by, usedMs, isClosed];
   return { key: `shelf/${id}`, value };
+}
+
+/** The items of the person whose items weigh most. */
+function heaviest<T>(items: readonly T[], personOf: (item: T) => string, weightOf: (item: T) => number): readonly T[] {
+  const weights = new Map<string, number>();
+  const people = items.map(personOf);
+  for (const [i, person] of people.entries()) weights.set(person, (weights.get(person) ?? 0) + weightOf(items[i]!));
+  const most = Math.max(...weights.values());
+  const person = people.find((one) => weights.get(one) === most);
+  return items.filter((_, i) => people[i] === person);
+}
+
+/** Files that release 9ff840f saved have no time of their own. Among them, the last use counts. */
+function oldestFile(shelves: readonly Shelf[]): Shelf | undefined {
+  const sinceMs = ({ chains }: Shelf): number => chains.get(FILE_CHAIN)!.wholeMs;
+  const files = shelves.filter(({ chains }) => chains.has(FILE_CHAIN));
+  return files.sort((a, b) => sinceMs(a) - sinceMs(b) || a.usedMs - b.usedMs)[0];
 }
 
 function statesOf(chains: Iterable<Chain>): ShelfState['chains'] {

@@ -28,6 +28,9 @@ export const TOOK = 'took';
 /** Deletes a shelf. Only for our own groups. */
 export const DROP = 'drop';
 
+/** The only chain of a shelf that holds a file. */
+export const FILE_CHAIN: string = '0'.repeat(16);
+
 /** Part of a difference, in an item. Its seal and its place in the chain need less than 100 bytes more. */
 export const PART_BYTES: number = 32 * 1024;
 export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
