@@ -418,13 +418,14 @@ export class LevelStore implements Store {
 
   async #findRumors(agent: string): Promise<readonly Part[]> {
     const found: Part[] = [];
-    await this.#journal.scan((position) => ({
+    const reader = (position: number): RecordReader => ({
       operation: () => undefined,
       ids: () => undefined,
       rumors: (name, part, offset) => {
         if (name === agent) found.push({ position: position + offset, length: part.length });
       },
-    }));
+    });
+    await this.#journal.scan(reader).catch((error: unknown) => Promise.reject(storeError(error)));
     return found;
   }
 

@@ -91,6 +91,7 @@ export interface Store {
   /**
    * Reads an agent's log of rumors, oldest part first. Call it before the agent starts.
    * @param each gets a part and its position
+   * @throws HearsayError `HEARSAY_STORE_FAILED` if the journal cannot be searched
    */
   readRumors(agent: string, each: (part: Uint8Array, position: number) => void): Promise<void>;
   /** Reads bytes of a log of rumors. `done` gets `undefined` if they were dropped. */

@@ -111,8 +111,11 @@ export class JournalFile implements Journal {
 
   async scan(reader: (position: number) => RecordReader): Promise<void> {
     for (const { name, from } of [...this.#files]) {
-      // It may be dropped meanwhile.
-      const bytes = await readFile(name).catch(() => new Uint8Array(0));
+      const bytes = await readFile(name).catch((error: NodeJS.ErrnoException) => {
+        // The file may have been dropped meanwhile. Any other failure must not look like a log without rumors.
+        if (error.code !== 'ENOENT') throw error;
+        return new Uint8Array(0);
+      });
       readRecords(bytes, this.#secret, (at) => reader(from + at));
     }
   }
@@ -185,8 +188,13 @@ export class JournalFile implements Journal {
   #begin(): File {
     const name = this.#nameOf(this.#end);
     const file = { name, fd: openSync(name, 'w+', MODE), from: this.#end };
+    try {
+      if (this.#isSynced) syncNames(this.#dir);
+    } catch (error) {
+      closeSync(file.fd);
+      throw error;
+    }
     this.#files.push(file);
-    if (this.#isSynced) syncNames(this.#dir);
     return file;
   }
 
@@ -236,13 +244,17 @@ function cutOff(fd: number, length: number): void {
   }
 }
 
-/** A new file's name must survive a power cut, too. */
+/** Windows and some file systems cannot open or sync a directory. */
+const CANNOT_SYNC = /^(EACCES|EBADF|EINVAL|EISDIR|ENOSYS|ENOTSUP|EPERM)$/;
+
+/** A new file's name must survive a power cut, too. @throws NodeJS.ErrnoException if the sync fails */
 function syncNames(dir: string): void {
+  let fd: number | undefined;
   try {
-    const fd = openSync(dir, 'r');
-    fsyncSync(fd);
-    closeSync(fd);
-  } catch {
-    // Windows cannot sync a directory, and does not need to.
+    fsyncSync((fd = openSync(dir, 'r')));
+  } catch (error) {
+    if (!CANNOT_SYNC.test((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  } finally {
+    if (fd !== undefined) closeSync(fd);
   }
 }

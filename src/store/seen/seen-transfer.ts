@@ -49,15 +49,19 @@ export async function restoreSeen(
     underWay.push(written);
     remember = [];
   };
-  for await (const entry of entries) {
-    remember.push(checked(entry));
-    count += 1;
-    if (remember.length < AT_ONCE) continue;
-    commit();
-    if (underWay.length >= MAX_UNDER_WAY) await underWay.shift();
+  try {
+    for await (const entry of entries) {
+      remember.push(checked(entry));
+      count += 1;
+      if (remember.length < AT_ONCE) continue;
+      commit();
+      if (underWay.length >= MAX_UNDER_WAY) await underWay.shift();
+    }
+  } finally {
+    // Also after an invalid entry, so that those before it are on disk.
+    if (remember.length > 0) commit();
+    await Promise.all(underWay);
   }
-  if (remember.length > 0) commit();
-  await Promise.all(underWay);
   return count;
 }
 

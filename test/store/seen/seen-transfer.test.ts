@@ -26,3 +26,16 @@ async function* slowly(entries: readonly SeenEntry[]): AsyncGenerator<SeenEntry>
   yield* entries;
   for (let turns = 0; turns < 3; turns += 1) await new Promise<void>(nextTurn);
 }
+
+test('a restore that meets an invalid entry keeps all entries before it', async () => {
+  const kept: SeenEntry[] = [];
+  const append = ({ remember }: { remember: SeenEntry[] }, done: () => void): unknown =>
+    nextTurn(() => {
+      kept.push(...remember);
+      done();
+    });
+  const valid = ENTRIES.slice(0, 1_500);
+  const restored = restoreSeen({ append } as unknown as Store, 'notes', [...valid, { ...valid[0]!, hops: -1 }]);
+  await expect(restored).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
+  expect(kept.map(({ id }) => id)).toEqual(valid.map(({ id }) => id));
+});
