@@ -110,6 +110,38 @@ function starts(path: string, env: NodeJS.ProcessEnv): Promise<boolean> {
   );
 }
 
+// In the page.
+declare const RTCPeerConnection: new () => {
+  onicecandidate: (event: { readonly candidate: unknown }) => void;
+  createDataChannel(label: string): unknown;
+  setLocalDescription(): Promise<void>;
+};
+
+/**
+ * Whether WebRTC can work on this machine. Chromium gathers ICE candidates only on the interface of the default route,
+ * so with loopback alone it has none, even with `--allow-loopback-in-peer-connection`.
+ */
+export async function hasIceCandidates(chromium: Chromium): Promise<boolean> {
+  // Without both flags, gathering on such a machine never completes.
+  const flags = ['--allow-loopback-in-peer-connection', '--disable-features=WebRtcHideLocalIpsWithMdns'];
+  const browser = await openBrowser(chromium, [], flags);
+  try {
+    const tab = await browser.open('about:blank');
+    return await tab.run(
+      () =>
+        new Promise<boolean>((resolve, reject) => {
+          const connection = new RTCPeerConnection();
+          connection.onicecandidate = ({ candidate }) => resolve(candidate !== null);
+          setTimeout(() => reject(new Error('Chromium did not finish gathering ICE candidates.')), 60_000);
+          connection.createDataChannel('probe');
+          connection.setLocalDescription().catch(reject);
+        }),
+    );
+  } finally {
+    await browser.close();
+  }
+}
+
 interface Answer {
   readonly params?: {
     readonly entry?: { readonly text: string };

@@ -11,7 +11,7 @@ import { createNode } from '../../src/index.ts';
 import type { AppOf, HearsayNode } from '../../src/index.ts';
 import { certificateFrom } from '../../src/transport/rtc/certificate.ts';
 import { builtFile, spawnModule } from '../support/child.ts';
-import { findChromium, openBrowser } from './chromium.ts';
+import { findChromium, hasIceCandidates, openBrowser } from './chromium.ts';
 import type { Browser, Tab } from './chromium.ts';
 import { talk } from './page.ts';
 import type { page as inPage } from './page.ts';
@@ -27,11 +27,18 @@ declare const document: {
 };
 
 const chromium = await findChromium();
+const lacksWebRtc = chromium !== undefined && !(await hasIceCandidates(chromium));
+if (lacksWebRtc)
+  process.stderr.write(
+    '\nSKIPPED: two tests over rtc://, because Chromium has no ICE candidate without a default route.\n',
+  );
+const testOverRtc = lacksWebRtc ? test.skip : test;
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-https-'));
 let browser: Browser;
 let server: WebServer;
 let tls: { readonly cert: string; readonly key: string };
 let ann: HearsayNode;
+let bob: HearsayNode;
 let atAnn: AppOf<typeof talk>;
 
 beforeAll(async () => {
@@ -54,14 +61,14 @@ beforeAll(async () => {
   atAnn = await ann.run('talk', talk);
 });
 afterAll(async () => {
-  await ann?.close();
+  await Promise.all([ann?.close(), bob?.close()]);
   await browser?.close();
   server?.close();
   rmSync(dir, { recursive: true, force: true });
 });
 
 const inBrowser = (): void => {
-  test('a page on https joins by an invite over rtc://, and both hear each other', async () => {
+  testOverRtc('a page on https joins by an invite over rtc://, and both hear each other', async () => {
     const tab = await browser.open(`https://127.0.0.1:${server.port}/`);
     expect(await tab.run(() => isSecureContext)).toBe(true);
     const id = await tab.run(() => page.start({ dir: 'talks' }));
@@ -145,29 +152,31 @@ const inBrowser = (): void => {
     }
   });
 
-  test('a page on https reaches a node that nobody can dial: first through a friend, then directly', async () => {
-    const bob = await createNode({ dir: join(dir, 'bob'), listen: false });
-    const atBob = await bob.run('talk', talk);
-    await bob.pals.redeem(await ann.pals.invite());
-    const links = firstValueFrom(
-      bob.events$.pipe(
-        filter(({ type }) => type === 'link-up' || type === 'link-moved'),
-        take(2),
-        toArray(),
-      ),
-    );
-    const tab = await browser.open(`https://127.0.0.1:${server.port}/`);
-    const id = await tab.run(() => page.start({ dir: 'meets' }));
-    await tab.run((link) => page.redeem(link), await bob.pals.invite());
-    expect(await links).toEqual([
-      { type: 'link-up', peer: id, dialled: false, via: 'carried' },
-      { type: 'link-moved', peer: id, via: 'direct' },
-    ]);
-    await atBob.poke('say', 'hello directly');
-    expect(await tab.run(() => page.heard(1))).toEqual(['hello directly']);
-    await tab.close();
-    await bob.close();
-  });
+  testOverRtc(
+    'a page on https reaches a node that nobody can dial: first through a friend, then directly',
+    async () => {
+      bob = await createNode({ dir: join(dir, 'bob'), listen: false });
+      const atBob = await bob.run('talk', talk);
+      await bob.pals.redeem(await ann.pals.invite());
+      const links = firstValueFrom(
+        bob.events$.pipe(
+          filter(({ type }) => type === 'link-up' || type === 'link-moved'),
+          take(2),
+          toArray(),
+        ),
+      );
+      const tab = await browser.open(`https://127.0.0.1:${server.port}/`);
+      const id = await tab.run(() => page.start({ dir: 'meets' }));
+      await tab.run((link) => page.redeem(link), await bob.pals.invite());
+      expect(await links).toEqual([
+        { type: 'link-up', peer: id, dialled: false, via: 'carried' },
+        { type: 'link-moved', peer: id, via: 'direct' },
+      ]);
+      await atBob.poke('say', 'hello directly');
+      expect(await tab.run(() => page.heard(1))).toEqual(['hello directly']);
+      await tab.close();
+    },
+  );
 };
 
 if (chromium !== undefined) describe('on https', inBrowser);
