@@ -41,7 +41,10 @@ let isPrefetchPlanned = false;
 export function prefetch(load: () => unknown): void {
   if (isPrefetchPlanned) return;
   isPrefetchPlanned = true;
-  setTimeout(() => (navigator.onLine ? load() : addEventListener('online', load, { once: true })), PREFETCH_AFTER_MS);
+  setTimeout(() => {
+    if (navigator.onLine || isLocalPage()) load();
+    else addEventListener('online', load, { once: true });
+  }, PREFETCH_AFTER_MS);
 }
 
 /** A tab ends with all its timers. */
@@ -80,12 +83,16 @@ export function pageHost(): string | undefined {
  * for pages of the web. Others do not know the permission.
  */
 export async function asksUser(): Promise<boolean> {
-  if (/^(localhost|127\..*|\[::1\])$/.test(location.hostname) || !('permissions' in navigator)) return false;
+  if (isLocalPage() || !('permissions' in navigator)) return false;
   const name = 'local-network-access' as PermissionName;
   return navigator.permissions.query({ name }).then(
     ({ state }) => state === 'prompt',
     () => false,
   );
+}
+
+function isLocalPage(): boolean {
+  return /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
 }
 
 const BROWSERS: readonly (readonly [sign: RegExp, name: string])[] = [

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { RequestListener } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
@@ -16,18 +17,26 @@ export interface WebServer {
 /** The packaged Chromium has hardly any fonts, and dies when it has to find out how wide an input is. */
 const PAGE = '<!doctype html><style>input { width: 9em }</style><script type="module" src="/page.js"></script>';
 
+const OPTIONS = {
+  tsconfig: `${ROOT}tsconfig.browser.json`,
+  alias: { hearsay: `${ROOT}src/index.ts` },
+  bundle: true,
+  format: 'esm',
+  write: false,
+  logLevel: 'silent',
+} as const;
+
 /** A script for a browser. It can import `hearsay`. */
 export async function bundle(source: string): Promise<string> {
-  const { outputFiles } = await build({
-    stdin: { contents: source, resolveDir: ROOT },
-    tsconfig: `${ROOT}tsconfig.browser.json`,
-    alias: { hearsay: `${ROOT}src/index.ts` },
-    bundle: true,
-    format: 'esm',
-    write: false,
-    logLevel: 'silent',
-  });
+  const { outputFiles } = await build({ ...OPTIONS, stdin: { contents: source, resolveDir: ROOT } });
   return outputFiles[0]!.text;
+}
+
+/** As {@link bundle}, with code splitting. @returns `/page.js` and its chunks, by path */
+export async function bundleInChunks(source: string): Promise<Record<string, string>> {
+  const stdin = { contents: source, resolveDir: ROOT };
+  const { outputFiles } = await build({ ...OPTIONS, stdin, splitting: true, outdir: '/', entryNames: 'page' });
+  return Object.fromEntries(outputFiles.map(({ path, text }) => [`/${basename(path)}`, text]));
 }
 
 /** @param scripts by path. `/` is a page that loads `/page.js`. @param tls to serve them over https */

@@ -1,0 +1,100 @@
+/** A page that is bundled with code splitting: what it loads when, and what WebCrypto does for its groups. */
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { MemoryLevel } from 'memory-level';
+import { createIdentity, createNode } from '../../src/index.ts';
+import type * as library from '../../src/index.ts';
+import { history } from '../groups/friends.ts';
+import { findChromium, openBrowser } from './chromium.ts';
+import type { Browser } from './chromium.ts';
+import { bundleInChunks, serve } from './web-server.ts';
+import type { WebServer } from './web-server.ts';
+
+// In the page.
+declare const hearsay: typeof library;
+declare const node: library.HearsayNode;
+declare const verdicts: boolean[];
+
+const chromium = await findChromium();
+let browser: Browser;
+let server: WebServer;
+let scripts: Record<string, string>;
+
+beforeAll(async () => {
+  if (chromium === undefined) return;
+  browser = await openBrowser(chromium);
+  scripts = await bundleInChunks("import * as hearsay from 'hearsay'; globalThis.hearsay = hearsay;");
+});
+afterAll(() => browser?.close());
+beforeEach(async () => void (server = await serve(scripts)));
+afterEach(() => server.close());
+
+const inBrowser = (): void => {
+  test('a page prefetches every chunk, and then starts all parts of a node without its host', async () => {
+    const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
+    const atStart = await tab.run(async (paths) => {
+      const missing = (): string[] =>
+        paths.filter((path) => !performance.getEntriesByType('resource').some(({ name }) => name.endsWith(path)));
+      // The test decides when timers of the start fire.
+      const [real, planned] = [setTimeout, [] as (() => void)[]];
+      const plan = (run: () => void, ms: number): unknown => (ms === 2_000 ? planned.push(run) : real(run, ms));
+      Object.assign(globalThis, { setTimeout: plan });
+      Object.assign(globalThis, { node: await hearsay.createNode({ dir: 'ann' }), setTimeout: real });
+      const before = missing();
+      for (const run of planned) run();
+      while (missing().length > 0) await new Promise((resolve) => real(resolve, 20));
+      return before;
+    }, Object.keys(scripts));
+    expect(atStart.join()).toMatch(/group-code/);
+    server.close();
+    const sent = await tab.run(async () => {
+      const marks = hearsay.defineMarks({ line: String });
+      await node.run('talk', hearsay.withGossip({}, { marks }));
+      await node.join({ name: 'news' });
+      const trip = await node.group('trip');
+      await trip.send('hello');
+      await node.me.backup();
+      return trip.history.map(({ data }) => data);
+    });
+    expect(sent).toEqual(['hello']);
+    await tab.close();
+  });
+
+  test('a page verifies live messages of a group with WebCrypto, which rejects the probes', async () => {
+    await using ann = await createNode({
+      identity: createIdentity(),
+      store: new MemoryLevel(),
+      listen: 'ws://127.0.0.1:0',
+    });
+    const atAnn = await ann.group<string>('trip');
+    const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
+    await tab.run(
+      async (link) => {
+        const [verify, verdicts] = [crypto.subtle.verify.bind(crypto.subtle), [] as boolean[]];
+        crypto.subtle.verify = async (...given) => {
+          const isValid = await verify(...given);
+          verdicts.push(isValid);
+          return isValid;
+        };
+        Object.assign(globalThis, { verdicts, node: await hearsay.createNode({ dir: 'bob' }) });
+        await (await node.accept(link)).send('hello');
+      },
+      await atAnn.invite(),
+    );
+    await history(atAnn, ({ length }) => length === 1);
+    await Promise.all(['one', 'two', 'three'].map((text) => atAnn.send(text)));
+    const [texts, seen] = await tab.run(async () => {
+      const trip = await node.group('trip');
+      while (trip.history.length < 4 || !verdicts.includes(true))
+        await new Promise((resolve) => setTimeout(resolve, 20));
+      return [trip.history.map(({ data }) => data), verdicts];
+    });
+    expect([texts, seen.slice(0, 4)]).toEqual([
+      ['hello', 'one', 'two', 'three'],
+      [false, false, false, true],
+    ]);
+    await tab.close();
+  });
+};
+
+if (chromium !== undefined) describe('in a browser', inBrowser);
+else test.skip('no Chromium starts here, so loading on demand was not tested in a page', () => undefined);
