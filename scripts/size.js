@@ -5,13 +5,13 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 
-/** With gzip, in KB of 1,024 bytes. */
+/** The limit for each page of PAGES, with gzip, in KB of 1,024 bytes. */
 const MAX_BYTES = 240 * 1024;
-/**
- * Many pages never load these: multiaddrs, WebRTC for `rtc://` addresses, files, what keeps messages for friends, and
- * what seals backups, and what links devices.
- */
-const ON_DEMAND = /multiaddr|browser-rtc|files\/files|keeper-disk|scrypt|bip39|me\/(my-devices|door|knock|shown)/;
+/** The dynamic imports that a page awaits before its first message leaves. It prefetches the others later. */
+const PAGES = {
+  'a page with withGossip': ['src/node/node.ts', 'src/host/rumors/agent-rumors.ts'],
+  'a page with a group': ['src/node/node.ts', 'src/groups/group-code.ts'],
+};
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { outputFiles, metafile } = await build({
@@ -27,19 +27,34 @@ const { outputFiles, metafile } = await build({
   metafile: true,
   legalComments: 'none',
 });
-const parts = new Map();
-let [minified, bytes] = [0, 0];
-for (const { path, contents } of outputFiles) {
-  const { entryPoint = '', inputs } = metafile.outputs[relative(root, path)];
-  if (ON_DEMAND.test(entryPoint)) continue;
-  minified += contents.length;
-  bytes += gzipSync(contents).length;
+const gzipped = new Map(outputFiles.map(({ path, contents }) => [relative(root, path), gzipSync(contents).length]));
+
+/** The chunks of these entry points, with all that they import statically. */
+function chunksOf(entryPoints) {
+  const chunks = new Set();
+  for (const entry of entryPoints) {
+    const found = Object.entries(metafile.outputs).find(([, { entryPoint }]) => entryPoint === entry);
+    if (found === undefined) throw new Error(`${entry} is not loaded on demand. Update PAGES in scripts/size.js.`);
+    chunks.add(found[0]);
+  }
+  for (const chunk of chunks)
+    for (const { path, kind } of metafile.outputs[chunk].imports) if (kind === 'import-statement') chunks.add(path);
+  return chunks;
+}
+
+const sizeOf = (chunks) => [...chunks].reduce((sum, chunk) => sum + gzipped.get(chunk), 0);
+const print = (bytes, label) => console.log(`${`${(bytes / 1024).toFixed(1)} KB`.padStart(10)}  ${label}`);
+
+const packages = new Map();
+for (const { inputs } of Object.values(metafile.outputs))
   for (const [file, { bytesInOutput }] of Object.entries(inputs)) {
     const [, name = 'hearsay'] = /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file) ?? [];
-    parts.set(name, (parts.get(name) ?? 0) + bytesInOutput);
+    packages.set(name, (packages.get(name) ?? 0) + bytesInOutput);
   }
+for (const [name, bytes] of [...packages].sort(([, a], [, b]) => b - a)) print(bytes, `${name}, minified`);
+for (const [page, entryPoints] of Object.entries(PAGES)) {
+  const bytes = sizeOf(chunksOf(['src/index.ts', ...entryPoints]));
+  print(bytes, `${page}, with gzip, at most ${MAX_BYTES / 1024}`);
+  if (bytes > MAX_BYTES) process.exitCode = 1;
 }
-const kilobytes = (count) => `${(count / 1024).toFixed(1)} KB`.padStart(10);
-for (const [name, size] of [...parts].sort(([, a], [, b]) => b - a)) console.log(`${kilobytes(size)}  ${name}`);
-console.log(`${kilobytes(minified)}  minified\n${kilobytes(bytes)}  with gzip, at most ${MAX_BYTES / 1024}`);
-if (bytes > MAX_BYTES) process.exitCode = 1;
+print(sizeOf(gzipped.keys()), 'all chunks, with gzip');
