@@ -33,7 +33,7 @@ async function perform({ verb, value }: Request): Promise<string> {
       await app.poke('say', value);
       return '';
     case 'hops':
-      await app.poke('gossip-config', { hops: Number(value) });
+      await app.configure({ hops: Number(value) });
       return '';
     case 'part':
       await node.pals.part(peerId(value));

@@ -1,7 +1,6 @@
 /** `app.call`: one function for each shared method of a wrapped object. */
 import type { WrappedObject } from '../agent.ts';
 import { HearsayError } from '../errors.ts';
-import { copyPlain } from './copy-plain.ts';
 
 type Call = (data?: unknown) => Promise<void>;
 
@@ -19,7 +18,7 @@ export function callsOf(
           field: method,
           message: `\`app.call.${method}\` was called from inside a shared method, so every node would publish it again at every replay. Call the object's own method there.`,
         });
-      return app.poke(method, copyPlain(data));
+      return app.poke(method, data);
     };
   return Object.freeze(Object.fromEntries(wrapped.methods.map((method) => [method, callOf(method)])));
 }

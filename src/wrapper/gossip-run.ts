@@ -16,13 +16,14 @@ import { COUNTED, hostEffect } from './effects/host-effects.ts';
 import { innerBowl } from './effects/inner-bowl.ts';
 import { mapEffects } from './effects/map-effects.ts';
 import type { Transform } from './effects/map-effects.ts';
-import { GOSSIP_CONFIG_MARK, isPublication, ordersFor, publication } from './effects/orders.ts';
+import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, isPublication, ordersFor, publication } from './effects/orders.ts';
 import type { Code } from './effects/orders.ts';
 import type { Body, ShownData } from './rumor/body.ts';
 import { Intake } from './rumor/intake.ts';
 import type { HeardRumor } from './rumor/intake.ts';
 import { GOSSIP_RUMOR } from '../marks/rumor-bytes.ts';
 import { readHeld } from './saved/held-entries.ts';
+import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
 import { readEntry, readQuarantine } from './saved/quarantine-entries.ts';
 import {
   CONFIG_KEY,
@@ -96,6 +97,8 @@ export class GossipRun {
       return input === undefined ? refuse(REJECTED) : this.#step(input, bowl);
     }
     if (command.mark === GOSSIP_CONFIG_MARK) return this.#configure(command.data, bowl);
+    if (command.mark === GOSSIP_PUBLISH_MARK)
+      return bowl.src === bowl.our ? this.#pass(command.data as Effect, bowl) : refuse('forbidden');
     return this.#inner.onPoke === undefined
       ? refuse('not-open')
       : this.#pass(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
@@ -107,9 +110,13 @@ export class GossipRun {
     const peer = bowl.src;
     if (path !== RUMORS_PATH) return refuse(FORBIDDEN);
     if (!this.#core.mayTell(peer)) return this.#step({ type: 'WatchAsked', peer }, bowl);
-    const answers = this.#inner.onWatch?.(SOURCE_PATH, innerBowl(bowl));
+    const answers = this.#inner.onWatch?.(SOURCE_PATH, { ...innerBowl(bowl), isReturning: hasSubscribed(bowl, peer) });
     // The core decides again, because the policy may have changed while a promise was pending.
-    return this.#pass(answers, bowl, (now) => this.#step({ type: 'WatchAsked', peer }, now), peer);
+    const admit = (now: Bowl): readonly Effect[] => [
+      ...this.#step({ type: 'WatchAsked', peer }, now),
+      ...(this.#inner.onWatch === undefined ? [] : noteSubscriber(now, peer, (one) => this.#core.isTarget(one))),
+    ];
+    return this.#pass(answers, bowl, admit, peer);
   }
 
   leave(path: Path, bowl: Bowl): Effects {

@@ -1,5 +1,6 @@
 /** A new subscriber gets everything that `onWatch` answers, in order, even if it is more than a link can hold. */
 import { describe, expect, test } from '@jest/globals';
+import { map, range } from 'rxjs';
 import * as z from 'zod';
 import { defineMarks, fact, watch, withGossip, wsTransport } from '../../src/index.ts';
 import type { Agent } from '../../src/index.ts';
@@ -74,7 +75,9 @@ test('a subscription ends, and both sides learn it, when more waits for a peer t
   const network = new TestNetwork();
   const limits = { maxBufferedBytes: 100_000, maxQueuedBytes: 200_000 };
   const [ann, bob] = [await network.node('ann', { limits }), await network.node('bob')];
-  const atAnn = await ann.run('notes', withGossip(notes(10, 50_000), { marks }));
+  // Each emission is an event of its own. Of the answers of one event, the wrapper would drop those that do not fit.
+  const answers = range(10).pipe(map((index) => marks.answer('note', `${index} `.padEnd(50_000, 'x'))));
+  const atAnn = await ann.run('notes', withGossip({ onWatch: () => answers }, { marks }));
   const atBob = await bob.run('notes', withGossip({}, { marks }));
   const told = [
     next(atAnn.events$, ({ name }) => name === 'slow-reader'),

@@ -10,6 +10,8 @@ import { configure, readConfig } from '../../src/wrapper/configure.ts';
 import { ANN, BOB } from './core/names.ts';
 import { answers, CONFIG, errorCode, GOSSIP, idOf, marks, ofType, started, wrap } from './wrapped.ts';
 
+const BOB_IS_KNOWN = save(`/~/gossip/subscriber/${BOB}`, true);
+
 describe('subscribers', () => {
   test('peers can watch the path for rumors if the policy allows it', async () => {
     const agent = wrap({ open: { pokes: ['say'], paths: ['/news'] } });
@@ -19,7 +21,7 @@ describe('subscribers', () => {
     expect((await host.watch(GOSSIP, BOB)).refused).toBe('gossip-forbidden');
     expect(asked).toEqual([]);
     await host.pals('meet', BOB);
-    expect(await host.watch(GOSSIP, BOB)).toEqual({ effects: [] });
+    expect(await host.watch(GOSSIP, BOB)).toEqual({ effects: [BOB_IS_KNOWN] });
     expect(asked).toEqual([BOB]);
   });
 
@@ -50,7 +52,13 @@ describe('subscribers', () => {
     host.seen.set(idOf('known'), { hops: 4, delivered: true, relayed: true });
     const { effects } = await host.watch(GOSSIP, BOB);
     expect(asked).toEqual([['/~/gossip/source', BOB]]);
-    expect(effects).toEqual([answers('known', 3), answers('new', 0), fact(['/log'], 'any', 1), save('asked', 1)]);
+    expect(effects).toEqual([
+      BOB_IS_KNOWN,
+      answers('known', 3),
+      answers('new', 0),
+      fact(['/log'], 'any', 1),
+      save('asked', 1),
+    ]);
   });
 
   test.each([
@@ -59,7 +67,7 @@ describe('subscribers', () => {
     { name: 'an Observable', given: of(marks.answer('say', 'hi')) },
   ] as { name: string; given: Effects }[])('first answers can come as $name', async ({ given }) => {
     const host = await started({ onWatch: () => given }, { tell: 'anybody' });
-    expect((await host.watch(GOSSIP, BOB)).effects).toEqual([answers('hi', 0)]);
+    expect((await host.watch(GOSSIP, BOB)).effects).toEqual([BOB_IS_KNOWN, answers('hi', 0)]);
     await host.poke('gossip-config', { tell: 'targets' });
     expect(ofType(host.out, 'kick')).toEqual([kick([GOSSIP], BOB, 'gossip-forbidden')]);
   });

@@ -25,7 +25,7 @@ import type { QuarantineEntry } from './quarantine.ts';
 import { Rumors } from './rumors.ts';
 import type { Relaying } from './rumors.ts';
 
-export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes'> {
+export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | 'maxQueuedBytes'> {
   readonly our: PeerId;
   /** The most hops the code allows, 1 to 15. */
   readonly maxHops: number;
@@ -79,6 +79,10 @@ export class GossipCore<Body> {
 
   mayTell(peer: PeerId): boolean {
     return this.#context.mayTell(peer);
+  }
+
+  isTarget(peer: PeerId): boolean {
+    return this.#context.circle.isPal('targets', peer);
   }
 
   /** Why our `tell` does not allow the peer; `undefined`: it does. */

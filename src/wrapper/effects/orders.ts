@@ -13,9 +13,13 @@ import { configChange } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Input } from '../core/messages.ts';
 import type { Body } from '../rumor/body.ts';
+import { Greeting } from './greeting.ts';
 
 /** The mark of facts and pokes that change the config. */
 export const GOSSIP_CONFIG_MARK = 'gossip-config';
+
+/** The mark of the poke behind `app.publish`, whose data are the effect that `marks.invent` returns. */
+export const GOSSIP_PUBLISH_MARK = 'gossip-publish';
 
 /** Replaces an effect of the wrapped agent: an effect for the host, or an input for the core. */
 export type Order = { readonly effect: Effect } | { readonly input: Input<Body> };
@@ -46,6 +50,7 @@ export function ordersFor(
 ): readonly Order[] {
   let config = current;
   const orders: Order[] = [];
+  const greeting = serving === undefined ? undefined : new Greeting(serving, bowl);
   for (const effect of effects) {
     if (effect.type !== 'fact') {
       const name = namesIn(effect).find(isReserved);
@@ -58,24 +63,23 @@ export function ordersFor(
       orders.push({ effect });
       continue;
     }
-    for (const order of factOrders(effect, code, config, bowl, serving)) {
+    if (effect.paths.length === 0 && greeting !== undefined) {
+      const input = greeting.add(() => ownBody(effect, code.marks, bowl));
+      if (input !== undefined) orders.push({ input });
+      continue;
+    }
+    for (const order of factOrders(effect, code, config, bowl)) {
       orders.push(order);
       // A later change has to fit the config that this one leaves.
       if ('input' in order && order.input.type === 'Configured') config = { ...config, ...order.input.change };
     }
   }
-  return orders;
+  const report = greeting?.report();
+  return report === undefined ? orders : [...orders, { effect: report }];
 }
 
-function factOrders(
-  effect: FactEffect,
-  code: Code,
-  config: GossipConfig,
-  bowl: Bowl,
-  serving: PeerId | undefined,
-): readonly Order[] {
+function factOrders(effect: FactEffect, code: Code, config: GossipConfig, bowl: Bowl): readonly Order[] {
   const { paths } = effect;
-  if (paths.length === 0 && serving !== undefined) return [{ input: answer(effect, code, bowl, serving) }];
   const reserved = paths.filter(isReserved);
   if (reserved.length === 0) return [{ effect }];
   const ordinary = paths.filter((path) => !isReserved(path));
@@ -120,11 +124,6 @@ export function publication(effect: FactEffect, code: Code, { pass }: GossipConf
   const bytes = body.bytes.length;
   const { hops } = effect;
   return hops === undefined ? { type: 'Published', id, body, bytes } : { type: 'Published', id, body, bytes, hops };
-}
-
-function answer(effect: FactEffect, { marks }: Code, bowl: Bowl, to: PeerId): Input<Body> {
-  const { id, body } = ownBody(effect, marks, bowl);
-  return { type: 'FirstAnswerGiven', to, id, seen: bowl.seen(id), body };
 }
 
 /** @param encodeBehind encodes into lent memory. `undefined` if the message may stay here for long */

@@ -2,6 +2,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { expect } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
+import type { Argument } from '../../marks/define-agent.ts';
 import { isMark } from '../../marks/names.ts';
 import { isSchema } from '../../marks/schema.ts';
 import type { InputOf, Schema } from '../../marks/schema.ts';
@@ -16,9 +17,7 @@ export type Methods<T, By extends boolean = false> = {
 
 /** `app.call`: each function resolves once the object has had the call and the call is on disk. */
 export type Calls<M> = {
-  readonly [K in keyof M]: (
-    ...data: undefined extends InputOf<M[K]> ? [data?: InputOf<M[K]>] : [data: InputOf<M[K]>]
-  ) => Promise<void>;
+  readonly [K in keyof M]: (...data: Argument<InputOf<M[K]>>) => Promise<void>;
 };
 
 /** Lets a node start from the object's stored state, in place of all its calls. A snapshot never leaves the node. */

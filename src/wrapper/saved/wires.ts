@@ -38,6 +38,8 @@ export const PASS_WIRES: Names<RumorId> = new Names('/~/gossip/pass/', isRumorId
 /** Rumors held for a proxy. */
 export const HELD_KEYS: Names<RumorId> = new Names('/~/gossip/held/', isRumorId);
 export const QUARANTINE_KEYS: Names<RumorId> = new Names('/~/gossip/kept/', isRumorId);
+/** Peers that have subscribed to our rumors. */
+export const SUBSCRIBER_KEYS: Names<PeerId> = new Names('/~/gossip/subscriber/', isPeerId);
 const PALS_TIMERS = new Names('/~/gossip/retry/pals/', isPalsList);
 const HEAR_TIMERS = new Names('/~/gossip/retry/hear/', isPeerId);
 const EMBARGO_TIMERS = new Names('/~/gossip/embargo/', isRumorId);

@@ -259,7 +259,7 @@ describe('with `by`', () => {
     await atBob.call.vote('no');
     await until([atAnn], () => poll.voters.length === 2);
     const heard = next(atAnn.received$);
-    await atBob.poke('gossip-config', { pass: true });
+    await atBob.configure({ pass: true });
     await atBob.call.vote('again');
     expect(await heard).toMatchObject({ mark: 'gossip-unknown', data: { reason: 'not-signed' } });
     expect(poll.voters).toEqual([ann.id, bob.id]);
@@ -270,11 +270,11 @@ describe('with `by`', () => {
     expect(() => withGossip(votes(), { methods: { vote }, by: true, hops: 2, pass: true })).toThrow('`pass`');
     const node = await new TestNetwork().node('ann');
     const before = await node.run('poll', withGossip({}, { marks: defineMarks({}), hops: 2 }));
-    await before.poke('gossip-config', { pass: true });
+    await before.configure({ pass: true });
     await before.close();
     const app = await node.run('poll', withGossip(votes(), { methods: { vote }, by: true, hops: 2 }));
     await expect(app.call.vote('yes')).rejects.toMatchObject(refusal);
-    await expect(app.poke('gossip-config', { pass: 'stem' })).rejects.toMatchObject(refusal);
+    await expect(app.configure({ pass: 'stem' })).rejects.toMatchObject(refusal);
   });
 });
 

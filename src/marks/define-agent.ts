@@ -1,0 +1,89 @@
+/** `defineAgent`: an agent that declares its pokes and peeks, so that both its handlers and its app are typed. */
+import { refuse } from '../agent.ts';
+import type { Agent, Bowl, Effects, Mark, MarkedData, Path } from '../agent.ts';
+import { expect, HearsayError } from '../errors.ts';
+import { isMark } from './names.ts';
+import { isSchema, validate } from './schema.ts';
+import type { InputOf, OutputOf, Schema } from './schema.ts';
+
+/** The schema of each poke's data, by mark. */
+export type PokeSchemas = Readonly<Record<Mark, Schema>>;
+/** The function that answers each peek, by path. */
+export type PeekReaders = Readonly<Record<Path, (bowl: Bowl) => unknown>>;
+
+/** A poke that has passed its schema: one case for each mark. */
+export type Poked<P> = { readonly [M in keyof P]: { readonly mark: M; readonly data: OutputOf<P[M]> } }[keyof P];
+
+/** An agent as {@link defineAgent} takes it. Its other handlers are those of any agent. */
+export interface AgentDefinition<P, R> extends Omit<Agent, 'onPoke' | 'onPeek'> {
+  readonly pokes?: P;
+  readonly peeks?: R & PeekReaders;
+  /** Gets only declared pokes whose data fit their schema, from our own app or from a peer. */
+  readonly onPoke?: (command: Poked<P>, bowl: Bowl) => Effects;
+}
+
+declare const declared: unique symbol;
+
+/** An agent from {@link defineAgent}. Only its type has the declarations. */
+export interface DeclaredAgent<P, R> extends Agent {
+  readonly [declared]: { readonly pokes: P; readonly peeks: R };
+}
+
+/** A last argument, which may be left out if it may be `undefined`. */
+export type Argument<Data> = undefined extends Data ? [data?: Data] : [data: Data];
+
+/** `poke` and `peek` of a declared agent's app. */
+export interface DeclaredApp<P, R> {
+  /** @throws HearsayError as `App.poke` does, `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA` */
+  poke<M extends keyof P & Mark>(mark: M, ...data: Argument<InputOf<P[M]>>): Promise<void>;
+  peek<At extends keyof R & Path>(path: At): R[At] extends (bowl: Bowl) => infer Value ? Value : never;
+}
+
+/**
+ * Makes an agent whose pokes are checked against schemas, and whose app has typed `poke` and `peek`, also under
+ * `withGossip`.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ * @example
+ * const counter = defineAgent({
+ *   pokes: { add: z.number() },
+ *   peeks: { '/count': ({ saved }) => Number(saved.get('count') ?? 0) },
+ *   onPoke: ({ data }, { saved }) => save('count', Number(saved.get('count') ?? 0) + data),
+ * });
+ */
+export function defineAgent<P extends PokeSchemas = Record<never, never>, R = Record<never, never>>(
+  definition: AgentDefinition<P, R>,
+): DeclaredAgent<P, R> {
+  const { pokes = {}, peeks = {}, onPoke, ...handlers } = definition;
+  // Maps, because a peer's mark may be called `constructor`.
+  const schemas = new Map<Mark, Schema>(Object.entries(pokes));
+  const readers = new Map<Path, PeekReaders[Path]>(Object.entries(peeks));
+  for (const [mark, schema] of schemas)
+    expect(isMark(mark) && isSchema(schema), `pokes.${mark}`, 'to be a schema, under a valid mark', typeof schema);
+  for (const [path, read] of readers) expect(typeof read === 'function', `peeks.${path}`, 'to be a function', read);
+  expect(schemas.size > 0 === (onPoke !== undefined), 'onPoke', 'to be given together with `pokes`', onPoke);
+  expect(!('onPeek' in handlers), 'onPeek', 'to be left out, since `peeks` answers', 'both');
+  const agent: Agent = {
+    ...handlers,
+    onPoke: ({ mark, data }, bowl) => {
+      const command = checked(schemas, mark, data);
+      if (!(command instanceof HearsayError)) return onPoke?.(command as Poked<P>, bowl);
+      // A peer's mistake is no failure of this agent.
+      if (bowl.src !== bowl.our) return refuse('bad-form');
+      throw command;
+    },
+    onPeek: (path, bowl) => readers.get(path)?.(bowl),
+  };
+  return agent as DeclaredAgent<P, R>;
+}
+
+function checked(schemas: ReadonlyMap<Mark, Schema>, mark: Mark, data: unknown): MarkedData | HearsayError {
+  const schema = schemas.get(mark);
+  if (schema === undefined) {
+    const rule = `to be one of ${[...schemas.keys()].join(', ') || 'none'}`;
+    return new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule, value: mark });
+  }
+  const result = validate(schema, data);
+  if (result.ok) return { mark, data: result.value };
+  const message = `The data of the poke \`${mark}\` do not fit its schema: ${result.reason}`;
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'data', message });
+}

@@ -1,0 +1,62 @@
+/**
+ * The answers that one event gives a subscriber. An answer whose data cannot be sent is dropped and reported.
+ * Failing the event would refuse the subscription at every reconnection, so the peer would get no new messages either.
+ */
+import type { Bowl, Effect } from '../../agent.ts';
+import { HearsayError } from '../../errors.ts';
+import type { ErrorCode } from '../../errors.ts';
+import type { PeerId, RumorId } from '../../ids.ts';
+import type { Input } from '../core/messages.ts';
+import type { Body } from '../rumor/body.ts';
+
+/** More than the exchange adds to a rumor that waits for a subscriber. */
+const OVERHEAD_BYTES = 32;
+/** Other errors, such as an unknown mark, are mistakes in the code that fail the event as anywhere else. */
+const OF_THE_DATA: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
+
+export class Greeting {
+  readonly #to: PeerId;
+  readonly #bowl: Bowl;
+  #bytes = 0;
+  #dropped = 0;
+  /** Why the first answer was dropped. */
+  #error: HearsayError | undefined;
+
+  constructor(to: PeerId, bowl: Bowl) {
+    this.#to = to;
+    this.#bowl = bowl;
+  }
+
+  /** @returns `undefined` if the answer is dropped */
+  add(encode: () => { readonly id: RumorId; readonly body: Required<Body> }): Input<Body> | undefined {
+    try {
+      const { id, body } = encode();
+      this.#reserve(body.bytes.length + OVERHEAD_BYTES);
+      return { type: 'FirstAnswerGiven', to: this.#to, id, seen: this.#bowl.seen(id), body };
+    } catch (error) {
+      if (!(error instanceof HearsayError && OF_THE_DATA.includes(error.code))) throw error;
+      this.#dropped += 1;
+      this.#error ??= error;
+      return undefined;
+    }
+  }
+
+  /** `undefined`: nothing was dropped. */
+  report(): Effect | undefined {
+    const error = this.#error;
+    if (error === undefined) return undefined;
+    const event = { name: 'answer-dropped', peer: this.#to, count: this.#dropped, reason: error.message, error };
+    return { type: 'report', report: { type: 'event', event } };
+  }
+
+  /** Past this bound, the host would end the subscription as that of a slow reader. */
+  #reserve(bytes: number): void {
+    const { maxQueuedBytes } = this.#bowl.limits;
+    if (this.#bytes + bytes > maxQueuedBytes)
+      throw new HearsayError('HEARSAY_TOO_LARGE', {
+        field: 'onWatch',
+        message: `The answers to one subscriber take more than limits.maxQueuedBytes (${maxQueuedBytes}).`,
+      });
+    this.#bytes += bytes;
+  }
+}

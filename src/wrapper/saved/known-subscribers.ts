@@ -1,0 +1,23 @@
+/** Remembers on disk who has subscribed before, so that `onWatch` can tell a new subscriber from one who is back. */
+import { forget, save } from '../../agent.ts';
+import type { Bowl, Effect } from '../../agent.ts';
+import type { PeerId } from '../../ids.ts';
+import { SUBSCRIBER_KEYS } from './wires.ts';
+
+/** Our choice: the default of `limits.maxPals`. */
+export const MAX_KNOWN_SUBSCRIBERS = 10_000;
+
+export function hasSubscribed({ saved }: Bowl, peer: PeerId): boolean {
+  return saved.has(SUBSCRIBER_KEYS.of(peer));
+}
+
+/** Notes a subscriber. At the bound it forgets a stranger if there is one, so strangers cannot push out pals. */
+export function noteSubscriber(bowl: Bowl, peer: PeerId, isPal: (peer: PeerId) => boolean): readonly Effect[] {
+  if (hasSubscribed(bowl, peer)) return [];
+  const note = save(SUBSCRIBER_KEYS.of(peer), true);
+  if (bowl.saved.size < MAX_KNOWN_SUBSCRIBERS) return [note];
+  const known = [...bowl.saved.keys()].flatMap((key) => SUBSCRIBER_KEYS.subjectOf(key) ?? []);
+  if (known.length < MAX_KNOWN_SUBSCRIBERS) return [note];
+  const forgotten = known.find((other) => !isPal(other)) ?? (isPal(peer) ? known[0] : undefined);
+  return forgotten === undefined ? [] : [forget(SUBSCRIBER_KEYS.of(forgotten)), note];
+}
