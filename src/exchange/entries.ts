@@ -4,7 +4,8 @@
  *
  *     0  u8   kind
  *     1  u8   Rumor and Offer: its reach, and {@link STAYS}
- *     2  u16  Rumor: the column of the peer that brought it, plus 1; Cursor: the peer's column
+ *     2  u16  Rumor: the column of the peer that brought it, plus 1; Cursor: the peer's column;
+ *             Number: 1 if anybody could hear the rumors behind it
  *     4  u32  bytes of the rest
  *     8  Rumor and Offer: 16 bytes of id, then the body. All others: a number, f64, then the rest
  *
@@ -87,8 +88,8 @@ export class Entries {
   }
 
   /** The next rumor has this number. */
-  number(number: number, second: number): void {
-    const at = this.#entry(NUMBER, 0, number, SECOND_BYTES);
+  number(number: number, second: number, isPublic: boolean): void {
+    const at = this.#entry(NUMBER, Number(isPublic), number, SECOND_BYTES);
     this.#view.setUint32(at + ENTRY_BYTES, second, true);
   }
 
@@ -164,7 +165,7 @@ export interface EntryReader {
   /** A rumor was withdrawn; its number stays empty. */
   skipped(): void;
   /** The next rumor's number. */
-  number(number: number, second: number): void;
+  number(number: number, second: number, isPublic: boolean): void;
   /** A known rumor has a longer reach. */
   extended(record: Uint8Array, reach: number): void;
   cursor(peer: string, column: number, number: number): void;
@@ -190,7 +191,11 @@ export function readEntries(part: Uint8Array, reader: EntryReader): void {
     else if (kind === VOID) reader.skipped();
     else if (kind === OFFER) reader.extended(part.subarray(at, next), hops & REACH);
     else if (kind === NUMBER)
-      reader.number(view.getFloat64(at + NUMBER_AT, true), view.getUint32(at + ENTRY_BYTES, true));
+      reader.number(
+        view.getFloat64(at + NUMBER_AT, true),
+        view.getUint32(at + ENTRY_BYTES, true),
+        view.getUint16(at + SOURCE_AT, true) === 1,
+      );
     else
       reader.cursor(
         String.fromCharCode(...part.subarray(at + ENTRY_BYTES, next)),

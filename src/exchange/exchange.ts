@@ -163,13 +163,15 @@ export class Exchange<Rumor extends Readable> {
     const rumors = this.#rumors;
     let next: number | undefined;
     let second = 0;
+    let isPublic = false;
     readEntries(part, {
       rumor: (record, at, reach, source, stays) => {
-        this.#log.restore(record, position + at, next, second, reach, source, stays);
+        const number = this.#log.restore(record, position + at, next, second, reach, source, stays);
+        if (!isPublic) this.#log.privateTo = Math.max(this.#log.privateTo, number);
         next = undefined;
       },
       skipped: () => this.#log.skip(),
-      number: (number, since) => ([next, second] = [number, since]),
+      number: (...entry) => ([next, second, isPublic] = entry),
       extended: (record, reach) => {
         const slot = rumors.find(record, ID_AT);
         if (slot < 0) return;
@@ -226,8 +228,7 @@ export class Exchange<Rumor extends Readable> {
 
   /** Whether anybody may hear us from now on. */
   set isPublic(isPublic: boolean) {
-    if (isPublic !== this.#telling.publicFrom < Infinity)
-      this.#telling.publicFrom = isPublic ? this.#rumors.last : Infinity;
+    this.#log.isPublic = isPublic;
   }
 
   /** The peer subscribes to us. */
@@ -259,6 +260,18 @@ export class Exchange<Rumor extends Readable> {
     from.isHeard = false;
     this.#wanted.left(from, nowMs);
     this.#tidy(from);
+  }
+
+  /** The subscribers that have yet to acknowledge rumors up to number `last`, each with the count of those. */
+  unacknowledged(last: number): ReadonlyMap<Peer, number> {
+    const told = this.isSilent ? [] : [...this.#peers.all()].filter(({ isTold }) => isTold);
+    const counts = told.map((peer) => [peer, this.#peers.unacknowledged(peer, last)] as const);
+    return new Map(counts.filter(([, count]) => count > 0));
+  }
+
+  /** Sends delayed acknowledgements with the next turn, since a peer waits. @returns whether there are any */
+  hurry(): boolean {
+    return [...this.#peers.all()].filter((peer) => peer.isHeard && peer.hurry()).length > 0;
   }
 
   /** The peer's socket has room again. */

@@ -51,6 +51,9 @@ export class RumorLog<Rumor> {
   readonly entries: Entries = new Entries();
   /** The newest rumor on disk. Nothing newer leaves this node or reaches the app. */
   written = 0;
+  /** The newest rumor from a time when not everybody could hear us. No stranger is offered it, or an older one. */
+  privateTo = 0;
+  #isPublic = false;
   readonly #config: LogConfig;
   readonly #port: LogPort;
   /** Rumors that wait to be written. */
@@ -77,6 +80,17 @@ export class RumorLog<Rumor> {
     this.rumors = new RumorTable(config.maxRumors, key);
   }
 
+  /** Whether anybody may hear us. The journal notes it for each rumor, so {@link privateTo} survives a restart. */
+  get isPublic(): boolean {
+    return this.#isPublic;
+  }
+
+  set isPublic(isPublic: boolean) {
+    if (!isPublic) this.privateTo = this.rumors.last;
+    this.#isNumberDue ||= isPublic !== this.#isPublic;
+    this.#isPublic = isPublic;
+  }
+
   /** Adds a rumor. @returns its slot @throws RangeError when too much waits for the disk */
   add(
     id: Uint8Array,
@@ -92,7 +106,8 @@ export class RumorLog<Rumor> {
     const number = this.#nextNumber();
     const second = Math.floor(nowMs / 1_000);
     const noted = this.#port.secondOnDisk(second);
-    if (this.#isNumberDue || noted !== this.#second) this.entries.number(number, noted);
+    if (this.#isNumberDue || noted !== this.#second) this.entries.number(number, noted, this.#isPublic);
+    if (!this.#isPublic) this.privateTo = number;
     this.#isNumberDue = false;
     this.#second = noted;
     const slot = this.rumors.put(number, id, idAt, reach, source, second, HEAD_BYTES + body.length);
@@ -105,7 +120,7 @@ export class RumorLog<Rumor> {
   /** Writes a rumor again, because its part of the journal is about to be deleted. @param record from {@link read} */
   restate(slot: number, record: Uint8Array): void {
     const { numbers, seconds } = this.rumors;
-    this.entries.number(numbers[slot]!, this.#port.secondOnDisk(seconds[slot]!));
+    this.entries.number(numbers[slot]!, this.#port.secondOnDisk(seconds[slot]!), numbers[slot]! > this.privateTo);
     this.#isNumberDue = true;
     this.#record(slot, record, ID_AT, record.subarray(HEAD_BYTES));
   }
@@ -178,7 +193,7 @@ export class RumorLog<Rumor> {
     keepNewest(this.#loaded, MAX_LOADED);
   }
 
-  /** A rumor from the journal. @param position where it lies there */
+  /** A rumor from the journal. @param position where it lies there @returns its number */
   restore(
     record: Uint8Array,
     position: number,
@@ -187,7 +202,7 @@ export class RumorLog<Rumor> {
     reach: number,
     source: number,
     stays: boolean,
-  ): void {
+  ): number {
     const { rumors } = this;
     const place = number ?? rumors.last + 1;
     if (place > rumors.last) {
@@ -197,6 +212,7 @@ export class RumorLog<Rumor> {
     const slot = rumors.put(place, record, ID_AT, reach, source, second, record.length);
     rumors.positions[slot] = position;
     if (stays) rumors.hold[slot] = Hold.stays;
+    return place;
   }
 
   /** The journal is read. @param last numbers up to here were used, also if the journal has nothing left of them */

@@ -99,6 +99,8 @@ export class Peer {
   written = 0;
   #acknowledged = 0;
   ackDueMs: number = Infinity;
+  /** The peer waits for the acknowledgement of the places up to this one, so it is not delayed. */
+  #urgentTo = 0;
   /** Offers of rumors that we still lack, and their places. We acknowledge no place behind the first. */
   readonly #open: OpenOffer[] = [];
   readonly #openPlaces: number[] = [];
@@ -157,7 +159,7 @@ export class Peer {
   /** We subscribe. */
   startHearing(): void {
     this.isHeard = true;
-    this.received = this.recorded = this.written = this.#acknowledged = 0;
+    this.received = this.recorded = this.written = this.#acknowledged = this.#urgentTo = 0;
     this.ackDueMs = Infinity;
     this.#open.length = this.#openPlaces.length = this.asks.length = 0;
   }
@@ -205,6 +207,12 @@ export class Peer {
     return this.#told[place % this.#told.length]!;
   }
 
+  /** Acknowledges what has come so far without delay, once it is on disk. @returns whether there is anything */
+  hurry(): boolean {
+    this.#urgentTo = this.received;
+    return this.received > this.#acknowledged;
+  }
+
   /** How many offers of the peer are open. */
   get openCount(): number {
     return this.#open.length;
@@ -231,7 +239,8 @@ export class Peer {
     const more = count - this.#acknowledged;
     if (more <= 0) return undefined;
     if (this.ackDueMs === Infinity) this.ackDueMs = nowMs + ACK_DELAY_MS;
-    if (!isFree && more < ACK_AT && nowMs < this.ackDueMs) return undefined;
+    const isUrgent = this.#acknowledged < this.#urgentTo;
+    if (!isFree && !isUrgent && more < ACK_AT && nowMs < this.ackDueMs) return undefined;
     this.#acknowledged = count;
     this.ackDueMs = Infinity;
     return count;

@@ -118,6 +118,18 @@ export class TopicPeers {
     return count;
   }
 
+  /** How many rumors up to number `last` a subscriber has yet to acknowledge. Those that `pass` delays do not count. */
+  unacknowledged(peer: Peer, last: number): number {
+    const rumors = this.#rumors;
+    let count = 0;
+    for (let number = rumors.from(peer.cursor + 1); number <= last; number = rumors.from(number + 1)) {
+      const slot = rumors.slotOf(number);
+      if (rumors.hold[slot] === Hold.none && (this.#isNews(peer, slot) || !rumors.isSettled(slot, peer.column)))
+        count += 1;
+    }
+    return count;
+  }
+
   #lacks(peer: Peer, slot: number): boolean {
     return peer.isOwed && this.#rumors.numbers[slot]! > peer.cursor && this.#isNews(peer, slot);
   }

@@ -60,8 +60,6 @@ export class Telling {
   served = 0;
   /** See `Exchange.trace`. */
   trace: Tracer | undefined;
-  /** Anybody may hear the rumors after this number. */
-  publicFrom: number = Infinity;
   /** The newest rumor that subscribers could know of before this turn. */
   #known = 0;
   /** The same, with this turn. */
@@ -108,7 +106,7 @@ export class Telling {
    */
   #beforeRecent(nowMs: number): number {
     const { last, capacity, seconds, sizes } = this.#rumors;
-    const oldest = Math.max(this.publicFrom, last - capacity);
+    const oldest = this.#log.isPublic ? Math.max(this.#log.privateTo, last - capacity) : last;
     let [count, bytes] = [0, 0];
     const isToldAgain = (number: number): boolean => {
       const slot = this.#rumors.slotOf(number);

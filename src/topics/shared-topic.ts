@@ -28,6 +28,13 @@ export interface TopicsPort {
    * `limits.closeTimeoutMs` in any case.
    */
   settled(name: string): Promise<void>;
+  /**
+   * Like `settled`, and then waits until the connected neighbours have acknowledged the agent's messages.
+   * @returns how many each has not acknowledged after `limits.closeTimeoutMs`
+   */
+  flush(name: string): Promise<ReadonlyMap<PeerId, number>>;
+  /** Pokes the agent, also while the node closes. */
+  poke(name: string, mark: string, data: unknown): Promise<void>;
   run(name: string, agent: Agent): Promise<TopicApp>;
   /** The peers that subscribe to our agent of that name. */
   listeners(name: string): readonly PeerId[];

@@ -235,6 +235,23 @@ describe('where anybody may hear us, a new subscriber', () => {
     expect(heardBy('cat', ann)).toEqual(texts.slice(-most));
   });
 
+  test('gets the public rumors from before a restart, and none from before those', () => {
+    const ann = new TestPeer('ann');
+    ann.publish('among friends');
+    ann.exchange.isPublic = true;
+    ann.publish('for all');
+    settle(ann);
+    ann.restart();
+    ann.exchange.isPublic = true;
+    expect(heardBy('bob', ann)).toEqual(['for all']);
+    ann.exchange.isPublic = false;
+    ann.publish('among friends again');
+    settle(ann);
+    ann.restart();
+    ann.exchange.isPublic = true;
+    expect(heardBy('cat', ann)).toEqual([]);
+  });
+
   test('gets nothing from before anybody might hear us', () => {
     const ann = new TestPeer('ann');
     ann.publish('among friends');

@@ -11,6 +11,10 @@ const numbers: Agent = {
   onPoke: ({ data }) => [save('last', data), marks.invent('number', data as number)],
 };
 
+const textMarks = defineMarks({ text: z.string() });
+const texts = () =>
+  withGossip({ onPoke: ({ data }) => textMarks.invent('text', data as string) }, { marks: textMarks });
+
 describe('closing a node', () => {
   test('completes every accepted poke, and others hear the results', async () => {
     const network = new TestNetwork();
@@ -31,6 +35,34 @@ describe('closing a node', () => {
     await closing;
     await last;
     expect(heard).toEqual(all);
+  });
+
+  test('waits until a connected peer has all rumors, without waiting for its delayed acknowledgement', async () => {
+    const [network, clock] = [new TestNetwork(), new ManualClock()];
+    const [ann, bob] = [await network.node('ann', { clock }), await network.node('bob', { clock })];
+    const [atAnn, atBob] = [await ann.run('texts', texts()), await bob.run('texts', texts())];
+    await befriend(ann, bob);
+    let count = 0;
+    atBob.received$.subscribe(() => (count += 1));
+    await Promise.all(Array.from({ length: 100 }, (_, i) => atAnn.poke('say', `${i}`.padEnd(50_000))));
+    await ann.close();
+    await bob.close();
+    expect(count).toBe(100);
+  });
+
+  test('reports the rumors that a connected peer has not acknowledged after limits.closeTimeoutMs', async () => {
+    const [network, clock] = [new TestNetwork(), new ManualClock()];
+    const [ann, bob] = [await network.node('ann', { clock }), await network.node('bob', { clock })];
+    const [atAnn] = [await ann.run('texts', texts()), await bob.run('texts', texts())];
+    await befriend(ann, bob);
+    const reported = next(atAnn.events$, ({ name }) => name === 'undelivered');
+    network.memory.stall('bob');
+    await Promise.all([atAnn.poke('say', 'one'), atAnn.poke('say', 'two')]);
+    const closing = ann.close();
+    clock.advance(3_000);
+    expect(await reported).toMatchObject({ peer: bob.id, count: 2 });
+    network.memory.unstall('bob');
+    await closing;
   });
 
   test('also completes what one agent asks of another', async () => {

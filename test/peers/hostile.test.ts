@@ -490,7 +490,10 @@ test('a node that closes in the middle of a flood answers all calls', async () =
       (error: { code: string }) => error.code,
     ),
   );
-  await victim.close();
+  const closing = victim.close();
+  // Eve acknowledges nothing.
+  void Promise.all(asked).then(() => the.clock.advance(3_000));
+  await closing;
   for (const answer of await Promise.all(asked)) expect(['done', 'HEARSAY_CLOSED']).toContain(answer);
   await eve.down();
 });

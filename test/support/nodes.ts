@@ -8,11 +8,18 @@ import type { NodeLimits } from '../../src/limits.ts';
 import { startNode } from '../../src/node/node.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../src/transport/memory.ts';
+import { ManualClock } from './clock.ts';
 
-const open: HearsayNode[] = [];
+const open: (readonly [HearsayNode, NodeOptions['clock']])[] = [];
 afterEach(async () => {
-  await Promise.all(open.splice(0).map((node) => node.close()));
+  await Promise.all(open.splice(0).map((each) => close(...each)));
 });
+
+/** Closing waits for peers that do not acknowledge, so a manual clock has to go on meanwhile. */
+async function close(node: HearsayNode, clock: NodeOptions['clock']): Promise<void> {
+  const ticking = clock instanceof ManualClock ? setInterval(() => clock.advance(1_000), 100) : undefined;
+  await node.close().finally(() => clearInterval(ticking));
+}
 
 /** Everything that a node needs to start again: its identity, its disk and its address. */
 export interface Remains {
@@ -43,7 +50,7 @@ export class TestNetwork {
     remains: Remains = newRemains(name),
   ): Promise<HearsayNode & { readonly remains: Remains }> {
     const node = await startNode({ ...remains, transports: [this.memory.transport(name)], ...options }, limits);
-    open.push(node);
+    open.push([node, options.clock]);
     return Object.assign(node, { remains });
   }
 }

@@ -22,6 +22,7 @@ import type { Subscriber } from '../subscriptions/subscriber.ts';
 import type { RemoteWatch } from '../../topic/port.ts';
 import { ExchangePort } from './exchange-port.ts';
 import type { AgentRumorsPort } from './exchange-port.ts';
+import { Flush } from './flush.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
 
@@ -55,6 +56,7 @@ export class AgentRumors {
   #published: PublishedReport[] = [];
   /** Waits until the agent is done with rumors up to a number. */
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
+  readonly #flushes = new Set<Flush>();
   #savedHanded = 0;
   #isWriting = false;
   #hasFailed = false;
@@ -117,10 +119,24 @@ export class AgentRumors {
     // A write that fails now would be repeated for ever, and the process would not end.
     this.#alarm.stop();
     for (const { done } of this.#barriers.splice(0)) done();
+    for (const { done } of this.#flushes) done();
   }
 
-  /** Calls back once the agent is done with every rumor that is here now. */
+  /**
+   * Calls `done` once all connected subscribers have acknowledged the rumors that are here now.
+   * @param nudge sends a barrier to the peer, which then acknowledges at once
+   * @returns ends the wait, and says how many rumors each subscriber has not acknowledged
+   */
+  flush(nudge: (peer: PeerId) => void, done: () => void): () => ReadonlyMap<PeerId, number> {
+    const flush = new Flush(this.#exchange, nudge, done);
+    if (flush.advance()) done();
+    else this.#flushes.add(flush);
+    return () => (this.#flushes.delete(flush) ? flush.left : new Map());
+  }
+
+  /** Calls back once the agent is done with every rumor that is here now. Their acknowledgements leave at once. */
   barrier(done: () => void): void {
+    if (this.#exchange.hurry()) this.#port.soon();
     const number = this.#exchange.last;
     if (number <= this.#exchange.handed || !this.#isReady) done();
     else this.#barriers.push({ number, done });
@@ -353,6 +369,7 @@ export class AgentRumors {
     const over = this.#barriers.filter(({ number }) => number <= handed);
     this.#barriers = this.#barriers.filter(({ number }) => number > handed);
     for (const { done } of over) done();
+    for (const flush of this.#flushes) if (flush.advance() && this.#flushes.delete(flush)) flush.done();
   }
 
   #complete({ type, rumor }: PublishedReport): Report {
