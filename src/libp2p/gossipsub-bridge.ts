@@ -2,23 +2,24 @@
  * Connects a topic of hearsay with one of gossipsub. Equal bytes are one message: they cross once, whoever says them
  * again. So loops of bridges end, and a message that two bridges bring is published by the first.
  */
-import { map, Observable, share, tap } from 'rxjs';
+import { map, NEVER, share, tap } from 'rxjs';
 import { primitives } from '../crypto/index.ts';
-import { HearsayError } from '../errors.ts';
+import { expect, HearsayError } from '../errors.ts';
 import { madeRumorId } from '../ids.ts';
 import type { RumorId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
-import { endOf, StandingBridge } from '../topics/bridge.ts';
+import { endOf, expectOptions, StandingBridge } from '../topics/bridge.ts';
 import type { Bridge, BridgeEnd } from '../topics/bridge.ts';
 import type { Published, Topic } from '../topics/topic.ts';
 import { MAX_HOPS } from '../wrapper/config.ts';
-import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './port.ts';
+import type { Libp2pWithGossipsub } from './port.ts';
+import { messagesOf } from './subscriptions.ts';
 
 /** Options of {@link bridgeGossipsub}. */
 export interface GossipsubBridgeOptions {
   /** The topic in gossipsub. @defaultValue the name of the hearsay topic */
   readonly name?: string;
-  /** Returns whether a message crosses, in either direction. @defaultValue all messages do */
+  /** A message crosses, in either direction, only if this returns a truthy value. @defaultValue all messages do */
   readonly filter?: (bytes: Uint8Array) => boolean;
   /**
    * How long to wait whether another bridge brings a message, in ms. Gossipsub by default takes equal messages of two
@@ -42,12 +43,19 @@ const MAX_MESSAGE_BYTES = 1_000_000;
 export function bridgeGossipsub(
   topic: Topic,
   libp2p: Libp2pWithGossipsub,
-  { name = topic.name, filter = () => true, waitMs = 0 }: GossipsubBridgeOptions = {},
+  options: GossipsubBridgeOptions = {},
 ): Bridge {
-  const [here, there] = [new KnownEnd(endOf('topic', topic)), new KnownEnd(gossipsubEnd(libp2p, name))];
+  const here = new KnownEnd(endOf('topic', topic));
+  const isGossipsub = typeof libp2p?.services?.pubsub?.publish === 'function';
+  expect(isGossipsub, 'libp2p', 'to be a libp2p node with gossipsub as `services.pubsub`', typeof libp2p);
+  expectOptions(options, ['name', 'filter', 'waitMs']);
+  const { name = topic.name, filter = () => true, waitMs = 0 } = options;
+  expect(typeof name === 'string', 'name', 'to be a string', name);
+  expect(Number.isFinite(waitMs) && waitMs >= 0, 'waitMs', 'to be a number of milliseconds, 0 or more', waitMs);
+  const there = new KnownEnd(gossipsubEnd(libp2p, name));
   return new StandingBridge([
-    [here, there, { filter: (bytes) => !there.knows(bytes) && filter(bytes) }, waitMs],
-    [there, here, { filter: (bytes) => !here.knows(bytes) && filter(bytes) }, waitMs],
+    [here, there, { filter }, waitMs],
+    [there, here, { filter }, waitMs],
   ]);
 }
 
@@ -56,12 +64,14 @@ class KnownEnd implements BridgeEnd {
   readonly name: string;
   readonly maxMessageBytes: number;
   readonly passing$: BridgeEnd['passing$'];
+  readonly ended$: BridgeEnd['ended$'];
   readonly #end: BridgeEnd;
   readonly #known = new Set<RumorId>();
 
   constructor(end: BridgeEnd) {
     this.name = end.name;
     this.maxMessageBytes = end.maxMessageBytes;
+    this.ended$ = end.ended$;
     this.#end = end;
     this.passing$ = end.passing$.pipe(tap(({ bytes }) => this.#note(bytes)));
   }
@@ -70,9 +80,17 @@ class KnownEnd implements BridgeEnd {
     return this.#known.has(idOf(bytes));
   }
 
-  bring(message: Parameters<BridgeEnd['bring']>[0]): Promise<Published> {
+  /** Notes the bytes first, so that a copy does not cross meanwhile. Unless they arrive, a later copy may try again. */
+  async bring(message: Parameters<BridgeEnd['bring']>[0]): Promise<Published> {
     this.#note(message.bytes);
-    return this.#end.bring(message);
+    let isThere = false;
+    try {
+      const published = await this.#end.bring(message);
+      isThere = published.accepted || published.reason === 'known';
+      return published;
+    } finally {
+      if (!isThere) this.#known.delete(idOf(message.bytes));
+    }
   }
 
   #note(bytes: Uint8Array): void {
@@ -81,12 +99,14 @@ class KnownEnd implements BridgeEnd {
   }
 }
 
-function gossipsubEnd({ peerId, services: { pubsub } }: Libp2pWithGossipsub, name: string): BridgeEnd {
-  const leave = subscribe(pubsub, name);
+function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
+  const { peerId } = libp2p;
+  const { pubsub } = libp2p.services;
   return {
     name,
     maxMessageBytes: MAX_MESSAGE_BYTES,
-    passing$: messagesOf(pubsub, name, leave).pipe(
+    ended$: NEVER,
+    passing$: messagesOf(libp2p, name).pipe(
       map((bytes) => ({ bytes, nonce: undefined, hops: MAX_HOPS, ours: false })),
       share(),
     ),
@@ -117,41 +137,6 @@ function gossipsubEnd({ peerId, services: { pubsub } }: Libp2pWithGossipsub, nam
       };
     },
   };
-}
-
-/** Subscribes to the topic, unless the user has done so. @returns ends that */
-function subscribe(pubsub: Gossipsub, name: string): () => void {
-  if (pubsub.getTopics().includes(name)) return () => undefined;
-  try {
-    pubsub.subscribe(name);
-  } catch (cause) {
-    throw new HearsayError('HEARSAY_BAD_CONFIG', {
-      field: 'libp2p',
-      message: `Gossipsub cannot subscribe to ${name}. Start your libp2p node before you connect a bridge to it.`,
-      cause,
-    });
-  }
-  return () => {
-    try {
-      pubsub.unsubscribe(name);
-    } catch {
-      // The libp2p node has stopped, and is in no topic any more.
-    }
-  };
-}
-
-/** The messages of others. @param leave called when nobody wants them any more */
-function messagesOf(pubsub: Gossipsub, name: string, leave: () => void): Observable<Uint8Array> {
-  return new Observable((subscriber) => {
-    const onMessage = ({ detail: { topic, data } }: GossipsubEvent): void => {
-      if (topic === name) subscriber.next(data);
-    };
-    pubsub.addEventListener('message', onMessage);
-    return () => {
-      pubsub.removeEventListener('message', onMessage);
-      leave();
-    };
-  });
 }
 
 /** Another bridge was faster, and gossipsub tells messages by their content. @throws any other error */

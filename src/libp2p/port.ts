@@ -41,6 +41,8 @@ export interface Libp2pStream {
 export interface Libp2pWithGossipsub {
   readonly peerId: { toString(): string };
   readonly services: { readonly pubsub: Gossipsub };
+  addEventListener?(type: 'start', listener: () => void): void;
+  removeEventListener?(type: 'start', listener: () => void): void;
 }
 
 export interface Gossipsub {

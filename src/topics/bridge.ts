@@ -5,7 +5,7 @@
  */
 import { lastValueFrom, Subject, Subscription, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { HearsayError } from '../errors.ts';
+import { expect, HearsayError } from '../errors.ts';
 import { isBytes } from '../is-bytes.ts';
 import type { TopicMessage } from './message.ts';
 import type { Published, Topic } from './topic.ts';
@@ -13,7 +13,10 @@ import { TopicHandle } from './topic-handle.ts';
 
 /** Options of {@link bridge}. */
 export interface BridgeOptions {
-  /** Returns whether a message crosses. @defaultValue all messages do */
+  /**
+   * A message crosses only if this returns a truthy value. A promise counts as a failure, so the message does not
+   * cross. @defaultValue all messages do
+   */
   readonly filter?: (bytes: Uint8Array) => boolean;
   /**
    * Changes a message on its way. If several bridges connect the same topics, give them the same `map`, or messages
@@ -70,6 +73,10 @@ export interface BridgeEnd {
   readonly maxMessageBytes: number;
   /** All messages, also those that a bridge brought. */
   readonly passing$: Observable<TopicMessage>;
+  /** Emits when the end is gone for good. */
+  readonly ended$: Observable<unknown>;
+  /** Whether the end has had these bytes, so that they need not cross. */
+  knows?(bytes: Uint8Array): boolean;
   /** Publishes a message of the other end, unless it is known here. */
   bring(message: TopicMessage): Promise<Published>;
 }
@@ -97,7 +104,7 @@ export class StandingBridge implements Bridge {
           complete: () => void this.close(),
         }),
       );
-      this.#subscription.add(to.passing$.subscribe({ complete: () => void this.close() }));
+      this.#subscription.add(to.ended$.subscribe(() => void this.close()));
     }
   }
 
@@ -131,7 +138,8 @@ export class StandingBridge implements Bridge {
     waitMs: number,
   ): Promise<BridgeEvent | undefined> {
     if (waitMs > 0) await lastValueFrom(timer(waitMs).pipe(takeUntil(this.#closing)), { defaultValue: undefined });
-    if (filter?.(message.bytes) === false) return undefined;
+    if (to.knows?.(message.bytes) === true || (filter !== undefined && !accepts(filter, message.bytes)))
+      return undefined;
     const drop = (reason: Extract<BridgeEvent, { type: 'Dropped' }>['reason']): BridgeEvent => ({
       type: 'Dropped',
       to: to.name,
@@ -139,7 +147,7 @@ export class StandingBridge implements Bridge {
     });
     const hops = message.hops - 1;
     if (hops < 1) return drop('no-hops');
-    const bytes = map === undefined ? message.bytes : checked(map(message.bytes));
+    const bytes = map === undefined ? message.bytes : copyOf(map(message.bytes));
     if (bytes.length > to.maxMessageBytes) return drop('too-large');
     const published = await to.bring({ ...message, bytes, hops });
     if (published.accepted) return { type: 'Crossed', to: to.name, published };
@@ -166,15 +174,31 @@ export const bridge: BridgeMaker = Object.assign(
     both: (
       one: Topic,
       other: Topic,
-      { there = {}, back = {} }: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
-    ): Bridge => new StandingBridge([wayOf(one, other, there), wayOf(other, one, back)]),
+      options: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
+    ): Bridge => {
+      // A `filter` here would be ignored, and everything would cross.
+      expectOptions(options, ['there', 'back']);
+      const { there = {}, back = {} } = options;
+      return new StandingBridge([wayOf(one, other, there), wayOf(other, one, back)]);
+    },
   },
 );
 
 function wayOf(from: Topic, to: Topic, options: BridgeOptions): Way {
   const ends = [endOf('from', from), endOf('to', to)] as const;
   if (ends[0].sharesWith(ends[1])) throw notBridgeable('to', to);
+  expectOptions(options, ['filter', 'map']);
   return [...ends, options];
+}
+
+/** A misspelt `filter`, or one in place of the options, must not let everything cross. @throws HearsayError */
+export function expectOptions(options: object, known: readonly string[]): void {
+  expect(typeof options === 'object' && options !== null, 'options', 'to be an object', options);
+  for (const [field, value] of Object.entries(options)) {
+    expect(known.includes(field), field, `to be one of the known options: ${known.join(', ')}`, value);
+    if (field === 'filter' || field === 'map')
+      expect(value === undefined || typeof value === 'function', field, 'to be a function', value);
+  }
 }
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join` */
@@ -191,7 +215,20 @@ function notBridgeable(field: string, topic: Topic): HearsayError {
   });
 }
 
-function checked(bytes: unknown): Uint8Array {
-  if (isBytes(bytes)) return bytes;
+/** @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` for a promise, which would count as a yes whatever it says */
+function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
+  const answer = filter(bytes);
+  if (typeof (answer as Partial<PromiseLike<unknown>> | null | undefined)?.then !== 'function') return Boolean(answer);
+  // An unhandled rejection would end the process.
+  Promise.resolve(answer).catch(() => undefined);
+  throw new HearsayError('HEARSAY_ASYNC_VALIDATOR', {
+    field: 'filter',
+    message: 'The filter of a bridge answered with a promise, so the message did not cross. Answer at once.',
+  });
+}
+
+/** `map` may use its buffer again for the next message. */
+function copyOf(bytes: unknown): Uint8Array {
+  if (isBytes(bytes)) return new Uint8Array(bytes);
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'map', rule: 'to return a Uint8Array', value: typeof bytes });
 }

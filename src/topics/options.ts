@@ -14,6 +14,7 @@ const KNOWN: readonly string[] = ['name', 'bootstrap', 'hops', 'maxMessageBytes'
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
 export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLimits): Promise<CheckedJoin> {
+  expect(typeof given === 'object' && given !== null, 'options', 'to be an object with a `name`', given);
   const most = largestMessage(maxPayloadBytes);
   const { name, bootstrap = [], hops = MAX_HOPS, maxMessageBytes = most, repeat = false } = given;
   for (const [field, value] of Object.entries(given))

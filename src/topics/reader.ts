@@ -1,7 +1,8 @@
 /**
  * One reader of a topic, with a queue of unread messages. A slow reader loses messages, and does not delay the others.
  */
-import type { NodeLimits } from '../limits.ts';
+import { Unread } from './unread.ts';
+import type { UnreadLimits } from './unread.ts';
 
 /**
  * A reader of a topic, from `topic.subscribe()`. It keeps messages until you read them. If more than `limits.maxUnread`
@@ -25,24 +26,19 @@ export interface ReaderPort {
 }
 
 export class TopicReader implements TopicSubscription {
-  readonly #limits: Pick<NodeLimits, 'maxUnread' | 'maxUnreadBytes'>;
   readonly #port: ReaderPort;
-  readonly #unread: Uint8Array[] = [];
+  readonly #unread: Unread<Uint8Array>;
   /** Calls of `next` that wait for a message. */
   readonly #waiting: ((result: IteratorResult<Uint8Array, undefined>) => void)[] = [];
-  #unreadBytes = 0;
-  #lost = 0;
-  /** Lost since the last call of `lagged`. */
-  #unreported = 0;
   #state: 'open' | 'ended' | 'closed' = 'open';
 
-  constructor(limits: Pick<NodeLimits, 'maxUnread' | 'maxUnreadBytes'>, port: ReaderPort) {
-    this.#limits = limits;
+  constructor(limits: UnreadLimits, port: ReaderPort) {
+    this.#unread = new Unread(limits, (bytes) => bytes.length);
     this.#port = port;
   }
 
   get lost(): number {
-    return this.#lost;
+    return this.#unread.lost;
   }
 
   push(bytes: Uint8Array): void {
@@ -50,18 +46,12 @@ export class TopicReader implements TopicSubscription {
     const waiting = this.#waiting.shift();
     if (waiting !== undefined) return waiting({ done: false, value: bytes });
     this.#unread.push(bytes);
-    this.#unreadBytes += bytes.length;
-    const { maxUnread, maxUnreadBytes } = this.#limits;
-    while (this.#unread.length > maxUnread || this.#unreadBytes > maxUnreadBytes) this.#lose();
   }
 
   next(): Promise<IteratorResult<Uint8Array, undefined>> {
     this.#reportLost();
     const value = this.#unread.shift();
-    if (value !== undefined) {
-      this.#unreadBytes -= value.length;
-      return Promise.resolve({ done: false, value });
-    }
+    if (value !== undefined) return Promise.resolve({ done: false, value });
     if (this.#state !== 'open') return Promise.resolve({ done: true, value: undefined });
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
@@ -82,8 +72,7 @@ export class TopicReader implements TopicSubscription {
     if (this.#state === 'closed') return;
     this.end();
     this.#state = 'closed';
-    this.#unread.length = 0;
-    this.#unreadBytes = 0;
+    this.#unread.takeAll();
     this.#reportLost();
     this.#port.closed();
   }
@@ -97,16 +86,8 @@ export class TopicReader implements TopicSubscription {
     return Promise.resolve();
   }
 
-  #lose(): void {
-    this.#unreadBytes -= this.#unread.shift()?.length ?? 0;
-    this.#lost += 1;
-    this.#unreported += 1;
-  }
-
   #reportLost(): void {
-    if (this.#unreported === 0) return;
-    const count = this.#unreported;
-    this.#unreported = 0;
-    this.#port.lagged(count);
+    const count = this.#unread.takeLost();
+    if (count > 0) this.#port.lagged(count);
   }
 }

@@ -5,9 +5,10 @@ import type { Agent, MarkedData, Publication } from '../agent.ts';
 import { HearsayError } from '../errors.ts';
 import type { PeerId, RumorId } from '../ids.ts';
 import type { NodeLimits } from '../limits.ts';
+import { Inbox } from './inbox.ts';
 import type { TopicMessage } from './message.ts';
 import type { Published, TopicEvent } from './topic.ts';
-import { KNOWN, MESSAGES, SAY, topicAgent } from './topic-agent.ts';
+import { HOLD, KNOWN, MESSAGES, SAY, topicAgent } from './topic-agent.ts';
 import type { Saying } from './topic-agent.ts';
 
 /** The running agent of a topic. An `App` fits. */
@@ -50,12 +51,12 @@ export interface TopicsPort {
 }
 
 /** An event for all handles. */
-export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' }>;
+export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
 export class SharedTopic {
   readonly name: string;
   readonly #port: TopicsPort;
-  readonly #messages = new Subject<TopicMessage>();
+  readonly #inbox: Inbox;
   readonly #events = new Subject<SharedEvent>();
   readonly #holders = new Set<object>();
   /** Messages that the agent is publishing, with the result once there is one. */
@@ -68,6 +69,8 @@ export class SharedTopic {
   #closing: Promise<void> | undefined;
   #meeting: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
+  /** True once the topic closes and its readers get nothing new. */
+  #isEnding = false;
 
   /**
    * @param after The agent starts once this has resolved.
@@ -82,14 +85,15 @@ export class SharedTopic {
     this.name = name;
     this.#port = port;
     this.#onClose = onClose;
+    this.#inbox = new Inbox(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
     this.#ready = this.#start(after);
     // `ready` passes the error on.
     this.#ready.catch(() => undefined);
   }
 
-  /** All messages, also those of this node. */
+  /** All messages, also those of this node. A subscriber counts as a reader. */
   get messages$(): Observable<TopicMessage> {
-    return this.#messages;
+    return this.#inbox.messages$;
   }
 
   get events$(): Observable<SharedEvent> {
@@ -125,12 +129,18 @@ export class SharedTopic {
     return this.close();
   }
 
+  /** Like {@link release}, but waits for the neighbours' acknowledgements also if the topic stays open. */
+  async leave(holder: object): Promise<void> {
+    this.#holders.delete(holder);
+    await (this.#holders.size === 0 || this.isClosed ? this.close() : this.#flush());
+  }
+
   /** Resolves once the agent runs. Rejects with the errors of `node.run`. */
   async ready(): Promise<void> {
     await this.#ready;
   }
 
-  /** Leaves the topic. Waits up to `limits.closeTimeoutMs` for messages that the agent is publishing. */
+  /** Leaves the topic. Waits up to `limits.closeTimeoutMs` for the neighbours to acknowledge our messages. */
   close(): Promise<void> {
     if (this.#closing === undefined) {
       this.#closing = this.#close();
@@ -153,7 +163,7 @@ export class SharedTopic {
         void this.#port.settled(this.name).then(() => resolve(this.neighbors));
       };
       const cancel = this.#port.after(this.#port.limits.neighborTimeoutMs, done);
-      const events = this.#events.subscribe({ next: done, complete: done });
+      const events = this.#events.subscribe({ next: ({ type }) => type === 'NeighborUp' && done(), complete: done });
     });
     return this.#meeting;
   }
@@ -180,7 +190,10 @@ export class SharedTopic {
 
   async #start(after: Promise<void> | undefined): Promise<TopicApp> {
     await after;
-    const app = await this.#port.run(this.name, topicAgent());
+    const app = await this.#port.run(
+      this.name,
+      topicAgent(() => this.#isEnding),
+    );
     app.published$.subscribe((published) => {
       if (this.#publishing.has(published.id)) this.#publishing.set(published.id, published);
     });
@@ -188,7 +201,7 @@ export class SharedTopic {
     app
       .watch(MESSAGES)
       .pipe(repeat())
-      .subscribe({ next: ({ data }) => this.#messages.next(data as TopicMessage), error: () => undefined });
+      .subscribe({ next: ({ data }) => this.#inbox.push(data as TopicMessage), error: () => undefined });
     this.#app = app;
     this.#port.listen(this.name, { up: (peer) => this.#up(peer), down: (peer, kicked) => this.#down(peer, kicked) });
     return app;
@@ -206,12 +219,35 @@ export class SharedTopic {
     this.#events.next({ type: 'NeighborDown', peer, reason });
   }
 
+  async #flush(): Promise<void> {
+    for (const [peer, count] of await this.#port.flush(this.name))
+      this.#events.next({ type: 'Undelivered', peer, count });
+  }
+
   async #close(): Promise<void> {
     const app = await this.#ready.catch(() => undefined);
-    await this.#port.settled(this.name);
-    await app?.close();
-    this.#messages.complete();
+    // Without an agent of ours, the name may be that of another.
+    if (app !== undefined) {
+      await this.#flush();
+      this.#isEnding = true;
+      // Messages that the agent took before are still on their way here.
+      await this.#port.settled(this.name);
+      await this.#hold(this.#inbox.close());
+      await app.close();
+    }
     this.#events.complete();
+  }
+
+  /** Saves messages for the next reader. If the disk does not take them, they are missed. */
+  async #hold(messages: readonly TopicMessage[]): Promise<void> {
+    if (messages.length === 0) return;
+    let isSaved = false;
+    const saving = this.#port.poke(this.name, HOLD, messages).then(
+      () => void (isSaved = true),
+      () => undefined,
+    );
+    await Promise.race([saving, this.#port.settled(this.name)]);
+    if (!isSaved) this.#events.next({ type: 'Missed', count: messages.length });
   }
 }
 

@@ -2,7 +2,7 @@
  * The agent of a topic. It publishes the messages that it is poked with, and emits those that it hears. `withGossip`
  * does the rest.
  */
-import { fact, refuse } from '../agent.ts';
+import { fact, forget, refuse, save } from '../agent.ts';
 import type { Agent, Bowl, Effect } from '../agent.ts';
 import type { RumorId } from '../ids.ts';
 import { MAX_HOPS } from '../wrapper/config.ts';
@@ -18,6 +18,8 @@ export const SAY = 'say';
  * The path that emits each message once, as a {@link TopicMessage}: our own, those of others, and those from bridges.
  */
 export const MESSAGES = '/messages';
+/** The mark of a poke that saves messages which no reader got. The next watch of {@link MESSAGES} gets them first. */
+export const HOLD = 'hold';
 /** The agent refuses to publish a message that it has sent or heard before. */
 export const KNOWN = 'known';
 
@@ -28,22 +30,47 @@ export interface Saying {
   readonly id: RumorId;
 }
 
-/** The config allows the most hops, because each author limits its own messages. */
-export function topicAgent(): GossipAgent<TopicMarks> {
+/** Saved messages have this key, followed by a number that gives their order. */
+const HELD = 'held/';
+
+/**
+ * The config allows the most hops, because each author limits its own messages.
+ * @param isEnding whether the readers have ended. From then on, the agent saves what it hears in the same commit
+ */
+export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
+  let late = 0;
+  const speaker: Agent = {
+    open: { paths: [CONFIG_PATH] },
+    onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
+    onPoke: ({ mark, data }, bowl) => {
+      // Negative numbers, since these came before the late ones.
+      if (mark === HOLD)
+        return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
+      return mark === SAY ? say(data as Saying, bowl) : refuse('not-open');
+    },
+    onAgent: (wire, sign, bowl) => {
+      const heard = topicMarks.heard(wire, sign);
+      const content = contentOf(heard);
+      if (heard?.id === undefined || content === undefined) return undefined;
+      const message = { ...content, hops: bowl.seen(heard.id)?.hops ?? 0, ours: false };
+      return isEnding() ? hold((late += 1), message) : messageFact(message);
+    },
+  };
   return withGossip(speaker, { hops: MAX_HOPS, hear: 'anybody', tell: 'anybody', marks: topicMarks });
 }
 
-const speaker: Agent = {
-  open: { paths: [CONFIG_PATH] },
-  onWatch: shownConfig,
-  onPoke: ({ mark, data }, bowl) => (mark === SAY ? say(data as Saying, bowl) : refuse('not-open')),
-  onAgent: (wire, sign, bowl) => {
-    const heard = topicMarks.heard(wire, sign);
-    const content = contentOf(heard);
-    if (heard?.id === undefined || content === undefined) return undefined;
-    return messageFact({ ...content, hops: bowl.seen(heard.id)?.hops ?? 0, ours: false });
-  },
-};
+function hold(number: number, { bytes, nonce, hops }: TopicMessage): Effect {
+  return save(`${HELD}${number}`, [bytes, nonce ?? null, hops]);
+}
+
+function takeHeld({ saved }: Bowl): readonly Effect[] {
+  const numberOf = (key: string): number => Number(key.slice(HELD.length));
+  const keys = [...saved.keys()].filter((key) => key.startsWith(HELD)).sort((a, b) => numberOf(a) - numberOf(b));
+  return keys.flatMap((key) => {
+    const [bytes, nonce, hops] = saved.get(key) as readonly [Uint8Array, Uint8Array | null, number];
+    return [fact([], 'message', { bytes, nonce: nonce ?? undefined, hops, ours: false }), forget(key)];
+  });
+}
 
 /** Publishes each message only once, so that loops of bridges end. */
 function say({ id, message }: Saying, bowl: Bowl): Effect | readonly Effect[] {

@@ -22,7 +22,9 @@ export class TopicHandle implements Topic {
   readonly #limits: NodeLimits;
   readonly #options: CheckedJoin;
   readonly #lagged = new Subject<TopicEvent>();
-  /** Replays `Left` to late subscribers. */
+  /** Emits when `leave` is called. */
+  readonly #ended = new ReplaySubject<void>(1);
+  /** Emits when `leave` is done, and replays `Left` to late subscribers. */
   readonly #left = new ReplaySubject<TopicEvent>(1);
   readonly #ending: Subscription;
   readonly #disconnect: () => void;
@@ -39,7 +41,7 @@ export class TopicHandle implements Topic {
     this.messages$ = shared.messages$.pipe(
       filter(isForReaders),
       map(({ bytes }) => bytes),
-      takeUntil(this.#left),
+      takeUntil(this.#ended),
     );
     // `#left` ends the other streams, so `Left` is the last event.
     this.events$ = merge(defer(() => this.#neighborEvents()).pipe(takeUntil(this.#left)), this.#lagged, this.#left);
@@ -61,8 +63,8 @@ export class TopicHandle implements Topic {
         value: `${bytes.length} bytes`,
       });
     }
-    // The caller may change its array afterwards.
-    const copy = bytes.slice();
+    // The caller may change its array afterwards. `slice` of a Buffer would not copy.
+    const copy = new Uint8Array(bytes);
     const published = await this.#publish(
       this.#options.repeat ? again(copy) : { bytes: copy, nonce: undefined },
       this.#options.hops,
@@ -98,7 +100,12 @@ export class TopicHandle implements Topic {
 
   /** For bridges: all messages, also those of this node. Ends when we leave. */
   get passing$(): Observable<TopicMessage> {
-    return this.#shared.messages$.pipe(takeUntil(this.#left));
+    return this.#shared.messages$.pipe(takeUntil(this.#ended));
+  }
+
+  /** For bridges: emits when we leave. */
+  get ended$(): Observable<void> {
+    return this.#ended;
   }
 
   /** Whether both handles are of the same topic and the same node. */
@@ -144,16 +151,21 @@ export class TopicHandle implements Topic {
       joined ||= first;
       return first ? [{ type: 'Joined' }, event] : [event];
     };
-    return concat(from(now), this.#shared.events$.pipe(mergeMap(withJoined)));
+    // Once we leave, only losses matter.
+    const isOfInterest = (event: SharedEvent): boolean => this.#leaving === undefined || 'count' in event;
+    const changes$ = this.#shared.events$.pipe(filter(isOfInterest), mergeMap(withJoined));
+    return this.#leaving === undefined ? concat(from(now), changes$) : changes$;
   }
 
   async #leave(): Promise<void> {
+    this.#ended.next();
+    this.#ending.unsubscribe();
+    // The links to the bootstrap addresses carry our last messages.
+    await this.#shared.leave(this);
+    this.#disconnect();
     this.#left.next({ type: 'Left' });
     this.#left.complete();
     this.#lagged.complete();
-    this.#ending.unsubscribe();
-    this.#disconnect();
-    await this.#shared.release(this);
   }
 
   #assertOpen(): void {

@@ -55,6 +55,10 @@ export type TopicEvent =
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: string }
   /** A slow subscription has lost `count` messages since it last read one. */
   | { readonly type: 'Lagged'; readonly count: number; readonly subscription: TopicSubscription }
+  /** `count` messages came while there was no reader, and could not be kept: see `limits.maxUnread`. */
+  | { readonly type: 'Missed'; readonly count: number }
+  /** We leave, and this neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`. */
+  | { readonly type: 'Undelivered'; readonly peer: PeerId; readonly count: number }
   /** The last event: we left, or the node closed. */
   | { readonly type: 'Left' };
 
@@ -83,8 +87,8 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
    */
   gossip(bytes: Uint8Array): Promise<Published>;
   /**
-   * Emits each message of others once, from now on. Completes when we leave. `for await (const bytes of topic)` reads
-   * the same messages.
+   * Emits each message of others once. Completes when we leave. `for await (const bytes of topic)` reads the same
+   * messages. Those that come while the topic has no reader wait for the next one, up to `limits.maxUnread`.
    */
   readonly messages$: Observable<Uint8Array>;
   /**
@@ -95,6 +99,9 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
   subscribe(): TopicSubscription;
   /** Emits `Joined` and the current neighbours, then every change. Completes after `Left`. */
   readonly events$: Observable<TopicEvent>;
-  /** Leaves the topic. Resolves once all accepted messages are on their way. Safe to call twice. */
+  /**
+   * Leaves the topic. Resolves once the connected neighbours have acknowledged all accepted messages, or after
+   * `limits.closeTimeoutMs` and an `Undelivered` event. Safe to call twice.
+   */
   leave(): Promise<void>;
 }

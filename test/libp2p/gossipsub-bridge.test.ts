@@ -140,3 +140,31 @@ test('a bridge that waits for another one holds a thousand messages, and tells o
   await across.close();
   expect([across.crossed, across.dropped]).toEqual([1_000, 1]);
 });
+
+test('bytes that gossipsub refused cross when they are sent again', async () => {
+  const topic = await (await new TestNetwork().node('ann')).join({ name: 'news', repeat: true });
+  const [zoe, door] = (await speakers(2)) as [Speaker, Speaker];
+  const { topicValidators } = door.services.pubsub;
+  topicValidators.set('news', () => TopicValidatorResult.Ignore);
+  const dropped = next(bridgeGossipsub(topic, door).events$);
+  const zoeHears = ear(messagesOf(zoe));
+  void topic.gossip(bytes('alarm'));
+  expect(await dropped).toMatchObject({ type: 'Dropped', reason: 'failed' });
+  topicValidators.delete('news');
+  void topic.gossip(bytes('alarm'));
+  await zoeHears.hears('alarm');
+});
+
+test('the subscription to gossipsub survives a restart of libp2p, and ends with the last bridge', async () => {
+  const [topic] = (await friends(1)) as [Topic];
+  const door = await startLibp2p<{ pubsub: GossipSub }>(undefined, { pubsub: gossipsub() });
+  const [first, second] = [bridgeGossipsub(topic, door), bridgeGossipsub(topic, door)];
+  const topics = (): string[] => door.services.pubsub.getTopics();
+  await first.close();
+  expect(topics()).toEqual(['news']);
+  await door.stop();
+  await door.start();
+  expect(topics()).toEqual(['news']);
+  await second.close();
+  expect(topics()).toEqual([]);
+});

@@ -265,3 +265,39 @@ describe('loops of bridges', () => {
     expect([annEars.heard.length, catEars.heard.length]).toEqual([7, 8]);
   });
 });
+
+describe('guards', () => {
+  test.each<[string, () => unknown, number]>([
+    ['null', () => null, 0],
+    ['nothing', () => undefined, 0],
+    ['a promise', () => Promise.resolve(false), 1],
+    ['a rejected promise', () => Promise.reject(new Error('no')), 1],
+  ])('a message does not cross if the filter returns %s', async (_, answer, dropped) => {
+    const { atAnn, a, b, atCat } = await acrossOne();
+    const across = bridge(a, b, { filter: (given) => (text(given) === 'public' || answer()) as boolean });
+    const cat = ear(atCat);
+    await atAnn.gossip(bytes('private'));
+    await atAnn.gossip(bytes('public'));
+    await cat.hears('public');
+    expect([cat.heard, across.dropped]).toEqual([['public'], dropped]);
+  });
+
+  test('a filter in the wrong place is refused instead of ignored', async () => {
+    const { a, b } = await acrossOne();
+    const filter = (): boolean => false;
+    const refused = expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG' });
+    for (const options of [filter, null, { filer: filter }, { filter: /^public/ }])
+      expect(() => bridge(a, b, options as never)).toThrow(refused);
+    expect(() => bridge.both(a, b, { filter } as never)).toThrow(refused);
+  });
+
+  test('`map` may return the same buffer for each message', async () => {
+    const { a, b, atCat } = await acrossOne();
+    const buffer = Buffer.alloc(1);
+    bridge(a, b, { map: (given) => buffer.fill(given) });
+    const cat = ear(atCat);
+    await Promise.all(['1', '2', '3'].map((each) => a.gossip(bytes(each))));
+    await cat.hears('3');
+    expect(cat.heard).toEqual(['1', '2', '3']);
+  });
+});

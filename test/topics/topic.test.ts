@@ -3,7 +3,7 @@ import { firstValueFrom, toArray } from 'rxjs';
 import type { HearsayNode, JoinOptions, Published, Topic, TopicEvent } from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { TestNetwork, befriend, next } from '../support/nodes.ts';
-import type { TestOptions } from '../support/nodes.ts';
+import type { Remains, TestOptions } from '../support/nodes.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (given: Uint8Array | undefined): string => new TextDecoder().decode(given);
@@ -131,15 +131,18 @@ describe('gossip', () => {
     expect((await heard).length).toBe(0);
   });
 
-  test('changing the bytes after the call does not change the message', async () => {
-    const { atAnn, atBob } = await pair();
-    const heard = next(atBob.messages$);
-    const mine = bytes('before');
-    const said = atAnn.gossip(mine);
-    mine.fill(0);
-    await said;
-    expect(text(await heard)).toBe('before');
-  });
+  test.each([bytes, (given: string) => Buffer.from(given)])(
+    'changing the bytes after the call does not change the message: %#',
+    async (make) => {
+      const { atAnn, atBob } = await pair();
+      const heard = next(atBob.messages$);
+      const mine = make('before');
+      const said = atAnn.gossip(mine);
+      mine.fill(0);
+      await said;
+      expect(text(await heard)).toBe('before');
+    },
+  );
 
   test('a message travels as far as its author allows', async () => {
     const network = new TestNetwork();
@@ -293,6 +296,55 @@ describe('readers', () => {
   });
 });
 
+describe('without a reader', () => {
+  /** Returns once Bob's node has the messages. */
+  async function say({ ann }: Pair, ...texts: string[]): Promise<void> {
+    const topic = await ann.join({ name: 'chat' });
+    for (const each of texts) await topic.gossip(bytes(each));
+    await topic.leave();
+  }
+
+  test('messages wait for the next readers, and Missed counts those beyond maxUnread', async () => {
+    const the = await pair({}, { limits: { maxUnread: 2 } });
+    await say(the, 'a', 'b', 'c');
+    await say(the, 'd');
+    const missed = next(the.atBob.events$, ({ type }) => type === 'Missed');
+    const [one, two] = [heardBy(the.atBob), heardBy(the.atBob)];
+    await hears(the.atBob, 'd');
+    expect([one, two, await missed]).toEqual([['c', 'd'], ['c', 'd'], { type: 'Missed', count: 2 }]);
+  });
+
+  test('messages wait across a restart, and arrive once', async () => {
+    const the = await pair();
+    await say(the, 'a', 'b');
+    const restart = async (node: HearsayNode): Promise<HearsayNode> => {
+      await node.close();
+      return the.network.node('bob', {}, (node as HearsayNode & { remains: Remains }).remains);
+    };
+    const bob = await restart(the.bob);
+    const topic = await bob.join({ name: 'chat' });
+    expect([text(await next(topic.messages$)), text(await next(topic.messages$))]).toEqual(['a', 'b']);
+    const third = await restart(bob);
+    const heard = next((await third.join({ name: 'chat' })).messages$);
+    await the.atAnn.gossip(bytes('c'));
+    expect(text(await heard)).toBe('c');
+  });
+
+  test('a reader that leaves in the middle of a stream gets the rest after joining again', async () => {
+    const { atAnn, atBob, bob } = await pair();
+    const texts = Array.from({ length: 200 }, (_, i) => `${i}`);
+    const heard = heardBy(atBob);
+    const left = new Promise((resolve) =>
+      atBob.messages$.subscribe((one) => text(one) === '20' && resolve(atBob.leave())),
+    );
+    await Promise.all([left, ...texts.map((each) => atAnn.gossip(bytes(each)))]);
+    const back = await bob.join({ name: 'chat' });
+    const rest = heardBy(back);
+    await hears(back, '199');
+    expect([heard.length, [...heard, ...rest]]).toEqual([21, texts]);
+  });
+});
+
 describe('events', () => {
   test('events$ emits Joined, each NeighborUp and NeighborDown, and Left, and completes', async () => {
     const network = new TestNetwork();
@@ -370,6 +422,29 @@ describe('joining and leaving', () => {
     await atAnn.gossip(bytes('new'));
     await last;
     expect(again).toEqual(['new']);
+  });
+
+  test('leave waits until the neighbour has more messages than the link takes at once', async () => {
+    const { atAnn, atBob, ann, bob } = await pair({}, { clock: new ManualClock() });
+    const heard = heardBy(atBob);
+    await Promise.all(Array.from({ length: 100 }, (_, i) => atAnn.gossip(new Uint8Array(50_000).fill(i))));
+    await atAnn.leave();
+    await ann.close();
+    await bob.close();
+    expect(heard).toHaveLength(100);
+  });
+
+  test('leave reports what a neighbour has not acknowledged within limits.closeTimeoutMs, before Left', async () => {
+    const clock = new ManualClock();
+    const { atAnn, bob, network } = await pair({}, { clock });
+    const events = firstValueFrom(atAnn.events$.pipe(toArray()));
+    network.memory.stall('bob');
+    await atAnn.gossip(bytes('stuck'));
+    const leaving = atAnn.leave();
+    await new Promise(setImmediate);
+    clock.advance(3_000);
+    await leaving;
+    expect((await events).slice(-2)).toEqual([{ type: 'Undelivered', peer: bob.id, count: 1 }, { type: 'Left' }]);
   });
 
   test('joining and leaving the same topic at the same time works', async () => {

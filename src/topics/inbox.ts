@@ -1,0 +1,50 @@
+/** The messages of a topic on their way to its readers. Those that come while there is none wait for the next one. */
+import { Observable, Subject } from 'rxjs';
+import type { TopicMessage } from './message.ts';
+import { Unread } from './unread.ts';
+import type { UnreadLimits } from './unread.ts';
+
+export class Inbox {
+  readonly #messages = new Subject<TopicMessage>();
+  readonly #held: Unread<TopicMessage>;
+  readonly #missed: (count: number) => void;
+  /** All messages, also those of this node. */
+  readonly messages$: Observable<TopicMessage> = new Observable((subscriber) => {
+    // A moment later, so that all readers that start together get the held messages.
+    if (this.#held.length > 0) void Promise.resolve().then(() => this.#handOut());
+    return this.#messages.subscribe(subscriber);
+  });
+
+  /** @param missed called with the number of held messages that made room for newer ones */
+  constructor(limits: UnreadLimits, missed: (count: number) => void) {
+    this.#held = new Unread(limits, ({ bytes }) => bytes.length);
+    this.#missed = missed;
+  }
+
+  push(message: TopicMessage): void {
+    this.#handOut();
+    if (this.#messages.observed) this.#messages.next(message);
+    else if (!message.ours) this.#held.push(message);
+  }
+
+  /** Ends all readers. @returns the messages that none of them got */
+  close(): readonly TopicMessage[] {
+    this.#handOut();
+    this.#reportMissed();
+    this.#messages.complete();
+    return this.#held.takeAll();
+  }
+
+  #handOut(): void {
+    // Each message may end its reader.
+    while (this.#held.length > 0 && this.#messages.observed) {
+      this.#reportMissed();
+      if (this.#messages.observed) this.#messages.next(this.#held.shift()!);
+    }
+  }
+
+  #reportMissed(): void {
+    const count = this.#held.takeLost();
+    if (count > 0) this.#missed(count);
+  }
+}
