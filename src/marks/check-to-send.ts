@@ -2,9 +2,12 @@
  * Decides which part of checked data leaves this node. Schemas may leave fields out, and people count on that to keep
  * the other columns of a row at home. But receivers run the schema, too, so they need its input and not its output.
  *
- * A field that the output lacks stays here, unless the output would be another without it, as with a transform.
+ * A field that the output lacks stays here, unless the output would be another without it, as with a transform. If we
+ * cannot tell, nothing is sent.
  */
-import { isBytes } from '../is-bytes.ts';
+import { compareOutputs } from './compare-outputs.ts';
+import type { Comparison } from './compare-outputs.ts';
+import { oneLine } from './names.ts';
 import { isPlain } from './payload-encode.ts';
 import { validate } from './schema.ts';
 import type { Schema } from './schema.ts';
@@ -15,48 +18,101 @@ export type CheckedToSend =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * How often we try to leave fields out (our choice: it finds a few needed fields among a thousand, or 32 among 32).
- * Each try runs the schema twice. After that, the others are sent.
+ * How often we try to leave fields out (our choice: it decides on 512 fields that a transform needs, or finds dozens
+ * of them among thousands). Each try runs the schema twice.
  */
-const MAX_TRIES = 64;
+const MAX_TRIES = 1_024;
+/** Stands in a path for the last items of an array, which the output lacks. */
+const REST = '…';
+/** Characters of a path that a reason shows. */
+const SHOWN_CHARACTERS = 80;
 
 /**
  * Runs a schema on data to send.
  * @returns with `toSend`, the data without the fields that the schema leaves out. The schema makes the same of them.
  * @throws HearsayError as {@link validate}
  */
-export function checkToSend(schema: Schema, data: unknown): CheckedToSend {
-  const checked = validate(schema, data);
+export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
+  const checked = validate(schema, given);
   if (!checked.ok) return checked;
   const { value } = checked;
-  if (!isLacking(data, value)) return { ok: true, value, toSend: data };
-  const needless = new Set<string>();
-  const makesTheSame = (more: readonly string[]): boolean => {
-    const leftOut = new Set([...needless, ...more]);
-    const less = withoutFields(data, value, (path) => leftOut.has(path));
+  if (!isLacking(given, value)) return { ok: true, value, toSend: given };
+  const compare = (less: unknown): Comparison => {
     const again = validate(schema, less);
+    if (!again.ok) return 'different';
     // The clock moves on between these two. So what it changes shows in the second one, too.
-    const before = validate(schema, data);
-    return again.ok && before.ok && isSame(value, again.value, before.value);
+    const before = validate(schema, given);
+    return before.ok ? compareOutputs(value, again.value, before.value) : 'unknown';
   };
+  const traced = trace(given, value);
+  validate(schema, traced.copy);
+  const read = traced.withoutUnread();
+  const data = read !== given && compare(read) !== 'different' ? read : given;
+  const needless = new Set<string>();
   let tries = 0;
-  // A transform may need some of the fields. We find them by halves, and then look into them.
-  const leaveOut = (paths: readonly string[]): void => {
-    if (paths.length === 0 || tries >= MAX_TRIES) return;
-    tries += 1;
+  /** A transform may need some fields. We find them by halves, then look into them. @returns one that is in doubt */
+  const leaveOut = (paths: readonly string[]): string | undefined => {
+    if (paths.length === 0 || (tries += 1) > MAX_TRIES) return paths[0];
+    const leftOut = new Set([...needless, ...paths]);
+    const comparison = compare(withoutFields(data, value, (path) => leftOut.has(path)));
+    if (comparison === 'same') return void paths.forEach((path) => needless.add(path));
     const half = Math.ceil(paths.length / 2);
-    if (makesTheSame(paths)) for (const path of paths) needless.add(path);
-    else if (paths.length === 1) leaveOut(lackingFields(data, value, paths[0]));
-    else for (const some of [paths.slice(0, half), paths.slice(half)]) leaveOut(some);
+    if (paths.length > 1) return leaveOut(paths.slice(0, half)) ?? leaveOut(paths.slice(half));
+    return comparison === 'unknown' ? paths[0] : leaveOut(lackingFields(data, value, paths[0]));
   };
-  leaveOut(lackingFields(data, value));
-  return { ok: true, value, toSend: withoutFields(data, value, (path) => needless.has(path)) };
+  const doubtful = leaveOut(lackingFields(data, value));
+  if (doubtful === undefined)
+    return { ok: true, value, toSend: withoutFields(data, value, (path) => needless.has(path)) };
+  const name = oneLine(doubtful.slice(1, SHOWN_CHARACTERS).replaceAll('\0', '.'), ' ');
+  return {
+    ok: false,
+    reason: `${name}: the schema's output lacks this field, and hearsay cannot tell whether it is needed. Remove it from the data, or keep it in the output`,
+  };
+}
+
+/** A copy of the data that notes which fields a schema reads. */
+interface Traced {
+  readonly copy: unknown;
+  /** The data without the fields that were not read and that the output lacks. What stays whole is not copied. */
+  withoutUnread(): unknown;
+}
+
+function trace(data: unknown, output: unknown): Traced {
+  const whole = { copy: data, withoutUnread: () => data };
+  if (data === output || typeof data !== 'object' || data === null) return whole;
+  if (Array.isArray(data)) {
+    const items = data.map((item, i) => trace(item, memberOf(output, String(i)) ?? item));
+    const withoutUnread = (): unknown => {
+      const less = items.map((item) => item.withoutUnread());
+      return less.every((item, i) => item === data[i]) ? data : less;
+    };
+    return { copy: items.map(({ copy }) => copy), withoutUnread };
+  }
+  if (!isPlain(data)) return whole;
+  const read = new Set<string>();
+  const copy = {};
+  const fields = Object.entries(data).map(([key, member]: [string, unknown]) => {
+    const traced = trace(member, memberOf(output, key) ?? member);
+    let now = traced.copy;
+    const get = (): unknown => (read.add(key), now);
+    Object.defineProperty(copy, key, { get, set: (to) => (now = to), enumerable: true, configurable: true });
+    return [key, traced] as const;
+  });
+  const withoutUnread = (): unknown => {
+    // A schema that reads no field of an object may have kept the object itself.
+    const kept = fields.filter(([key]) => read.size === 0 || read.has(key) || hasMember(output, key));
+    const less = kept.map(([key, traced]) => [key, traced.withoutUnread()] as const);
+    const isWhole = less.length === fields.length && less.every(([key, member]) => member === memberOf(data, key));
+    return isWhole ? data : Object.fromEntries(less);
+  };
+  return { copy, withoutUnread };
 }
 
 /** Whether the output lacks any field. Nearly always it has them all. */
 function isLacking(data: unknown, output: unknown): boolean {
   if (data === output || typeof data !== 'object' || data === null) return false;
-  if (Array.isArray(data)) return data.some((item, i) => isLacking(item, memberOf(output, String(i))));
+  if (Array.isArray(data))
+    return isShorter(output, data) || data.some((item, i) => isLacking(item, memberOf(output, String(i))));
   if (!isPlain(data)) return false;
   return Object.keys(data).some((key) => {
     const member = (data as Readonly<Record<string, unknown>>)[key];
@@ -85,10 +141,7 @@ function withoutFields(
   above = '',
 ): unknown {
   if (data === output || typeof data !== 'object' || data === null) return data;
-  if (Array.isArray(data)) {
-    const items = data.map((item, i) => withoutFields(item, memberOf(output, String(i)), isNeedless, above));
-    return items.every((item, i) => item === data[i]) ? data : items;
-  }
+  if (Array.isArray(data)) return withoutItems(data, output, isNeedless, above);
   if (!isPlain(data)) return data;
   let less: Record<string, unknown> | undefined;
   for (const [key, member] of Object.entries(data)) {
@@ -106,29 +159,28 @@ function withoutFields(
   return less ?? data;
 }
 
-/**
- * Whether two outputs are the same. We cannot look into an object of a class, so it is never the same.
- * @param before another output for the data of `one`. What differs there does not depend on the data.
- */
-function isSame(one: unknown, other: unknown, before: unknown): boolean {
-  if (Object.is(one, other)) return true;
-  const [a, b, c] = [one, other, before].map(comparable);
-  if (typeof a !== 'object' || a === null) return Object.is(a, b) || !Object.is(a, c);
-  if (!(Array.isArray(a) || isPlain(a)) || typeof b !== 'object' || b === null) return false;
-  const keys = new Set([...Object.keys(a), ...Object.keys(b)]);
-  return [...keys].every((key) => isSame(memberOf(a, key), memberOf(b, key), memberOf(c, key)));
+function withoutItems(
+  data: readonly unknown[],
+  output: unknown,
+  isNeedless: (path: string, above: string) => boolean,
+  above: string,
+): unknown {
+  const kept = isShorter(output, data) && isNeedless(`${above}\0${REST}`, above) ? data.slice(0, output.length) : data;
+  const items = kept.map((item, i) => withoutFields(item, memberOf(output, String(i)), isNeedless, above));
+  return kept === data && items.every((item, i) => item === data[i]) ? data : items;
 }
 
-function comparable(value: unknown): unknown {
-  if (value instanceof Date) return value.getTime();
-  if (isBytes(value) || value instanceof Map || value instanceof Set) return [...value];
-  return value;
+function isShorter(output: unknown, data: readonly unknown[]): output is readonly unknown[] {
+  return Array.isArray(output) && output.length < data.length;
 }
 
+/** A member that a schema has set to `undefined` is left out. */
 function hasMember(value: unknown, key: string): boolean {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, key);
+  return memberOf(value, key) !== undefined;
 }
 
 function memberOf(value: unknown, key: string): unknown {
-  return hasMember(value, key) ? (value as Readonly<Record<string, unknown>>)[key] : undefined;
+  if (value instanceof Map) return value.get(key);
+  const has = typeof value === 'object' && value !== null && Object.hasOwn(value, key);
+  return has ? (value as Readonly<Record<string, unknown>>)[key] : undefined;
 }

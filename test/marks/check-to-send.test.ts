@@ -11,6 +11,34 @@ const person = z.object({ name: z.string() });
 const columns = (count: number): object => Object.fromEntries(Array.from({ length: count }, (_, i) => [`n${i}`, i]));
 let ticks = 0;
 
+class Point {
+  readonly x: unknown;
+  readonly self: Point = this;
+
+  constructor(x: unknown) {
+    this.x = x;
+  }
+}
+
+/** Shows nothing of its state. */
+class Hidden {
+  readonly #value: unknown;
+
+  constructor(value: unknown) {
+    this.#value = value;
+  }
+
+  reveal(): unknown {
+    return this.#value;
+  }
+}
+
+/** Reads every field, as a schema that copies its input does. */
+const copying =
+  (make: (fields: Record<string, string | undefined>) => unknown): Schema =>
+  (data) =>
+    make({ ...(data as object) });
+
 interface Row {
   readonly name: string;
   readonly schema: Schema;
@@ -19,6 +47,47 @@ interface Row {
 }
 
 const rows: Row[] = [
+  ...Object.entries({
+    URL: (text = 'a:b') => new URL(text),
+    RegExp: (text = '') => new RegExp(text),
+    Error: (text = '') => new Error(text),
+    Point: (text = '') => new Point(text),
+  }).map(([name, make]) => ({
+    name: `reads all fields and makes a ${name} of an optional one`,
+    schema: copying(({ link }) => ({ made: make(link) })),
+    data: { link: 'https://a.example/', secret },
+    toSend: { link: 'https://a.example/' },
+  })),
+  {
+    name: 'makes an object that shows nothing',
+    schema: z.object({ link: z.string().transform((link) => new Hidden(link)) }),
+    data: { link: 'a', secret },
+    toSend: { link: 'a' },
+  },
+  {
+    name: 'sets a field to undefined',
+    schema: copying((fields) => ({ ...fields, secret: undefined })),
+    data: { name: 'Ann', secret },
+    toSend: { name: 'Ann' },
+  },
+  {
+    name: 'drops the last items of an array',
+    schema: (data) => (data as unknown[]).slice(0, 2),
+    data: [1, 2, secret],
+    toSend: [1, 2],
+  },
+  {
+    name: 'needs a field in one item and not in another',
+    schema: z.array(z.union([person, z.object({ note: z.string() }).transform(({ note }) => ({ text: note }))])),
+    data: [{ note: 'hi' }, { name: 'Ann', note: secret }],
+    toSend: [{ note: 'hi' }, { name: 'Ann' }],
+  },
+  {
+    name: 'needs a hundred fields, and not the last one',
+    schema: copying(({ secret: _, ...rest }) => Object.keys(rest).length),
+    data: { ...columns(100), secret },
+    toSend: columns(100),
+  },
   { name: 'strips', schema: person, data: { name: 'Ann', secret }, toSend: { name: 'Ann' } },
   {
     name: 'strips within objects and arrays',
@@ -121,6 +190,14 @@ describe('checkToSend', () => {
   ])('data go as they are if the schema $name', ({ schema, data }) => {
     expect(checkToSend(schema, data)).toMatchObject({ ok: true });
     expect((checkToSend(schema, data) as { readonly toSend: unknown }).toSend).toBe(data);
+  });
+
+  test.each<[string, Schema, object, RegExp]>([
+    ['makes an object that shows nothing', copying(({ link }) => new Hidden(link)), { secret }, /^secret: /],
+    ['hides its whole input', (data) => new Hidden(data), { secret }, /^secret: /],
+    ['needs more fields than we try', copying((all) => Object.keys(all).length), columns(600), /^n\d+: /],
+  ])('data are refused with the name of the field in doubt if the schema %s', (_, schema, data, reason) => {
+    expect(checkToSend(schema, data)).toEqual({ ok: false, reason: expect.stringMatching(reason) });
   });
 
   test('the reason for invalid data is that of the schema', () => {

@@ -1,0 +1,60 @@
+/** Compares two outputs of a schema, including objects of classes, by what they show of themselves. */
+import { isBytes } from '../is-bytes.ts';
+import { isPlain } from './payload-encode.ts';
+
+/** `unknown`: they differ in nothing that we can see, but have functions, or objects that show nothing. */
+export type Comparison = 'same' | 'different' | 'unknown';
+
+/** Twice the depth of a payload. Ends the descent into getters that make new objects for ever. */
+const MAX_DEPTH = 32;
+
+/** @param before another output for the data of `one`. What differs there does not depend on the data. */
+export function compareOutputs(one: unknown, other: unknown, before: unknown): Comparison {
+  const visited = new Map<object, unknown>();
+  let isUnknown = false;
+  const differs = (a: unknown, b: unknown, c: unknown, depth: number): boolean => {
+    if (Object.is(a, b)) return false;
+    isUnknown ||= typeof a === 'function' || depth > MAX_DEPTH;
+    if (typeof a !== 'object' || a === null) return Object.is(a, c);
+    if (typeof b !== 'object' || b === null || Array.isArray(a) !== Array.isArray(b)) return true;
+    if (visited.get(a) === b || depth > MAX_DEPTH) return false;
+    visited.set(a, b);
+    const [x, y, z] = [viewOf(a), viewOf(b), typeof c === 'object' && c !== null ? viewOf(c) : undefined];
+    isUnknown ||= x.size === 0 && !isPlain(a);
+    const keys = new Set([...x.keys(), ...y.keys()]);
+    return [...keys].some((key) => differs(x.get(key), y.get(key), z?.get(key), depth + 1));
+  };
+  return differs(one, other, before, 0) ? 'different' : isUnknown ? 'unknown' : 'same';
+}
+
+/** An object's own properties, and what the getters, `toJSON` and `toString` of its class say. */
+function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
+  if (value instanceof Date) return new Map([['time', value.getTime()]]);
+  if (Array.isArray(value) || isBytes(value) || value instanceof Map || value instanceof Set) {
+    const items: readonly unknown[] = [...value];
+    return new Map<PropertyKey, unknown>([['length', items.length], ...items.entries()]);
+  }
+  if (isPlain(value)) return new Map(Object.entries(value));
+  const view = new Map<PropertyKey, unknown>();
+  for (let owner: object = value; Object.getPrototypeOf(owner) !== null; owner = Object.getPrototypeOf(owner) as object)
+    for (const key of Object.getOwnPropertyNames(owner)) {
+      // The stack of an error says where the schema ran, which differs between our tries.
+      if (view.has(key) || (key === 'stack' && value instanceof Error)) continue;
+      const isMethod = key === 'toJSON' || key === 'toString';
+      const isState = owner === value || Object.getOwnPropertyDescriptor(owner, key)?.get !== undefined;
+      if (isMethod || isState) view.set(key, shown(value, key, isMethod, owner === value));
+    }
+  return view;
+}
+
+/** Objects of classes from getters are left out: a getter such as `inverse` makes a new one each time. */
+function shown(value: object, key: string, isMethod: boolean, isOwn: boolean): unknown {
+  try {
+    const member: unknown = Reflect.get(value, key);
+    const result: unknown = isMethod && typeof member === 'function' ? member.call(value) : member;
+    const isData = typeof result !== 'object' || result === null || isPlain(result) || Symbol.iterator in result;
+    return isOwn || isData || result instanceof Date ? result : undefined;
+  } catch {
+    return undefined;
+  }
+}
