@@ -46,7 +46,7 @@ export function makePrimitives(): Primitives {
     ed25519PublicKey: (seed) => ed25519.getPublicKey(seed),
     ed25519Sign: (seed, message) => ed25519.sign(message, seed),
     ed25519Verify: (...signed) => preverifier.take(...signed) || verify(...signed),
-    ed25519Foresee: (...signed) => preverifier.verify(...signed),
+    ed25519Preverify: (...signed) => preverifier.verify(...signed),
     x25519PublicKey: (secret) => x25519.getPublicKey(secret),
     x25519(secret, publicKey) {
       assert(publicKey.length === 32, 'an X25519 public key has 32 bytes');

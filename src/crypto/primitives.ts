@@ -32,7 +32,7 @@ export interface Primitives {
    * Pre-verifies a signature with WebCrypto, so that the next {@link ed25519Verify} of the same arguments returns from
    * a cache. Changes no result, and never rejects. Absent where {@link ed25519Verify} is native code.
    */
-  ed25519Foresee?(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void>;
+  ed25519Preverify?(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void>;
   /** @param secret 32 bytes. @returns 32 bytes */
   x25519PublicKey(secret: Uint8Array): Uint8Array;
   /** @returns 32 bytes, or `undefined` for a public key of small order (an all-zero result). */

@@ -26,16 +26,23 @@ export class Changes {
     return id;
   }
 
-  /** The last change of a message. @param mayChange whether that device is one of its author's */
-  latest(id: string, mayChange: (device: PeerId) => boolean): Entry | undefined {
-    return this.#all
-      .get(id)
-      ?.filter(({ author }) => mayChange(author))
+  /**
+   * The change of a message that counts: a take-back is final, and of edits the last one wins.
+   * @param ids of the message and its copies
+   * @param mayChange whether that device is one of its author's
+   */
+  latest(ids: string | readonly string[], mayChange: (device: PeerId) => boolean): Entry | undefined {
+    if (this.#all.size === 0) return undefined;
+    return [ids]
+      .flat()
+      .flatMap((id) => this.#all.get(id) ?? [])
+      .filter(({ author }) => mayChange(author))
       .reduce<Entry | undefined>((last, one) => (last === undefined || isAfter(one, last) ? one : last), undefined);
   }
 }
 
 /** The same everywhere, also for devices of one person that speak at once. */
 function isAfter(a: Entry, b: Entry): boolean {
-  return (a.order - b.order || a.at - b.at || (a.author < b.author ? -1 : 1)) > 0;
+  const finality = Number(a.changes?.isTakenBack) - Number(b.changes?.isTakenBack);
+  return (finality || a.order - b.order || a.at - b.at || (a.author < b.author ? -1 : 1)) > 0;
 }

@@ -10,7 +10,7 @@ import type { PeerId } from '../ids.ts';
 import { isPersonName } from '../marks/names.ts';
 import { refusalOf } from '../pals/invite-table.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
-import { idOfGroup, RULES } from './credentials.ts';
+import { credentialsOf, idOfGroup, RULES } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import { earlierInvites, forgetEarlier } from './earlier-invites.ts';
 
@@ -45,8 +45,18 @@ export interface SavedGroup extends Credentials {
   readonly before?: Credentials & { readonly isCopied?: boolean };
   /** Our user left it on another device, and has not opened it here since. `false`: has opened it. */
   readonly isHidden?: boolean | undefined;
+  /** The id of a private group that our user chose to bring along into this one. */
+  readonly replaces?: string;
   /** The node runs on a copy of its directory since we last opened the group. */
   readonly isRestored?: boolean;
+}
+
+/** A group that this device has left, and whose members have yet to hear of that. */
+export interface SavedFarewell {
+  readonly group: SavedGroup;
+  readonly sinceMs: number;
+  /** There are {@link MAX_FAREWELLS} newer ones, so its data are to be deleted. */
+  readonly isGivenUp: boolean;
 }
 
 /** Fields of a saved group that have another value now. `undefined` deletes one. */
@@ -79,6 +89,9 @@ export type DirectoryCommand =
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
+  /** Frees the name of a group that was left, and saves it as a farewell. */
+  | { readonly type: 'farewell'; readonly name: string }
+  | { readonly type: 'farewell-over'; readonly id: string }
   /** Where the node runs now. Copies of its directory have other ids. */
   | { readonly type: 'folder'; readonly id: string }
   /** The invites of earlier versions have moved. */
@@ -93,6 +106,10 @@ export interface DirectoryPort {
 
 /** Where the keys of groups begin. */
 export const GROUP = 'group/';
+/** Where the keys of farewells begin. */
+export const FAREWELL = 'farewell/';
+/** Groups that run on after they were left (our choice: more than somebody leaves while offline). */
+export const MAX_FAREWELLS = 32;
 /** Where the agent notes which directory it runs in. */
 export const FOLDER = 'folder';
 
@@ -105,11 +122,23 @@ function groupsIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, Save
   );
 }
 
+/** The newest first. */
+function farewellsIn(saved: ReadonlyMap<string, unknown>): readonly SavedFarewell[] {
+  return [...saved.keys()]
+    .filter((key) => key.startsWith(FAREWELL))
+    .map((key) => saved.get(key) as SavedFarewell)
+    .sort((a, b) => b.sinceMs - a.sinceMs)
+    .map((farewell, i) => ({ ...farewell, isGivenUp: i >= MAX_FAREWELLS }));
+}
+
 export function directoryAgent(port: DirectoryPort): Agent {
   return {
     open: { paths: [GROUP_PATH, WELCOME_PATH] },
     onPoke: ({ data }, bowl) => (bowl.src === bowl.our ? obey(data as DirectoryCommand, bowl) : refuse('not-open')),
-    onPeek: (path, { saved }) => (path === '/groups' ? groupsIn(saved) : earlierInvites(saved)),
+    onPeek: (path, { saved }) => {
+      if (path === '/farewells') return farewellsIn(saved);
+      return path === '/groups' ? groupsIn(saved) : earlierInvites(saved);
+    },
     onAgent: (wire, sign, { src }) => {
       const refused = 'refused' in sign ? sign.refused : undefined;
       if (!wire.startsWith(ASK_WIRE) || (sign.type !== 'fact' && refused === undefined)) return undefined;
@@ -146,7 +175,7 @@ export function directoryAgent(port: DirectoryPort): Agent {
   };
 }
 
-function obey(command: DirectoryCommand, { saved }: Bowl): readonly Effect[] {
+function obey(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[] {
   if (command.type === 'ask') return [watch(ASK_WIRE + command.path, command.peer, GROUPS, command.path)];
   if (command.type === 'group')
     return command.group === undefined ? [forget(GROUP + command.name)] : [save(GROUP + command.name, command.group)];
@@ -154,6 +183,15 @@ function obey(command: DirectoryCommand, { saved }: Bowl): readonly Effect[] {
     const group = saved.get(GROUP + command.name) as SavedGroup | undefined;
     return group === undefined ? [] : [save(GROUP + command.name, { ...group, ...command.change })];
   }
+  if (command.type === 'farewell') {
+    const group = saved.get(GROUP + command.name) as SavedGroup | undefined;
+    if (group === undefined) return [];
+    return [
+      forget(GROUP + command.name),
+      save(FAREWELL + idOfGroup(group), { group: credentialsOf(group), sinceMs: now }),
+    ];
+  }
+  if (command.type === 'farewell-over') return [forget(FAREWELL + command.id)];
   return command.type === 'folder' ? moveTo(command.id, saved) : forgetEarlier(saved);
 }
 

@@ -7,7 +7,14 @@ import type { PeerId } from '../ids.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
 import type { Invites } from '../pals/invites.ts';
 import { ANSWERS_PATH, directoryAgent, GROUPS } from './directory-agent.ts';
-import type { Answer, DirectoryCommand, DirectoryPort, GroupChange, SavedGroup } from './directory-agent.ts';
+import type {
+  Answer,
+  DirectoryCommand,
+  DirectoryPort,
+  GroupChange,
+  SavedFarewell,
+  SavedGroup,
+} from './directory-agent.ts';
 import type { GroupApp } from './group-app.ts';
 
 export class Directory {
@@ -34,6 +41,17 @@ export class Directory {
   /** By the names that we gave them. */
   get groups(): ReadonlyMap<string, SavedGroup> {
     return this.#app.peek('/groups') as ReadonlyMap<string, SavedGroup>;
+  }
+
+  /** Groups that this device has left, and whose members have yet to hear of that. */
+  get farewells(): readonly SavedFarewell[] {
+    return this.#app.peek('/farewells') as readonly SavedFarewell[];
+  }
+
+  /** Frees the name of a group that was left, and keeps the group among the {@link farewells}. */
+  async sayFarewell(name: string): Promise<void> {
+    await this.command({ type: 'farewell', name });
+    this.#changes.next();
   }
 
   /** @returns our name for the first group that is like that */

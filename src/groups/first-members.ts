@@ -1,17 +1,47 @@
 /** The members of a group with the rules of the first version. */
 import type { PeerId } from '../ids.ts';
 import { plainNameOf } from '../marks/plain-names.ts';
+import type { Grant } from './grants.ts';
 import type { Membership, Profile } from './membership.ts';
 import { Roll } from './roll.ts';
-import type { Statement } from './roll.ts';
+import type { Place, Statement } from './roll.ts';
 import { statementOf } from './wire.ts';
 
 export class FirstMembers extends Roll implements Membership {
   readonly #our: PeerId;
+  /** In group protocol v1 only a removal rotates the key, and it carries its own secret. */
+  readonly isKeyStale = false;
+  readonly suspended: readonly PeerId[] = [];
+  readonly removalPapers: readonly (readonly Uint8Array[])[] = [];
+  readonly removalsLeft: number = Infinity;
 
   constructor(our: PeerId, creator: PeerId) {
     super(creator);
     this.#our = our;
+  }
+
+  get grants(): readonly Grant[] {
+    const own = new Set(this.statements.filter(({ statement: s }) => s.type === 'add' && s.isOwn).map(({ id }) => id));
+    const grants = new Map<Place | undefined, Grant>();
+    for (const place of this.places) {
+      const { add: id, device, above, keeps } = place;
+      const under = grants.get(above[0]);
+      const person = under !== undefined && own.has(id) && place.person === above[0]!.person ? under.person : id;
+      grants.set(place, { id, device, person, under, isOwn: own.has(id), isOpen: keeps === undefined });
+    }
+    return [...grants.values()];
+  }
+
+  mayRead(device: PeerId): boolean {
+    return this.isIn(device);
+  }
+
+  isRevoked(): boolean {
+    return false;
+  }
+
+  hasSpoken(device: PeerId): boolean {
+    return this.lastOf(device, 'profile') !== undefined;
   }
 
   /** Here, a device has to say who it is. */
@@ -67,6 +97,10 @@ export class FirstMembers extends Roll implements Membership {
 
   *remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string): Iterable<Statement> {
     for (const [device, upTo] of devices) yield this.removal(device, upTo, device === this.#our ? '' : newSecret());
+  }
+
+  *revoke(): Iterable<Statement> {
+    // Group protocol v1 drops a removal whose grant is unknown.
   }
 
   *renew(): Iterable<Statement> {

@@ -10,13 +10,16 @@ import { encodePayload } from '../marks/payload.ts';
 import { contextsOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import { FirstMembers } from './first-members.ts';
+import { Goodbye } from './goodbye.ts';
 import { GroupKeepers } from './group-keepers.ts';
 import { GroupMap, MAP } from './group-map.ts';
 import type { GroupMapPort } from './group-map.ts';
+import { GroupMembers } from './group-members.ts';
+import { receiptIn, sendReceipts } from './group-receipts.ts';
+import type { ReceiptsPort } from './group-receipts.ts';
 import { KeptMessages } from './kept-messages.ts';
 import type { Keep } from './kept-messages.ts';
 import { LaterMembers } from './later-members.ts';
-import { letterKeyOf, openLetter } from './letters.ts';
 import { bodyOf, MessageLog } from './log.ts';
 import type { Entry, Said } from './log.ts';
 import type { Membership, Profile } from './membership.ts';
@@ -30,13 +33,10 @@ import { OwnMessages } from './own-messages.ts';
 import { Packets } from './packets.ts';
 import { peopleIn } from './people.ts';
 import type { Plan } from './presence.ts';
-import { MAX_TELLERS, numbersIn } from './receipts.ts';
-import { Renewal } from './renewal.ts';
-import type { Since } from './renewal.ts';
 import { logReplica, rollReplicas, secretsReplica } from './replicas.ts';
-import { LAST_PASSING, LETTERS, NEXT_NUMBER, RENEWAL, restore } from './saved-group.ts';
+import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
 import type { SavedValues } from './saved-group.ts';
-import { foresee, isGenuine, Keyring, linkTo, shortHash, signed } from './seal.ts';
+import { preverify, isGenuine, Keyring, linkTo, shortHash, signed } from './seal.ts';
 import { Sync } from './sync.ts';
 import type { Replica, SyncMessage } from './sync.ts';
 import { TOLD, ToldKeepers } from './told-keepers.ts';
@@ -79,16 +79,12 @@ export class GroupCore {
   readonly #ring: Keyring;
   readonly #sync: Sync;
   readonly #outsiders: Outsiders;
-  readonly #renewal: Renewal;
   readonly #messages: Replica;
   readonly keepers: GroupKeepers;
   readonly map: GroupMap;
-  readonly #profile: Profile;
-  /** The secret of our key for letters. */
-  #letters: Uint8Array | undefined;
-  #letterKey: Uint8Array | undefined;
+  readonly membership: GroupMembers;
+  readonly #goodbye: Goodbye;
   readonly #kept: KeptMessages;
-  readonly #newSecret: () => Uint8Array;
   readonly #now: Now;
   readonly #shared = new Set<string>();
   #lookedAtMs = 0;
@@ -117,8 +113,6 @@ export class GroupCore {
   #hasOthers = false;
   /** Members may have told us of a friend who keeps for the group. */
   #hasKeepers = false;
-  /** Whether we are a member. */
-  #isIn = false;
 
   constructor(
     { our, saved, limits, sign }: OwnDevice,
@@ -133,9 +127,6 @@ export class GroupCore {
     this.#our = our;
     this.#saved = saved;
     this.#sign = (body) => signed(our, (message) => sign(concat([this.#contexts[0]!, message])), body);
-    this.#profile = profile;
-    this.#letters = saved.get(LETTERS) as Uint8Array | undefined;
-    this.#newSecret = newSecret;
     this.nowMs = nowMs;
     this.#maxRumorBytes = limits.maxPayloadBytes - AROUND_BYTES;
     [this.#rules, this.#isTimed] = [rules, began === 1];
@@ -143,29 +134,9 @@ export class GroupCore {
     this.#log = new MessageLog((author) => this.#members.members.get(author)?.upTo ?? 0);
     this.#kept = new KeptMessages(our, this.#log, this.#members, rules, keep, () => this.#outcome);
     this.#ring = new Keyring(secret, rules);
-    this.#renewal = new Renewal(our, saved.get(RENEWAL) as Since | undefined);
+    this.#goodbye = new Goodbye(our, this.#members);
     this.#outsiders = this.#makeOutsiders();
-    this.#sync = new Sync(
-      {
-        send: (to, message) => {
-          if (this.#outsiders.mayGet(to, message)) this.#packets.add(to, message);
-        },
-        hashOf: (summaries) => shortHash(encodePayload(summaries, Infinity)),
-        statusFor: (peer) => (this.#members.isIn(peer) ? this.#status : null),
-        mayHave: (peer, name) => name === 'roll' || this.#members.isIn(peer),
-        reviewed: () => void (this.#hasOthers = true),
-        tooLarge: (name) =>
-          this.#tell({
-            type: 'event',
-            event: {
-              name: 'too-large',
-              reason: `${name.replace(SHARED, '')} has more than 4 MiB, so members who lack it do not get it`,
-            },
-          }),
-      },
-      // What was said before the group moved comes ahead of what builds on it.
-      rules === 1 ? FIRST : ['more', ...FIRST],
-    );
+    this.#sync = this.#makeSync();
     const hasMap = rules > 1 && credentials.purpose === undefined;
     this.keepers = new GroupKeepers(
       {
@@ -181,11 +152,11 @@ export class GroupCore {
       },
       saved,
     );
-    const { roll, more } = rollReplicas(this.#members, this.#contexts, (signed) => this.#merge(signed));
+    const { roll, more } = rollReplicas(this.#members, this.#contexts, (signed) => this.membership.merge(signed));
     this.#sync.add('roll', roll);
     this.#sync.add(
       'secrets',
-      secretsReplica(this.#members, this.#ring, () => this.#useSecrets()),
+      secretsReplica(this.#members, this.#ring, () => this.membership.useSecrets()),
     );
     this.#messages = logReplica(this.#log, this.#contexts, rules, (entry) => this.#kept.take(entry, this.nowMs));
     if (keep.isFull !== true) this.#sync.add('log', this.#messages);
@@ -200,7 +171,20 @@ export class GroupCore {
     this.#now = this.#makeNow(saved.get(LAST_PASSING) as number | undefined);
     // From now on, neighbours only have to learn of changes.
     this.#sync.changed();
-    this.#isIn = this.#members.isIn(our);
+    this.membership = this.#makeMembership(profile, newSecret);
+  }
+
+  /** The membership log, for questions. Change it through {@link membership}. */
+  get members(): Membership {
+    return this.#members;
+  }
+
+  get isCaughtUp(): boolean {
+    return this.#syncState.isCaughtUp;
+  }
+
+  get #isIn(): boolean {
+    return this.membership.isIn;
   }
 
   /** Everything that the app has to know at its start. */
@@ -231,7 +215,7 @@ export class GroupCore {
 
   /** What members said meanwhile where the group was before. */
   bring(statements: readonly Uint8Array[], messages: readonly Entry[]): void {
-    const isChanged = this.#merge(statements);
+    const isChanged = this.membership.merge(statements);
     const lacking = messages.filter(({ author, number }) => this.#log.get(author, number) === undefined);
     const news = lacking.filter(({ signed: bytes }) => this.#kept.take(entryOf(bytes, this.#rules)!, this.nowMs));
     if (isChanged || news.length > 0) this.#sync.changed();
@@ -243,7 +227,7 @@ export class GroupCore {
   }
 
   isMember(peer: PeerId): boolean {
-    return this.#members.isIn(peer);
+    return this.#members.mayRead(peer);
   }
 
   /** Runs one event. */
@@ -268,6 +252,7 @@ export class GroupCore {
     }
     const { neighbours, isDelivered } = this.#sync;
     const isCaughtUp = this.#sync.isCaughtUp && !this.keepers.isReading;
+    if (isDelivered) this.#goodbye.delivered();
     const before = this.#syncState;
     const hasNeighbours = neighbours.length > 0;
     if (
@@ -288,6 +273,7 @@ export class GroupCore {
 
   left(peer: PeerId): void {
     this.#packets.left(peer);
+    this.#goodbye.lost(peer);
     this.#sync.left(peer, this.nowMs);
     this.#tell({ type: 'lost', device: peer });
   }
@@ -313,11 +299,39 @@ export class GroupCore {
         passing: { author: from, kind: 'hello', number: 0, data: { status: message.status } },
       });
     if (message.type === 'give' && message.name === SIGNS) return this.#now.told(listOf(message.bytes), this.nowMs);
-    if (message.type === 'have') this.#hasLog(from, message.summaries['log']);
+    if (message.type === 'have') this.#own.recall(message.summaries['log']);
     this.#canReadMore = false;
     const heard = this.#outsiders.hear(from, message);
     if (heard !== undefined) this.#sync.received(from, heard, this.nowMs);
     if (this.#canReadMore) this.#catchUp();
+  }
+
+  #makeSync(): Sync {
+    return new Sync(
+      {
+        send: (to, message) => {
+          if (this.#outsiders.mayGet(to, message)) this.#packets.add(to, message);
+        },
+        hashOf: (summaries) => shortHash(encodePayload(summaries, Infinity)),
+        statusFor: (peer) => (this.#members.mayRead(peer) ? this.#status : null),
+        mayHave: (peer, name) => {
+          if (name === ROLL) this.#goodbye.sending(peer);
+          return name === ROLL || this.#members.mayRead(peer);
+        },
+        learned: (peer, summaries) => this.#learned(peer, summaries),
+        reviewed: () => void (this.#hasOthers = true),
+        tooLarge: (name) =>
+          this.#tell({
+            type: 'event',
+            event: {
+              name: 'too-large',
+              reason: `${name.replace(SHARED, '')} has more than 4 MiB, so members who lack it do not get it`,
+            },
+          }),
+      },
+      // What was said before the group moved comes ahead of what builds on it.
+      this.#rules === 1 ? FIRST : ['more', ...FIRST],
+    );
   }
 
   #makeOutsiders(): Outsiders {
@@ -334,11 +348,13 @@ export class GroupCore {
     for (const [peer, message] of this.#outsiders.admitted()) this.#sync.received(peer, message, this.nowMs);
   }
 
-  /** A neighbour says which messages it has. */
-  #hasLog(from: PeerId, summary: unknown): void {
-    this.#own.recall(summary);
-    const passing = { author: from, kind: 'got', number: 0, data: numbersIn(summary, [this.#our]) };
-    if (this.#members.isIn(from)) this.#tell({ type: 'now', passing });
+  /** A neighbour's version vector is a receipt for the messages of all devices of our user. */
+  #learned(from: PeerId, { [ROLL]: roll, log }: Readonly<Record<string, unknown>>): void {
+    const wasPending = this.#goodbye.isPending;
+    this.#goodbye.heard(from, roll);
+    if (wasPending && !this.#goodbye.isPending) this.#tell({ type: 'sync', ...this.#syncState });
+    const data = log !== undefined && this.#members.isIn(from) ? receiptIn(log, this.#our, this.#members) : undefined;
+    if (data !== undefined) this.#tell({ type: 'now', passing: { author: from, kind: 'got', number: 0, data } });
   }
 
   /** Asks for messages that came before we could read them, or that got lost. */
@@ -355,6 +371,8 @@ export class GroupCore {
 
   /** Call it every few seconds. */
   tick(): void {
+    // Ahead of the keepers' tick, which encrypts.
+    this.membership.rotateIfStale();
     this.#catchUp(this.#now.signs.tick());
     if (this.#ring.current === undefined) this.#sync.missed(['secrets'], this.nowMs);
     this.#outsiders.tick();
@@ -367,8 +385,7 @@ export class GroupCore {
       this.keepers.run((keeping) => keeping.tick(this.nowMs));
       this.#kept.blocks.join();
     }
-    this.#introduce();
-    this.#renew();
+    this.membership.tick();
   }
 
   // Our own.
@@ -378,6 +395,7 @@ export class GroupCore {
     if (!this.#isIn) return this.#refuse('not-a-member');
     const isFirst = this.#rules === 1;
     if (isFirst && said.changes !== undefined) return this.#refuse('old-rules');
+    this.membership.rotateIfStale();
     const { number, order, before } = this.#own.next(this.#isTimed ? this.nowMs : 0);
     const at = isFirst ? order : this.nowMs;
     const link = linkTo(before?.signed);
@@ -390,25 +408,21 @@ export class GroupCore {
     else this.#sync.changed();
   }
 
-  /** Tells members who are online that we have the messages of these authors. Earlier versions would not know it. */
+  /** Tells these authors, if they are online, that we have their messages. Group protocol v1 has no receipts. */
   got(authors: readonly PeerId[]): void {
-    const members = [...this.#members.members.values()].filter(({ isIn }) => isIn);
-    if (this.#rules === 1 || members.length > MAX_TELLERS) return;
-    const summary = this.#log.summary();
-    // An author who is a neighbour takes an unsigned `have` as a receipt. Its other devices need the signed broadcast.
-    const isNear = (author: PeerId): boolean => {
-      const { person } = members.find(({ device }) => device === author) ?? {};
-      const isAlone = members.filter((member) => member.person === person).length === 1;
-      return this.#isIn && isAlone && this.#sync.versionOf(author) > 1 && summary[author] !== undefined;
+    const port: ReceiptsPort = {
+      our: this.#our,
+      members: this.#members,
+      sync: this.#sync,
+      tell: (to, message) => this.#packets.add(to, message),
+      broadcast: (numbers) => this.pass('got', numbers),
     };
-    for (const author of authors.filter(isNear))
-      this.#packets.add(author, { type: 'have', summaries: { log: { [author]: summary[author] } } });
-    const far = authors.filter((author) => !isNear(author));
-    if (far.length > 0) this.pass('got', numbersIn(summary, far));
+    if (this.#rules > 1) sendReceipts(port, authors, () => this.#log.summary());
   }
 
   /** Something that only matters now. @returns its number, unless it is refused */
   pass(kind: string, data: unknown): number | undefined {
+    if (kind !== 'gone' && kind !== 'got') this.membership.rotateIfStale();
     // Members who are online get a change of shared data like this.
     if (this.#shared.has(SHARED + kind)) this.keepers.run((keeping) => keeping.changed(SHARED + kind));
     // The app ends, and the last changes have to get there before.
@@ -418,73 +432,47 @@ export class GroupCore {
 
   /** A sign of life, with the number of our last message. */
   here(status: unknown, plan?: Plan): void {
+    if (status !== null) this.membership.rotateIfStale();
     this.#now.here(status, plan, this.nowMs);
     this.#status = status;
   }
 
-  /** @param before devices that came by the same link. If one of them was removed, the link lets in nobody else */
+  /** See {@link GroupMembers.letIn}. */
   letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[] = []): void {
-    if (this.#members.isIn(device)) return;
-    if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
-    if (!this.#members.mayAdd()) return this.#refuse(this.#isIn ? 'full' : 'not-a-member');
-    this.#say(this.#members.letIn(device, isOwn, name, this.nowMs));
+    this.membership.letIn(device, isOwn, name, before);
   }
 
-  readonly mayRemove = (devices: readonly PeerId[]): boolean => devices.every((one) => this.#members.mayRemove(one));
+  /** Refuses the current event unless this device can remove these. */
+  expectRemovable(devices: readonly PeerId[]): void {
+    const refusal = this.membership.refusalToRemove(devices);
+    if (refusal !== undefined) this.#refuse(refusal);
+  }
 
-  /**
-   * Removes devices, or ourselves. The group gets a new secret unless we leave.
-   * @param unseen ids of what they have signed in backups, which go on working
-   */
+  readonly mayRemove = (devices: readonly PeerId[]): boolean => this.membership.refusalToRemove(devices) === undefined;
+
+  /** See {@link GroupMembers.remove}. */
   remove(devices: readonly PeerId[], unseen: readonly string[] = []): void {
-    if (!this.mayRemove(devices)) return this.#refuse('not-yours');
-    const last = new Map(devices.map((device) => [device, this.#log.high(device)] as const));
-    this.#sayWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
-    if (!this.#isIn) this.keepers.run((keeping) => keeping.hurry(this.nowMs, 'roll'));
+    this.membership.remove(devices, unseen);
   }
 
-  /** Members who are away get a new secret by letters. */
-  #sayWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
-    const before = this.#members.secrets.join();
-    const makeSecret = (): string => {
-      const secret = this.#newSecret();
-      this.#ring.add(secret);
-      return shortHash(secret);
-    };
-    this.#say(make(makeSecret));
-    if (this.#members.secrets.join() !== before) this.keepers.writeSecrets();
-  }
-
-  /** Once a month, somebody makes a new secret. */
-  #renew(): void {
-    const { secrets, members } = this.#members;
-    const since = this.#renewal.look(secrets.join(), this.nowMs);
-    if (since !== undefined) this.#save(RENEWAL, since);
-    const isShared = [...members.values()].filter(({ isIn }) => isIn).length > 1;
-    const isCaughtUp = this.#sync.isCaughtUp || this.keepers.hasAll;
-    if (!isShared || !this.#isIn) return;
-    if (this.#renewal.isDue(this.#ring.current !== undefined, isCaughtUp, this.nowMs))
-      this.#sayWithSecret((makeSecret) => this.#members.renew(makeSecret));
-  }
-
-  /**
-   * A letter with new secrets, and the statements that name them. Without secrets, its writer asks for them.
-   * @returns whether it is for this device
-   */
+  /** See {@link GroupMembers.opens}. */
   opens(letter: Uint8Array): boolean {
-    const content = this.#letters && openLetter(this.#letters, letter);
-    if (content === undefined) return false;
-    const list = listOf(content);
-    const isNews = list.filter((one) => this.#ring.add(one)).length > 0;
-    if (!this.#merge(list.filter((one) => isGenuine(this.#contexts, one))) && isNews) this.#useSecrets();
-    this.#sync.changed();
-    this.keepers.answer(list);
-    return true;
+    return this.membership.opens(letter);
+  }
+
+  /** False while this device has left, and neither a member nor a keeper has that news and all else that it sent. */
+  get isGoodbyeTaken(): boolean {
+    return (!this.#goodbye.isPending && this.#sync.isDelivered) || this.keepers.hasAll;
   }
 
   /** Saves values for the app. `undefined` deletes one. */
   save(values: Readonly<Record<string, unknown>>): void {
     for (const [key, value] of Object.entries(values)) this.#save(APP_VALUES + key, value);
+  }
+
+  /** Deletes the values of the app. The messages and the members stay. */
+  wipeApp(): void {
+    for (const key of this.#saved.keys()) if (key.startsWith(APP_VALUES)) this.#save(key, undefined);
   }
 
   /** Forgets everything. */
@@ -522,6 +510,7 @@ export class GroupCore {
   }
 
   share(replicas: ReadonlyMap<string, Replica>): void {
+    this.membership.rotateIfStale();
     const names = [...replicas.keys()].map((name) => SHARED + name);
     for (const [name, replica] of replicas) {
       this.#sync.add(SHARED + name, replica);
@@ -542,14 +531,15 @@ export class GroupCore {
 
   /** @param name of the shared data that changed. By default, we look at all. */
   changed(name?: string): void {
+    this.membership.rotateIfStale();
     this.#sync.changed(name === undefined ? undefined : [SHARED + name]);
     if (name !== undefined) this.keepers.run((keeping) => keeping.changed(SHARED + name));
   }
 
   /** Pre-verifies the signature of a broadcast that {@link heard} gets next. Changes no state. */
-  async foresee(mark: GossipMark, sealed: Uint8Array): Promise<void> {
+  async preverify(mark: GossipMark, sealed: Uint8Array): Promise<void> {
     const bytes = this.#ring.open(mark, sealed);
-    if (bytes !== undefined) await foresee(this.#contexts[0]!, bytes);
+    if (bytes !== undefined) await preverify(this.#contexts[0]!, bytes);
   }
 
   /** What somebody published. @returns whether it may travel on */
@@ -586,53 +576,29 @@ export class GroupCore {
     return entry.number <= author.upTo;
   }
 
-  // Members.
-
-  /** @returns whether there was anything to say */
-  #say(statements: Iterable<object>): boolean {
-    let isNews = false;
-    for (const statement of statements) isNews = this.#merge([this.#sign(statement)]) || isNews;
-    if (isNews) this.#sync.changed();
-    return isNews;
-  }
-
-  #introduce(): void {
-    // Each device has a key for letters of its own, and says so first of all.
-    const isFromBackup = this.#letters === undefined && this.#saved.has('roll');
-    const key = (): Uint8Array => {
-      if (this.#letters === undefined) this.#save(LETTERS, (this.#letters = this.#newSecret()));
-      return (this.#letterKey ??= letterKeyOf(this.#letters));
-    };
-    if (this.#say(this.#members.introduce(this.#profile, this.nowMs, key))) this.#now.signs.hasNews();
-    if (isFromBackup) this.keepers.askForSecrets();
-  }
-
-  /** @param statements genuine ones */
-  #merge(statements: readonly Uint8Array[]): boolean {
-    const inside = this.#sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
-    if (!this.#members.merge(statements)) return false;
-    this.#wereIn ??= inside;
-    this.#save('roll', [...this.#members.signed(false).values(), ...this.#members.signed(true).values()]);
-    this.#useSecrets();
-    this.#kept.recount();
-    this.map.replica.recount();
-    this.#canReadMore = true;
-    this.#tell({ type: 'people', people: peopleIn(this.#members) });
-    const isIn = this.#members.isIn(this.#our);
-    if (this.#isIn && !isIn)
-      this.#tell({ type: 'event', event: { name: 'removed', reason: 'we are no longer in this group' } });
-    const isNew = isIn && !this.#isIn;
-    this.#isIn = isIn;
-    if (isNew) this.#introduce();
-    return true;
-  }
-
-  #useSecrets(): void {
-    const { secrets } = this.#members;
-    this.#ring.use(secrets);
-    this.#canReadMore = true;
-    this.#save('secrets', this.#ring.secrets(secrets));
-    this.keepers.review();
+  #makeMembership(profile: Profile, newSecret: () => Uint8Array): GroupMembers {
+    return new GroupMembers({
+      our: this.#our,
+      profile,
+      saved: this.#saved,
+      members: this.#members,
+      ring: this.#ring,
+      sync: this.#sync,
+      keepers: this.keepers,
+      now: () => this.nowMs,
+      outcome: () => this.#outcome,
+      sign: this.#sign,
+      isGenuine: (bytes) => isGenuine(this.#contexts, bytes),
+      newSecret,
+      lastMessageOf: (device) => this.#log.high(device),
+      changed: (inside) => {
+        this.#wereIn ??= inside;
+        this.map.replica.recount();
+        return this.#kept.recount();
+      },
+      keyChanged: () => void (this.#canReadMore = true),
+      introduced: () => this.#now.signs.hasNews(),
+    });
   }
 
   #makeNow(lastNumber: number | undefined): Now {
@@ -648,7 +614,7 @@ export class GroupCore {
       outcome: () => this.#outcome,
       give: (to, message) => this.#packets.add(to, message, false),
       learn: (statements) => {
-        if (this.#merge(statements)) this.#sync.changed();
+        if (this.membership.merge(statements)) this.#sync.changed();
       },
     };
     return new Now(port, lastNumber, this.nowMs);
@@ -664,6 +630,7 @@ export class GroupCore {
       restored: () => this.#saved.get(NEXT_NUMBER) as number | undefined,
       outcome: () => this.#outcome,
       wrote: () => {
+        this.membership.rotateIfStale();
         this.#sync.changed([MAP]);
         this.keepers.run((keeping) => keeping.hurry(this.nowMs, MAP));
       },

@@ -21,6 +21,8 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
 
 /** Where its entries are on disk. */
 export const MAP = 'map';
+/** The key that says that a link to the group was made. Such a group is not private any more. */
+export const INVITED = 'invited';
 /** What one device may write, in bytes (our choice: with 256 devices 16 MiB). */
 const MAX_BYTES: number = 64 * 1_024;
 /** The same among devices of one person, who has thousands of friends. */

@@ -17,7 +17,7 @@ import type { Credentials } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
 import { APP_VALUES, GroupCore } from './group-core.ts';
 import type { Keep } from './kept-messages.ts';
-import type { Profile } from './membership.ts';
+import type { Membership, Profile } from './membership.ts';
 import type { Keeper } from './group.ts';
 import { KeeperTalk } from './keeper-talk.ts';
 import type { News } from './news.ts';
@@ -47,14 +47,19 @@ export interface GroupShellPort {
   close(name: string): Promise<void>;
 }
 
-/** @param saved the group as we saved it */
+/**
+ * @param saved the group as we saved it
+ * @param isOwn whether a device is linked to this one
+ */
 export async function runGroup(
   port: GroupShellPort & { readonly name: string },
   saved: SavedGroup,
   keep: Keep,
+  isOwn: (device: PeerId) => boolean = () => false,
 ): Promise<GroupShell> {
   const profile: Profile = {
     person: saved.person ?? port.our,
+    isOwn,
     // Our user may take another one at any time.
     get name() {
       return port.name;
@@ -182,6 +187,31 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     this.#restart(false);
   }
 
+  /** The membership log. It may be ahead of the disk by the commit that is being written. */
+  get members(): Membership {
+    return this.#core.members;
+  }
+
+  /** The values of the map that all members share. */
+  get map(): ReadonlyMap<string, unknown> {
+    return this.#core.map.values;
+  }
+
+  /** Whether this device is out by its own word. */
+  get hasLeft(): boolean {
+    const { members } = this;
+    return members.members.get(this.#port.our)?.isIn === false && !members.isRemoved(this.#port.our);
+  }
+
+  /** Whether a neighbour has said what it has, and all of that is here. */
+  get isCaughtUp(): boolean {
+    return this.#core.isCaughtUp;
+  }
+
+  get isGoodbyeTaken(): boolean {
+    return this.#core.isGoodbyeTaken;
+  }
+
   get hasEverybody(): boolean {
     return this.#core.hasEverybody;
   }
@@ -202,9 +232,9 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
   }
 
-  /** The people whom our user has muted. */
-  get muted(): ReadonlySet<PeerId> {
-    return new Set(this.saved('muted')['muted'] as readonly PeerId[] | undefined);
+  /** One value that the app has saved. */
+  savedValue(key: string): unknown {
+    return this.#values.saved.get(APP_VALUES + key);
   }
 
   /** First comes all that there is. Fails when the group can no longer be read. */
@@ -237,11 +267,11 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   }
 
   /** Pre-verifies every ephemeral message, and the last stored message of each run: it proves the hash chain. */
-  foresee(all: readonly Heard[]): Promise<unknown> {
+  preverify(all: readonly Heard[]): Promise<unknown> {
     const checks = all.flatMap(({ mark, payload }, i) => {
       const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
       const sealed = isNeeded ? viewBytes(payload) : undefined;
-      return sealed === undefined ? [] : this.#core.foresee(mark as GossipMark, sealed);
+      return sealed === undefined ? [] : this.#core.preverify(mark as GossipMark, sealed);
     });
     return Promise.all(checks);
   }
@@ -311,7 +341,11 @@ export class GroupShell implements TopicEvents, ValuesEvents {
       this.#values.expectRoom();
       hasBegun = true;
       const outcome = this.#core.during(this.#port.clock.now(), () => run(this.#core));
-      if (outcome.refused !== undefined) return answer(outcome.refused);
+      if (outcome.refused !== undefined) {
+        // Nothing of a refused event is saved, so the core must not remember a part of it either.
+        if (this.#core.hasChanged) this.#restart(false);
+        return answer(outcome.refused);
+      }
       this.#values.commit(this.#toWrite(outcome.saves), (error) => {
         if (error !== undefined) return answer('failed', error);
         answer();

@@ -76,6 +76,11 @@ export interface GroupEvent {
    * - `invalid`: a message does not fit the schema, so it is not shown. Or what you show in a document is no JSON.
    * - `two-faced`: a person signed two different messages with one number. Members may have different ones.
    * - `removed`: somebody removed us.
+   * - `unheard`: we are removing a `person` while members are offline who may have seen more of that person than we.
+   * - `revoked`: a removal deleted messages or the admission of a `person`, which its author had not seen.
+   * - `removal-undone`: the removal of a `person` stopped counting, because its author had been removed. The person
+   *   gets nothing new, and the node of a member who has the right removes them again.
+   * - `lost-device`: a `person` has lost a device that is in this group, and neither they nor we can remove it.
    * - `keeper`: a friend who keeps for the group lost something, or gave something that members did not put there.
    * - `too-large`: shared data, or what you show in a document, are too large for others.
    * - `not-saved`: this device cannot save a document, so the changes are gone when the app ends, unless others have
@@ -86,7 +91,19 @@ export interface GroupEvent {
    * - `stopped`: this device can no longer read or write the group, so it has closed. `node.group` opens it anew.
    */
   readonly name:
-    'invalid' | 'two-faced' | 'removed' | 'keeper' | 'too-large' | 'not-saved' | 'restored' | 'bad-file' | 'stopped';
+    | 'invalid'
+    | 'two-faced'
+    | 'removed'
+    | 'unheard'
+    | 'revoked'
+    | 'removal-undone'
+    | 'lost-device'
+    | 'keeper'
+    | 'too-large'
+    | 'not-saved'
+    | 'restored'
+    | 'bad-file'
+    | 'stopped';
   readonly person?: PeerId;
   readonly reason: string;
 }
@@ -141,7 +158,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
    *   `HEARSAY_NOT_SUPPORTED` in a group from before this was possible
    */
   edit(id: string, data: T): Promise<void>;
-  /** Takes back one of your own messages, for everybody. Throws as {@link edit} does. */
+  /**
+   * Takes back one of your own messages. It leaves everybody's {@link history} for good, whatever edit follows. Its
+   * text stays in the members' databases and backups, and reaches those of newcomers. Throws as {@link edit} does.
+   */
   takeBack(id: string): Promise<void>;
   /** Every message once, yours included: first the stored ones, oldest first, then each new one. */
   readonly messages$: Observable<Message<T>>;
@@ -149,7 +169,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
   readonly history: readonly Message<T>[];
   /** Emits {@link history} now, and a new array after each change. Made for React and Svelte. */
   readonly history$: Observable<readonly Message<T>[]>;
-  /** Messages of others that are newer than the last {@link markRead}, also after a restart. */
+  /** Messages of others that came since you joined, and since the last {@link markRead} on any of your devices. */
   readonly unread: readonly Message<T>[];
   /** Call it when your user has seen everything. {@link history$} emits, so that the app shows it. */
   markRead(): Promise<void>;
@@ -195,15 +215,22 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
    */
   uninvite(link?: string): Promise<void>;
-  /** Hides a person on this device only. `mute(person, false)` brings all messages back. */
-  mute(person: PeerId, on?: boolean): Promise<void>;
+  /**
+   * Hides a person's messages. `mute(person, false)` brings them all back.
+   * @param options.everywhere on all your devices. By default, only on this one
+   */
+  mute(person: PeerId, on?: boolean, options?: { readonly everywhere?: boolean }): Promise<void>;
   /**
    * Removes a person whom you let in, directly or through others, or a lost device of your own that another one let in.
-   * The group gets a new key. A link of yours that let them in ends, since they still have it.
+   * It ends all devices and backups of the person, and rotates the key. A link of yours that let them in ends, too.
+   * Messages and invites of the person that this device has not seen stop counting for everybody.
    * @param id of the person, or one of your own `devices`
-   * @throws HearsayError `HEARSAY_REFUSED` for anybody else, `HEARSAY_NOT_A_MEMBER`
+   * @param options.now With `false`, it refuses while members are offline who may have seen more. By default it goes
+   *   ahead, after the event `unheard`
+   * @throws HearsayError `HEARSAY_REFUSED` for anybody else, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` after 127
+   *   removals, and with `now: false` `HEARSAY_UNREACHABLE`, whose `value` has the names of those members
    */
-  remove(id: PeerId): Promise<void>;
+  remove(id: PeerId, options?: { readonly now?: boolean }): Promise<void>;
   /**
    * Moves a group that an early version of hearsay made to the rules of today. It keeps its name, people, messages and
    * documents, and a lost device can be removed by any other. Members follow by themselves. Those with the early
@@ -213,9 +240,11 @@ export interface Group<T = unknown> extends AsyncDisposable {
   renew(): Promise<void>;
   /**
    * Leaves for good, with this device, which forgets the group. {@link close} only stops the group until the next
-   * start.
+   * start. If nobody is online, the node delivers the goodbye and your last messages later. When your last device
+   * leaves, your backups lose the group, too.
+   * @param options.everywhere with all your devices and backups, also those that are off
    */
-  leave(): Promise<void>;
+  leave(options?: { readonly everywhere?: boolean }): Promise<void>;
   /** Stops the group until you open it again. It is one object for all who opened it. */
   close(): Promise<void>;
   /** Keeps your own kind of shared data in sync: any CRDT. You store it yourself. */

@@ -18,7 +18,7 @@ import { noGroupError } from './refusals.ts';
 import { RunningGroups } from './running-groups.ts';
 import type { RunningPort } from './running-groups.ts';
 
-export type GroupsPort = InviterPort & RunningPort;
+export type GroupsPort = InviterPort & RunningPort & { readonly leaves?: (name: string) => Promise<void> };
 
 /** Options of `node.group`. */
 export interface OpenOptions<T = unknown> extends GroupOptions<T> {
@@ -86,8 +86,10 @@ export class Groups {
   }
 
   /** @param folder the id of the node's directory, if it has one */
-  start(folder?: string): Promise<void> {
-    return this.directory.start(this.#port, (...newcomer) => this.#letIn(...newcomer), folder);
+  async start(folder?: string): Promise<void> {
+    await this.directory.start(this.#port, (...newcomer) => this.#letIn(...newcomer), folder);
+    // A page whose host is away starts all the same. The next `leave`, `accept` or start tries again.
+    this.running.resumeFarewells().catch(() => undefined);
   }
 
   get names(): readonly string[] {

@@ -23,10 +23,10 @@ export interface HandlePort {
   readonly keepers: KeeperLinks;
   /** The group closes. It has closed once the promise resolves; if it rejects, the group stays open. */
   closes(closing: Promise<void>): void;
-  /** Our user leaves the group. */
-  leaves(name: string): Promise<void>;
+  /** Our user leaves the group with these devices. */
+  leaves(name: string, devices: readonly PeerId[]): Promise<void>;
   /** Goes on with the rules of today, in the same object. */
   moves(): Promise<void>;
-  /** The group was left for good. */
-  left(name: string): Promise<void>;
+  /** The group was left for good. @param isHeard `false` if the goodbye has yet to reach somebody */
+  left(name: string, isHeard: boolean): Promise<void>;
 }

@@ -1,5 +1,5 @@
 /** The friend whose link we accept: makes us friends, and asks for what it takes to be a member. */
-import { filter, firstValueFrom, map, merge, Observable, take } from 'rxjs';
+import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Clock } from '../clock.ts';
 import { HearsayError } from '../errors.ts';
 import type { ErrorCode } from '../errors.ts';
@@ -12,6 +12,7 @@ import type { Invite } from '../pals/invite.ts';
 import { memberHash } from '../pals/invite-table.ts';
 import { refusalError } from '../pals/invites.ts';
 import type { PalsHandle } from '../pals/pals-handle.ts';
+import { after } from './after.ts';
 import { RULES } from './credentials.ts';
 import { groupPath, welcomePath } from './directory-agent.ts';
 import type { Answer, InvitedTo, Welcome } from './directory-agent.ts';
@@ -106,10 +107,6 @@ export class Inviter {
     );
     return firstValueFrom(merge(this.#directory.ask(inviter, path), late));
   }
-}
-
-function after(clock: Clock, delayMs: number): Observable<void> {
-  return new Observable<void>((subscriber) => clock.after(delayMs, () => subscriber.next())).pipe(take(1));
 }
 
 function isInvitedTo(data: unknown): data is InvitedTo {

@@ -1,4 +1,5 @@
 /** The messages of a group that this device stores, and what makes room for new ones. */
+import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { Blocks } from './blocks.ts';
 import { floorKey } from './log.ts';
@@ -79,9 +80,11 @@ export class KeptMessages {
     return true;
   }
 
-  /** The members changed, and with them the messages that count. */
-  recount(): void {
-    this.#drop(this.#log.recount(), false);
+  /** The members changed, and with them the messages that count. @returns the dropped ones */
+  recount(): readonly Entry[] {
+    const dropped = this.#log.recount();
+    this.#drop(dropped, false);
+    return dropped;
   }
 
   /** Tells the app what came with this event. */
@@ -102,7 +105,27 @@ export class KeptMessages {
     const { messages, bytes } = this.#keep;
     if (this.#log.count <= messages && this.#log.bytes <= bytes) return;
     const personOf = (author: PeerId): PeerId => this.#members.members.get(author)?.person ?? author;
-    this.#drop(this.#log.prune(messages, bytes, personOf), true);
+    const dropped = [...this.#log.prune(messages, bytes, personOf)];
+    const floors = new Set<PeerId>();
+    for (const entry of dropped) {
+      const target = this.#changedBy(entry);
+      if (target === undefined) continue;
+      // Without its take-back or its edit, the original would show again.
+      dropped.push(...this.#log.dropUpTo(...target));
+      floors.add(target[0]);
+    }
+    this.#drop(dropped, true);
+    for (const author of floors) this.#save(floorKey(author), this.#log.floor(author));
+  }
+
+  /** The message of another device of the same person that this entry edits or takes back. */
+  #changedBy(entry: Entry): readonly [author: PeerId, number: number] | undefined {
+    const { members } = this.#members;
+    const [author, digits] = entry.changes?.id.split('/') ?? [];
+    const number = Number(digits);
+    if (!isPeerId(author) || author === entry.author || !Number.isSafeInteger(number)) return undefined;
+    const isOwn = members.has(author) && members.get(author)?.person === members.get(entry.author)?.person;
+    return isOwn && number > this.#log.floor(author) ? [author, number] : undefined;
   }
 
   /** @param forGood they must not come back */
@@ -124,7 +147,8 @@ export class KeptMessages {
 
 /** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
 function seen(given: Entry, seenAt: number): Entry {
-  if (given.changes !== undefined || given.isLater === true || given.size !== undefined) return { ...given, seenAt };
+  if (given.changes !== undefined || given.origin !== undefined || given.isLater === true || given.size !== undefined)
+    return { ...given, seenAt };
   const { author, number, at, order, data, link, signed } = given;
   return { author, number, at, order, data, link, signed, seenAt };
 }

@@ -3,6 +3,7 @@ import { primitives } from '../crypto/index.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import { earlierIn } from './earlier-members.ts';
+import type { Grant } from './grants.ts';
 import type { Member, Membership, Profile } from './membership.ts';
 import { Members } from './members.ts';
 import { Roll } from './roll.ts';
@@ -39,6 +40,34 @@ export class LaterMembers implements Membership {
     return this.#all.isIn(device);
   }
 
+  get grants(): readonly Grant[] {
+    return this.#all.grants;
+  }
+
+  mayRead(device: PeerId): boolean {
+    return this.isIn(device) && this.#all.access.mayRead(device);
+  }
+
+  get isKeyStale(): boolean {
+    return this.#all.access.isStale;
+  }
+
+  get suspended(): readonly PeerId[] {
+    return [...this.#all.access.undone.keys()].map(({ device }) => device).filter((device) => !this.mayRead(device));
+  }
+
+  isRevoked(grant: string): boolean {
+    return this.#all.isRevoked(grant);
+  }
+
+  hasSpoken(device: PeerId): boolean {
+    return this.#earlier.lastOf(device, 'profile') !== undefined || this.#all.profileBy(device) !== undefined;
+  }
+
+  get removalsLeft(): number {
+    return this.#all.removalsLeft(this.#our);
+  }
+
   isRemoved(device: PeerId): boolean {
     return this.#all.isRemoved(device);
   }
@@ -69,8 +98,8 @@ export class LaterMembers implements Membership {
   }
 
   papersFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
-    const [removal] = this.#all.reasonsAgainst(peer);
-    const reasons = this.#all.withOrigins(removal === undefined ? this.#all.addsOf(this.#our) : [removal]);
+    const removals = this.#all.reasonsAgainst(peer);
+    const reasons = this.#all.withOrigins(removals.length === 0 ? this.#all.addsOf(this.#our) : removals);
     return new Map(reasons.map(({ signed }) => [shortHash(signed), signed]));
   }
 
@@ -80,6 +109,10 @@ export class LaterMembers implements Membership {
 
   get keyPapers(): readonly Uint8Array[] {
     return this.#all.withOrigins(this.#all.current).map(({ signed }) => signed);
+  }
+
+  get removalPapers(): readonly (readonly Uint8Array[])[] {
+    return this.#all.removals.map((removal) => this.#all.withOrigins([removal]).map(({ signed }) => signed));
   }
 
   signed(isLater: boolean): ReadonlyMap<string, Uint8Array> {
@@ -149,18 +182,26 @@ export class LaterMembers implements Membership {
     if (this.isIn(this.#our)) yield* this.renew(newSecret);
   }
 
+  *revoke(grant: string): Iterable<Statement> {
+    if (!this.#all.isRevoked(grant)) yield this.#all.revocation(this.#our, grant);
+  }
+
   *renew(newSecret: () => string): Iterable<Statement> {
     yield this.#all.newSecret(this.#our, newSecret());
   }
 
-  *introduce({ person, name }: Profile, _nowMs: number, letterKey: () => Uint8Array): Iterable<Statement> {
+  *introduce({ person, name, isOwn }: Profile, _nowMs: number, letterKey: () => Uint8Array): Iterable<Statement> {
     const our = this.#our;
     if (!this.isIn(our)) return;
-    if (this.#all.mayAgree(our, person)) yield this.#all.agreement(our);
+    const grant = this.#all.toAgree(our, person, isOwn);
+    if (grant !== undefined) yield this.#all.agreement(our, grant);
     const key = letterKey();
     const { name: said, key: known } = this.#all.profileBy(our) ?? {};
     const hasKey = known !== undefined && primitives().isSame(known, key);
     if (!hasKey || (this.nameOf(person) !== name && said !== name)) yield this.#all.profile(our, name, key);
     for (const device of this.#all.toConfirm(our)) yield this.#removal(device, this.members.get(device)?.upTo ?? 0);
+    // The last removal is for leaving.
+    for (const device of this.#all.orphans(our)) if (this.removalsLeft > 1) yield this.#removal(device, 0);
+    for (const removal of this.#all.repeated(our)) if (this.removalsLeft > 1) yield removal;
   }
 }

@@ -10,22 +10,27 @@ export interface Said {
   readonly data: unknown;
   /** It says an earlier message of the same person anew, or takes that back. */
   readonly changes?: { readonly id: string; readonly isTakenBack: boolean } | undefined;
+  /** Names the message that this is a copy of. Of one person's copies with the same origin, one shows. */
+  readonly origin?: string | undefined;
 }
 
 /** A message for its author to sign. Others ignore fields that they do not know. */
 export function bodyOf(
   number: number,
   at: number,
-  { data, changes }: Said,
+  { data, changes, origin }: Said,
   link: Uint8Array,
   ...order: readonly number[]
 ): readonly unknown[] {
-  return [number, at, data, link, ...order, ...(changes === undefined ? [] : [[changes.id, changes.isTakenBack]])];
+  const change = changes === undefined ? null : [changes.id, changes.isTakenBack];
+  const more = origin === undefined ? (change === null ? [] : [change]) : [change, origin];
+  return [number, at, data, link, ...order, ...more];
 }
 
-export function saidIn([, , data, , , changes]: readonly unknown[]): Said {
+export function saidIn([, , data, , , changes, origin]: readonly unknown[]): Said {
   const [id, isTakenBack] = Array.isArray(changes) ? (changes as readonly unknown[]) : [];
-  return typeof id === 'string' ? { data, changes: { id, isTakenBack: isTakenBack === true } } : { data };
+  const said = typeof id === 'string' ? { data, changes: { id, isTakenBack: isTakenBack === true } } : { data };
+  return typeof origin === 'string' && origin !== '' ? { ...said, origin } : said;
 }
 
 /** A message as this device stores it. */
@@ -204,6 +209,22 @@ export class MessageLog {
       dropped.push(oldest);
     }
     return dropped;
+  }
+
+  /** Drops an author's messages up to a number for good, also those that have yet to come. @returns the dropped ones */
+  dropUpTo(author: PeerId, number: number): readonly Entry[] {
+    const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
+    this.#lines.set(author, line);
+    const gone = line.entries.splice(0, placeOf(line.entries, number + 1));
+    for (const entry of gone) this.#resize(line, -1, -bytesOf(entry));
+    line.high = Math.max(line.high, number);
+    raise(line, Math.max(line.floor, number));
+    return gone;
+  }
+
+  /** The number up to which an author's messages were dropped for good. */
+  floor(author: PeerId): number {
+    return this.#lines.get(author)?.floor ?? 0;
   }
 
   /**

@@ -1,11 +1,16 @@
 /** The members of a group, as one of them knows them, and what a member can say about others. Pure. */
 import type { PeerId } from '../ids.ts';
 import type { Earlier } from './earlier-members.ts';
+import type { Grant } from './grants.ts';
+import { KeyAccess, lineOf } from './key-access.ts';
 import type { Member } from './membership.ts';
 import { hasRoom, personAt, takeCensus } from './rules.ts';
 import type { Census, Place } from './rules.ts';
 import { byAge, MAX_SAID } from './statements.ts';
 import type { Add, Agreement, NewSecret, Profile, Removal, Said, Statement } from './statements.ts';
+
+/** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */
+const RESERVED_REMOVALS: number = MAX_SAID / 2;
 
 export class Members {
   readonly creator: PeerId;
@@ -13,6 +18,11 @@ export class Members {
   /** Everybody who is, or was, in. */
   all: ReadonlyMap<PeerId, Member>;
   #earlier: Earlier = { said: [], secrets: [] };
+  /** Ids of grants that this object has seen ended. */
+  #witnessed: ReadonlySet<string> = new Set();
+  /** Derived from the census on demand. */
+  #access: KeyAccess | undefined;
+  #grants: readonly Grant[] | undefined;
 
   constructor(creator: PeerId) {
     this.creator = creator;
@@ -25,10 +35,30 @@ export class Members {
     const before = this.#census.stored;
     const lasting = this.own;
     this.#earlier = earlier;
+    const ended = this.#census.places.filter(({ add, ends }) => ends.length > 0 || this.#witnessed.has(add));
+    this.#witnessed = new Set(ended.map(({ add }) => add));
+    this.#access = this.#grants = undefined;
     this.#census = takeCensus(this.creator, [...earlier.said, ...lasting, ...statements]);
     this.all = membersIn(this.#census.places);
     const { stored } = this.#census;
     return before.size !== stored.size || [...stored.keys()].some((id) => !before.has(id));
+  }
+
+  get access(): KeyAccess {
+    if (this.#access !== undefined) return this.#access;
+    const secrets = { counted: this.#counted<NewSecret>('secret'), current: this.current };
+    return (this.#access = new KeyAccess(this.creator, this.#census, secrets, this.#witnessed));
+  }
+
+  get grants(): readonly Grant[] {
+    if (this.#grants !== undefined) return this.#grants;
+    const grants = new Map<Place | undefined, Grant>();
+    for (const place of this.#census.places) {
+      const { add: id, device, under, ends } = place;
+      const grant = { id, device, person: personAt(place).add, under: grants.get(under) };
+      grants.set(place, { ...grant, isOwn: this.#isClaimed(place), isOpen: ends.length === 0 });
+    }
+    return (this.#grants = [...grants.values()]);
   }
 
   get statements(): readonly Said[] {
@@ -84,12 +114,22 @@ export class Members {
     return isIn && person !== device && this.profileBy(device) === undefined;
   }
 
-  /** Whether that person has let the device in as one of its own, and the device did not answer yet. */
-  mayAgree(device: PeerId, person: PeerId): boolean {
-    const place = this.#placeOf(device);
-    const add = this.#census.counted.get(place?.add ?? '')?.statement;
-    if (add?.type !== 'add' || !add.isOwn || place?.under === undefined || place.home !== undefined) return false;
-    return personAt(place.under).device === person;
+  /**
+   * The id of an open grant in which the device's owner calls it one of their own, if the device has yet to agree.
+   * @param person the owner's first device in this group
+   * @param isOwn whether a device is linked to this one
+   */
+  toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
+    return this.#census.places.find((place) => {
+      const { under, home, ends } = place;
+      if (place.device !== device || ends.length > 0 || home !== undefined || !this.#isClaimed(place)) return false;
+      return under !== undefined && (personAt(under).device === person || isOwn(under.device));
+    })?.add;
+  }
+
+  #isClaimed({ add }: Place): boolean {
+    const statement = this.#census.counted.get(add)?.statement;
+    return statement?.type === 'add' && statement.isOwn;
   }
 
   /** The hashes of the secrets that make the group's key. In order, and the same for all. */
@@ -106,6 +146,16 @@ export class Members {
     return all.filter(({ id }) => !replaced.has(id));
   }
 
+  /** The removals that count, newest first. */
+  get removals(): readonly Said[] {
+    return [...new Set(this.#census.places.flatMap(({ ends }) => ends))].sort(byAge).reverse();
+  }
+
+  /** Whether a removal that counts names that grant, which nobody may have seen. */
+  isRevoked(grant: string): boolean {
+    return this.#counted<Removal>('remove').some(({ statement }) => statement.ends.includes(grant));
+  }
+
   /** The statements that let that device in. */
   addsOf(device: PeerId): readonly Said[] {
     return this.#counted<Add>('add').filter(({ statement }) => statement.device === device);
@@ -118,16 +168,17 @@ export class Members {
       : this.#census.places.filter((place) => place.device === device).flatMap(({ ends }) => ends);
   }
 
-  /** The same, or else the removals of whoever let that device in: its word does not count any more. */
+  /** The same, and the removals of devices that let it in too late for that to count. */
   reasonsAgainst(device: PeerId): readonly Said[] {
     const asked = new Set([device]);
+    const { counted } = this.#census;
+    const reasons: Said[] = [];
     for (const one of asked) {
-      const ends = this.endsOf(one);
-      if (ends.length > 0) return ends;
-      for (const { by, statement } of this.statements)
-        if (statement.type === 'add' && statement.device === one && !this.isIn(one)) asked.add(by);
+      reasons.push(...this.endsOf(one));
+      for (const { id, by, statement } of this.statements)
+        if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) asked.add(by);
     }
-    return [];
+    return reasons;
   }
 
   /** Whether that device signed it with the rules before, and a removal with these ones does not keep it. */
@@ -156,13 +207,18 @@ export class Members {
   /** Whether that device can let one more in. */
   mayAdd(by: PeerId): boolean {
     const place = this.#placeOf(by);
-    return place !== undefined && this.#canSayMore(place) && hasRoom(this.#census.places, place);
+    return place !== undefined && this.#left(place, 'add') > 0 && hasRoom(this.#census.places, place);
+  }
+
+  /** How many more removals that device can sign. */
+  removalsLeft(by: PeerId): number {
+    const place = this.#placeOf(by);
+    return place === undefined ? 0 : this.#left(place, 'remove');
   }
 
   /** Whether that device would be out if `by` removed it. */
   mayRemove(by: PeerId, device: PeerId): boolean {
-    const place = this.#placeOf(by);
-    if (place === undefined || !this.#canSayMore(place)) return false;
+    if (this.removalsLeft(by) === 0) return false;
     const statement = this.removal(by, device, 0);
     const trial = new Members(this.creator);
     trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
@@ -194,8 +250,34 @@ export class Members {
     return { type: 'remove', ...this.#origin(by), device, ends, keeps: [...new Set([...keeps, ...more])], upTo };
   }
 
-  agreement(by: PeerId): Agreement {
-    return { type: 'agree', ...this.#origin(by) };
+  /** Ends a grant that nobody has seen. Its device is unknown, so the grant's id stands in for that. */
+  revocation(by: PeerId, grant: string): Removal {
+    return {
+      type: 'remove',
+      ...this.#origin(by),
+      device: grant.repeat(2) as PeerId,
+      ends: [grant],
+      keeps: [],
+      upTo: 0,
+    };
+  }
+
+  /** Removals that were undone, as `by` can sign them again. */
+  repeated(by: PeerId): readonly Removal[] {
+    const our = this.#placeOf(by);
+    if (our === undefined) return [];
+    return [...this.access.undone].flatMap(([place, { statement }]) => {
+      const isAbove = lineOf(personAt(place).under).some((one) => personAt(one) === personAt(our));
+      const { device, keeps, upTo } = statement;
+      const ended = this.#census.places.filter((one) => one.device === device && one.ends.length > 0);
+      const ends = [place, ...ended].map(({ add }) => add);
+      return isAbove ? [{ type: 'remove' as const, ...this.#origin(by), device, ends, keeps, upTo }] : [];
+    });
+  }
+
+  /** @param grant see {@link toAgree} */
+  agreement(by: PeerId, grant?: string): Agreement {
+    return { type: 'agree', ...this.#origin(by, grant) };
   }
 
   profile(by: PeerId, name: string, key: Uint8Array): Profile {
@@ -205,7 +287,8 @@ export class Members {
   /** Replaces all secrets, also those that we lack. So nobody can stop a group by keeping one. */
   newSecret(by: PeerId, hash: string): NewSecret {
     const replaces = [...this.#earlier.secrets, ...this.#counted<NewSecret>('secret').map(({ id }) => id)];
-    return { type: 'secret', ...this.#origin(by), hash, replaces };
+    const out = this.access.outFor(this.#placeOf(by));
+    return { type: 'secret', ...this.#origin(by), hash, replaces, ...(out !== undefined && { out }) };
   }
 
   /**
@@ -215,6 +298,7 @@ export class Members {
   toConfirm(by: PeerId): readonly PeerId[] {
     const our = this.#placeOf(by);
     if (our === undefined) return [];
+    const room = Math.max(0, this.#left(our, 'remove') - RESERVED_REMOVALS);
     const ours = personAt(our);
     const isBefore = ({ statement }: Said, place: Place): boolean => {
       const author = this.#census.places.find(({ add }) => add === statement.place);
@@ -229,26 +313,38 @@ export class Members {
       )
       .filter((place) => !place.ends.some((end) => isBefore(end, place)))
       .map(({ device }) => device);
-    return [...new Set(devices)].filter((device) => !this.isIn(device));
+    return [...new Set(devices)].filter((device) => !this.isIn(device)).slice(0, room);
+  }
+
+  /** Backup keys of people whom the person of `by` let in, and whose devices are all out. */
+  orphans(by: PeerId): readonly PeerId[] {
+    const our = this.#placeOf(by);
+    const open = this.#census.places.filter(({ ends }) => ends.length === 0);
+    const isOrphan = ({ home }: Place): boolean =>
+      home !== undefined &&
+      home.ends.length > 0 &&
+      lineOf(home.under).some((one) => our !== undefined && personAt(one) === personAt(our)) &&
+      open.every((one) => one.home !== home || this.isSpare(one.device));
+    return open.filter(isOrphan).map(({ device }) => device);
   }
 
   #placeOf(device: PeerId): Place | undefined {
-    return this.#census.places.find((place) => place.device === device && place.ends.length === 0);
+    const open = this.#census.places.filter((place) => place.device === device && place.ends.length === 0);
+    // Anybody can claim a device. It speaks from such a grant only if it has no other.
+    return open.find((place) => place.home !== undefined || !this.#isClaimed(place)) ?? open[0];
   }
 
-  #origin(by: PeerId): { readonly place: string; readonly count: number } {
-    const place = this.#placeOf(by);
+  #origin(by: PeerId, place = this.#placeOf(by)?.add ?? ''): { readonly place: string; readonly count: number } {
     const person = this.all.get(by)?.person;
     const counts = this.statements
-      .filter((one) => this.all.get(one.by)?.person === person || one.id === place?.add)
+      .filter((one) => this.all.get(one.by)?.person === person || one.id === place)
       .map(({ statement }) => statement.count);
-    return { place: place?.add ?? '', count: Math.max(0, ...counts) + 1 };
+    return { place, count: Math.max(0, ...counts) + 1 };
   }
 
-  #canSayMore({ add }: Place): boolean {
-    const said = (type: Statement['type']): number =>
-      this.statements.filter(({ statement }) => statement.place === add && statement.type === type).length;
-    return said('add') < MAX_SAID && said('remove') < MAX_SAID;
+  #left({ add }: Place, type: 'add' | 'remove'): number {
+    const said = this.statements.filter(({ statement }) => statement.place === add && statement.type === type);
+    return Math.max(0, MAX_SAID - said.length);
   }
 
   #counted<S extends Statement>(type: S['type']): Said<S>[] {

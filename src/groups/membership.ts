@@ -4,12 +4,15 @@
  * ones.
  */
 import type { PeerId } from '../ids.ts';
+import type { Grant } from './grants.ts';
 
 /** Who we are. */
 export interface Profile {
   /** The person whom this device belongs to. */
   readonly person: PeerId;
   readonly name: string;
+  /** Whether a device is linked to this one by `node.me`. */
+  readonly isOwn?: (device: PeerId) => boolean;
 }
 
 /** A device that is, or was, in the group. */
@@ -26,7 +29,19 @@ export interface Membership {
   readonly members: ReadonlyMap<PeerId, Member>;
   /** The hashes of the secrets that members need besides the first one. In order, and the same for all. */
   readonly secrets: readonly string[];
+  /** All grants that count, open or ended, from the creator downwards. */
+  readonly grants: readonly Grant[];
   isIn(device: PeerId): boolean;
+  /** Whether a device may get keys, messages and shared data: it is in, and no removal of it is pending. */
+  mayRead(device: PeerId): boolean;
+  /** True if a device that is out may have the current key, so that nothing new may be encrypted with it. */
+  readonly isKeyStale: boolean;
+  /** Members whose removal stopped counting because its author was removed in turn. They may read nothing. */
+  readonly suspended: readonly PeerId[];
+  /** Whether a removal names that grant, which nobody may have seen. */
+  isRevoked(grant: string): boolean;
+  /** Whether the device has ever signed its profile. */
+  hasSpoken(device: PeerId): boolean;
   /** Whether the device is out, and did not leave by itself. */
   isRemoved(device: PeerId): boolean;
   /** Whether it is the spare key of a backup, and no device that somebody uses. */
@@ -37,12 +52,16 @@ export interface Membership {
   /** Whether this device may let one more in. */
   mayAdd(): boolean;
   mayRemove(device: PeerId): boolean;
+  /** How many more removals this device can sign, its own included. */
+  readonly removalsLeft: number;
   /** Whether a neighbour gets nothing but {@link papersFor}: it is not in, as far as we know. */
   isOutside(peer: PeerId): boolean;
   /** The signed statements that show why that peer is out, or else why we are in. By id. */
   papersFor(peer: PeerId): ReadonlyMap<string, Uint8Array>;
   /** The signed statements that name the {@link secrets}, after those that let their authors in. */
   readonly keyPapers: readonly Uint8Array[];
+  /** For each removal that counts, newest first: the signed statements that let its author in, and then the removal. */
+  readonly removalPapers: readonly (readonly Uint8Array[])[];
   /** The signed statement with the key for letters to us, after those that let us in. */
   readonly ourPapers: readonly Uint8Array[];
 
@@ -67,6 +86,8 @@ export interface Membership {
    * @param unseen ids of what they have signed, and nobody has seen yet: that counts all the same
    */
   remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object>;
+  /** Ends a grant that nobody has seen yet: that of an unused backup. Yields nothing if it has ended already. */
+  revoke(grant: string): Iterable<object>;
   /** A new secret takes the place of all others. */
   renew(newSecret: () => string): Iterable<object>;
   /** What others should know about us, and do not. @param key for letters to this device */

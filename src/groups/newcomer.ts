@@ -11,6 +11,8 @@ import type { RunningGroups, RunningPort } from './running-groups.ts';
 
 /** How long a newcomer waits for the history, in ms. */
 const HISTORY_MS = 5_000;
+/** How long somebody who returns to a group waits for the inviter to hear that they had left, in ms (our choice). */
+const FAREWELL_MS = 20_000;
 
 export class Newcomer {
   readonly #port: RunningPort;
@@ -29,12 +31,26 @@ export class Newcomer {
   async join(inviter: Inviter, as: string | undefined, keep: Keep): Promise<AnyHandle> {
     await this.#expectRoomFor(inviter, as);
     await inviter.redeem();
-    const welcome = await inviter.welcome();
+    const welcome = await this.#welcome(inviter);
     const entered = this.#turn.then(() => this.#enter(welcome, inviter.hash, as, keep));
     this.#turn = entered.catch(() => undefined);
+    const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;
-    await handle.joined(HISTORY_MS);
+    await handle.joined(HISTORY_MS, isFirstTime);
+    this.#running.accepted$.next(handle);
     return handle;
+  }
+
+  /** An inviter who has not heard that this device left signs no new grant. So the goodbye has to arrive first. */
+  async #welcome(inviter: Inviter): Promise<Welcome> {
+    const isLeaving = this.#directory.farewells.map(({ group }) => idOfGroup(group));
+    const welcome = await inviter.welcome();
+    if (!isLeaving.includes(idOfGroup(welcome))) return welcome;
+    if (await this.#running.farewellEnded(idOfGroup(welcome), FAREWELL_MS)) return inviter.welcome();
+    throw new HearsayError('HEARSAY_UNREACHABLE', {
+      field: 'link',
+      message: 'You left this group, and its members have not heard of that yet. Try again. The link is still good.',
+    });
   }
 
   async #enter(welcome: Welcome, invite: string, as: string | undefined, keep: Keep): Promise<AnyHandle> {
@@ -46,7 +62,13 @@ export class Newcomer {
     }
     if (as !== undefined) await this.#expectRoom(as, true);
     const name = as ?? (await this.#freeName(welcome.name));
-    const group = { ...credentialsOf(welcome), invite, ...(person !== this.#port.our && { person }) };
+    const replaced = this.#directory.groups.get(name);
+    const group = {
+      ...credentialsOf(welcome),
+      invite,
+      ...(person !== this.#port.our && { person }),
+      ...(replaced !== undefined && as !== undefined && { replaces: idOfGroup(replaced) }),
+    };
     return this.#running.replace(name, group, keep);
   }
 
@@ -81,8 +103,10 @@ export class Newcomer {
     const handle = await this.#running.openForFriends(name);
     const nowMs = this.#port.clock.now();
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
-    if (!handle.isOnlyOf([this.#port.our])) return 'shared';
-    return isInviting || handle.isWritten ? 'written' : undefined;
+    const { our } = this.#port;
+    if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
+    // Another device of ours may have written there while this one was off.
+    return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 
   /** Older versions only say the name of their group when the link is used up. */

@@ -94,7 +94,7 @@ export class Now {
     if (isMember && kind === 'gone') this.signs.left(author);
     const teller = isMember && kind === 'here' ? this.#heardSign(passing, nowMs) : undefined;
     this.#tell({ type: 'now', passing });
-    if (teller !== our) return true;
+    if (teller !== our || !members.mayRead(author)) return true;
     const signs = encodePayload(this.signs.all(author, nowMs));
     this.#port.give(author, { type: 'give', name: SIGNS, part: 0, of: 1, bytes: signs });
     return true;

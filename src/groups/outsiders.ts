@@ -43,6 +43,9 @@ export class Outsiders {
 
   /** The members changed. @param inside the neighbours who were in */
   turn(inside: readonly PeerId[]): void {
+    // A stranger may just have shown the grant by which we know why it is out.
+    for (const peer of this.#waiting.keys())
+      if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#sayWhy(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))
       if (this.#members.members.has(peer) && !this.#members.isRemoved(peer)) this.#leaving.set(peer, FAREWELL_TICKS);
       else this.#turnAway(peer);

@@ -1,13 +1,16 @@
 /** Puts the devices of a group together to people. Pure. */
 import type { PeerId } from '../ids.ts';
+import { claimantOf, isUnanswered } from './grants.ts';
 import type { KnownPerson } from './news.ts';
 import type { Membership } from './membership.ts';
 
 /** Everybody who is, or was, in the group. */
 export function peopleIn(roll: Membership): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
-  for (const { device, person, isIn } of roll.members.values()) {
+  const claimed = claimedIn(roll);
+  for (const { device, person: own, isIn } of roll.members.values()) {
     if (roll.isSpare(device)) continue;
+    const person = claimed.get(device) ?? own;
     const found = people.get(person) ?? { isIn: false, devices: [] };
     people.set(person, found);
     found.isIn ||= isIn;
@@ -16,4 +19,19 @@ export function peopleIn(roll: Membership): readonly KnownPerson[] {
   return [...people].map(([id, { isIn, devices }]) => {
     return { id, name: roll.nameOf(id), isIn, devices, inside: devices.filter((device) => roll.isIn(device)) };
   });
+}
+
+/**
+ * Devices that somebody let in as their own and that have been offline since, each with that person. A device that has
+ * spoken decides for itself, so nobody can claim the messages of another.
+ */
+function claimedIn(roll: Membership): ReadonlyMap<PeerId, PeerId> {
+  const { grants } = roll;
+  const isSilent = (device: PeerId): boolean =>
+    !roll.hasSpoken(device) && grants.every((grant) => grant.device !== device || isUnanswered(grant));
+  return new Map(
+    grants
+      .filter((grant) => isUnanswered(grant) && isSilent(grant.device))
+      .map((grant) => [grant.device, grants.find(({ id }) => id === claimantOf(grant))!.device]),
+  );
 }

@@ -14,13 +14,17 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
     'Members of "$" may have an earlier version, which could not show that. To move the group to new rules, call renew().',
   ],
   'not-yours': ['HEARSAY_REFUSED', 'Only those who let somebody in can remove them. Mute hides what a person writes.'],
+  'no-removals-left': [
+    'HEARSAY_OVERLOADED',
+    'This device has used up the 128 removals that it can sign in "$". Link another device, and do it there.',
+  ],
   'too-many': [
     'HEARSAY_OVERLOADED',
     'Members who are online can get at most 50 messages a second from you. Send fewer, or without `keep: false`.',
   ],
   full: [
     'HEARSAY_OVERLOADED',
-    'There is no more room in "$", or you have let in 32 devices already. Then somebody else can invite.',
+    'There is no more room in "$", or 32 devices that you let in are still there, or this device has let in 128 in all. Somebody else can invite.',
   ],
 };
 
@@ -28,6 +32,15 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
 export function refusalOf(reason: string, name: string): HearsayError {
   const [code, message] = REFUSALS[reason] ?? ['HEARSAY_REFUSED', `The group "$" refused: ${reason}.`];
   return new HearsayError(code, { field: 'group', message: message.replace('$', () => name), value: reason });
+}
+
+/** @param people names of those who may have messages or grants that a removal would delete */
+export function unheardError(name: string, people: readonly string[]): HearsayError {
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'id',
+    message: `Not everybody in "${name}" is online: ${people.join(', ')}. The removal would delete messages and invites of this person that only they have seen. Try again later, or remove the person all the same with { now: true }.`,
+    value: people,
+  });
 }
 
 export function closedError(name: string, cause: HearsayError): HearsayError {

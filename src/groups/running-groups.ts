@@ -1,17 +1,22 @@
 /** The groups that run. It starts each when somebody needs it, and lets a friend's group take the place of ours. */
+import { Subject } from 'rxjs';
+import type { Observable } from 'rxjs';
 import type { Agent } from '../agent.ts';
 import type { FilesPlace } from '../files/port.ts';
+import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import type { Invites } from '../pals/invites.ts';
 import { credentialsOf, RULES, successorOf, topicOf } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
+import type { Farewells } from './farewells.ts';
 import type { Person } from './group.ts';
 import type { GroupApp } from './group-app.ts';
 import type { Keep } from './kept-messages.ts';
 import type { GroupShell, GroupShellPort } from './group-shell.ts';
 import { OpenGroups } from './open-groups.ts';
 import type { AnyHandle } from './open-groups.ts';
+import { noGroupError } from './refusals.ts';
 
 /** Load this before changing anything, since a page's host may be unreachable. */
 const load = /* @__PURE__ */ lazily(() => import('./group-code.ts'));
@@ -22,9 +27,17 @@ export interface RunningPort extends GroupShellPort {
   readonly name: string;
   readonly invites: Invites;
   readonly files: FilesPlace;
-  /** Our user leaves a group. Resolves once our other devices can learn that. */
-  leaves(name: string): Promise<void>;
   run(name: string, agent: Agent): Promise<GroupApp>;
+}
+
+/** The part of `node.me` that groups need. */
+export interface OwnDevices {
+  /** The devices that are linked to this one, itself included. */
+  readonly inside: readonly PeerId[];
+  /** The same with those that were removed. */
+  readonly all: readonly PeerId[];
+  /** Our user leaves a group with these devices. Resolves once the other devices can learn that. */
+  leaves(name: string, devices: readonly PeerId[]): Promise<void>;
 }
 
 export class RunningGroups {
@@ -34,6 +47,14 @@ export class RunningGroups {
   /** Groups that we opened for a friend, and not for the app. They keep everything until the app says how much. */
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
+  #farewells: Farewells | undefined;
+  /** Set by `node.me` once this device has others, or a backup. */
+  own: OwnDevices | undefined;
+  readonly #opened = new Subject<AnyHandle>();
+  /** Emits each handle when it begins to follow a group. */
+  readonly opened$: Observable<AnyHandle> = this.#opened.asObservable();
+  /** Emits the handle of each group whose link our user has just accepted. */
+  readonly accepted$: Subject<AnyHandle> = new Subject<AnyHandle>();
 
   constructor(port: RunningPort, directory: Directory) {
     this.#port = port;
@@ -47,6 +68,34 @@ export class RunningGroups {
   /** Those in all open groups. */
   get people(): readonly Person[] {
     return this.#open.handles.flatMap(({ people }) => people);
+  }
+
+  /** Goes on telling the groups that this device left while it was offline. */
+  async resumeFarewells(): Promise<void> {
+    if (this.#directory.farewells.length === 0) return;
+    const code = await load();
+    if (this.#isClosed) return;
+    const run = (group: SavedGroup): Promise<GroupShell> => code.runGroup(this.#port, group, this.#everything);
+    this.#farewells ??= new code.Farewells({ clock: this.#port.clock, directory: this.#directory, run });
+    this.#farewells.resume();
+  }
+
+  /** Waits until a member has heard that this device left that group. @returns `false` if none has by then */
+  async farewellEnded(id: string, withinMs: number): Promise<boolean> {
+    await this.resumeFarewells();
+    return (await this.#farewells?.ended(id, withinMs)) ?? true;
+  }
+
+  /** Runs a group that has no name here yet, to look at it. Close it before it gets one. */
+  async visit(group: SavedGroup): Promise<GroupShell> {
+    return (await load()).runGroup(this.#port, group, this.#everything, this.#isOwn);
+  }
+
+  readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
+
+  /** For a group that the app has not opened: it loses no messages that the app may want. */
+  get #everything(): Keep {
+    return { messages: Number.MAX_SAFE_INTEGER, bytes: Math.floor(this.#port.limits.maxSavedBytes / 2) };
   }
 
   /** Whether our user is in that group. */
@@ -67,10 +116,7 @@ export class RunningGroups {
     let isOurs = false;
     const handle = await this.#open.get(name, () => {
       isOurs = true;
-      return this.#start(name, {
-        messages: Number.MAX_SAFE_INTEGER,
-        bytes: Math.floor(this.#port.limits.maxSavedBytes / 2),
-      });
+      return this.#start(name, this.#everything, false);
     });
     if (isOurs) this.#unclaimed.add(handle);
     return handle;
@@ -82,7 +128,7 @@ export class RunningGroups {
    */
   async replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
     await load();
-    if (this.#directory.groups.has(name)) await this.#port.leaves(name);
+    if (this.#directory.groups.has(name)) await this.own?.leaves(name, [this.#port.our]);
     return this.#replace(name, group, keep);
   }
 
@@ -138,11 +184,14 @@ export class RunningGroups {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#farewells?.close();
     await Promise.all(this.#open.handles.map((handle) => handle.end()));
   }
 
-  async #start(name: string, keep: Keep): Promise<AnyHandle> {
+  async #start(name: string, keep: Keep, mayCreate: boolean = true): Promise<AnyHandle> {
     const code = await load();
+    // The group may have been left while the caller waited.
+    if (!mayCreate && !this.#directory.groups.has(name)) throw noGroupError(name);
     if (!this.#directory.groups.has(name))
       await this.#directory.save(name, { creator: this.#port.our, secret: this.#port.newSecret(), rules: RULES });
     return this.#follow(this.#handle(name, code), keep);
@@ -157,11 +206,12 @@ export class RunningGroups {
       files: this.#port.files,
       keepers: this.#port.keepers,
       closes: (closing) => this.#open.closes(handle, closing),
-      leaves: (group) => this.#port.leaves(group),
+      leaves: async (group, devices) => this.own?.leaves(group, devices),
       moves: () => this.renew(name),
-      left: async (group) => {
+      left: async (group, isHeard) => {
         await this.#port.invites.leave(group);
-        await this.#directory.save(group, undefined);
+        await (isHeard ? this.#directory.save(group, undefined) : this.#directory.sayFarewell(group));
+        await this.resumeFarewells();
       },
     });
     return handle;
@@ -174,7 +224,7 @@ export class RunningGroups {
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
     // A directory that is letting somebody in saves nothing until this is done, so nothing here may wait for it.
-    const app = await runGroup(this.#port, group, keep);
+    const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);
     if (before === undefined) await handle.follow(app);
     else {
@@ -191,6 +241,7 @@ export class RunningGroups {
       this.#forget(name, old, app).catch(() => undefined);
     }
     if (this.#isClosed) await handle.end();
+    else this.#opened.next(handle);
     return handle;
   }
 

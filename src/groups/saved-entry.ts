@@ -52,6 +52,10 @@ export class SavedEntry implements Entry {
     return this.#all.changes;
   }
 
+  get origin(): Entry['origin'] {
+    return this.#all.origin;
+  }
+
   get link(): string {
     return this.#all.link;
   }

@@ -70,9 +70,9 @@ export function isGenuine(contexts: readonly Uint8Array[], bytes: Uint8Array): b
 }
 
 /** Pre-verifies signed bytes with WebCrypto, so that {@link isGenuine} finds the result cached. For browsers. */
-export async function foresee(context: Uint8Array, bytes: Uint8Array): Promise<void> {
+export async function preverify(context: Uint8Array, bytes: Uint8Array): Promise<void> {
   const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
-  await primitives().ed25519Foresee?.(author, concat([context, bytes.subarray(BODY_AT)]), signature);
+  await primitives().ed25519Preverify?.(author, concat([context, bytes.subarray(BODY_AT)]), signature);
 }
 
 /** Interns the last author's id: its messages share one string, which maps then hash only once. */

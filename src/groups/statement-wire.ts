@@ -38,7 +38,15 @@ const known = z.discriminatedUnion('type', [
   }),
   z.object({ type: z.literal('agree'), place, count }),
   z.object({ type: z.literal('profile'), place, count, name, key }),
-  z.object({ type: z.literal('secret'), place, count, hash, replaces: z.array(hash).check(z.maxLength(MAX_REPLACED)) }),
+  z.object({
+    type: z.literal('secret'),
+    place,
+    count,
+    hash,
+    replaces: z.array(hash).check(z.maxLength(MAX_REPLACED)),
+    // Nodes that do not know this field count the statement whatever it holds, so we must, too.
+    out: z.catch(z.optional(z.custom<Uint8Array>(isBytes)), undefined),
+  }),
 ]) satisfies z.ZodMiniType<Statement, unknown>;
 const KNOWN: ReadonlySet<unknown> = new Set(known.def.options.flatMap(({ shape }) => shape.type.def.values));
 const unknown = z.pipe(

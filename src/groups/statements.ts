@@ -52,6 +52,8 @@ export interface NewSecret extends Origin {
   readonly type: 'secret';
   readonly hash: string;
   readonly replaces: readonly string[];
+  /** The first 8 bytes of the id of each grant that the author knew to have ended. See `key-access.ts`. */
+  readonly out?: Uint8Array | undefined;
 }
 
 /** Of a later version. We only store it and pass it on. */

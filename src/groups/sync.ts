@@ -79,6 +79,8 @@ export interface SyncPort {
   statusFor(peer: PeerId): unknown;
   /** Whether that peer may have this replica. */
   mayHave(peer: PeerId, name: string): boolean;
+  /** A neighbour has said what it has, or a hash that stands for these summaries. */
+  learned?(peer: PeerId, summaries: Readonly<Record<string, unknown>>): void;
   /** A neighbour has other replicas than before, or there are other neighbours. */
   reviewed(): void;
   /** A difference is larger than members take. */
@@ -101,6 +103,7 @@ interface Known {
 }
 
 interface Neighbour {
+  readonly peer: PeerId;
   isMet: boolean;
   /** 1 until it says another one. */
   version: number;
@@ -300,6 +303,7 @@ export class Sync {
     const early = [...this.#neighbours].filter(([, { isMet }]) => !isMet);
     if (early.length >= MAX_EARLY) this.#neighbours.delete(early[0]![0]);
     const neighbour: Neighbour = {
+      peer,
       isMet: false,
       version: 1,
       hash: undefined,
@@ -400,6 +404,7 @@ export class Sync {
       }
       neighbour.hash = undefined;
       neighbour.isKnown = true;
+      this.#port.learned?.(neighbour.peer, summaries);
     }
     for (const [name] of known) this.#open.add(name);
     // They know other members than before. Perhaps we are one, and get now what they did not give us.

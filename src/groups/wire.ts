@@ -103,9 +103,10 @@ export function entryOf(signed: Uint8Array, rules: number = 1): Entry | undefine
   const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
   // Somebody may have said it with the first rules, and the group has moved since.
   const order = rules === 1 || isFirst ? at : counted;
-  const { data, changes } = saidIn(body);
+  const said = saidIn(body);
+  const { data } = said;
   const plain: Entry = { author, number, at, order, data, link: readHex(link, 0, link.length), signed };
-  const entry = changes === undefined ? plain : { ...plain, changes };
+  const entry = body.length > 5 ? { ...plain, ...said } : plain;
   return rules === 1 && !isFirst ? { ...entry, isLater: true } : entry;
 }
 

@@ -8,6 +8,7 @@ import { readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import type { Invites } from '../pals/invites.ts';
 import { TOKEN_BYTES } from '../pals/messages.ts';
+import { LINK_MS } from './me-agent.ts';
 import type { Answer, Knock } from './me-agent.ts';
 import type { Me, Newcomer } from './me.ts';
 
@@ -28,8 +29,6 @@ interface Link {
   turn: Promise<void>;
 }
 
-/** Our choice: long enough to find the phone. */
-const LINK_MS: number = 60 * 60 * 1000;
 /** Links at once, and devices that may knock with one: the others found it somewhere (our choice). */
 const MAX_LINKS = 16;
 const MAX_KNOCKS = 8;

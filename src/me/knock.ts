@@ -10,7 +10,7 @@ import { dataIn } from '../marks/payload.ts';
 import { parseInvite } from '../pals/invite.ts';
 import type { RemoteAgents } from '../topic/port.ts';
 import type { Credentials } from '../groups/credentials.ts';
-import { linkPath } from './me-agent.ts';
+import { LINK_MS, linkPath } from './me-agent.ts';
 import type { Answer } from './me-agent.ts';
 
 export interface KnockPort {
@@ -38,7 +38,8 @@ export async function knock(
   showCode: (code: string) => void,
 ): Promise<Welcome & { readonly by: PeerId }> {
   const { our, clock, peers, place, deviceName, connect } = port;
-  const { inviter, addresses, token, expiresMs } = parseInvite(link, clock.now(), 'device');
+  // The other device decides whether the link has expired: our clock may be ahead of its own.
+  const { inviter, addresses, token } = parseInvite(link, 0, 'device');
   if (inviter === our) throw failed('HEARSAY_BAD_INVITE', 'This device made the link. Open it on the new one.');
   await connect(addresses, inviter);
   const path = linkPath(readHex(token, 0, token.length), our, deviceName);
@@ -51,7 +52,7 @@ export async function knock(
       over();
       reject(failed(code, message));
     };
-    const cancel = clock.after(expiresMs - clock.now(), () =>
+    const cancel = clock.after(LINK_MS, () =>
       fail('HEARSAY_TIMEOUT', 'Nobody answered on the other device. Make a new link there.'),
     );
     const watch = peers.watch(inviter, place, path, {

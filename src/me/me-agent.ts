@@ -12,6 +12,8 @@ export const ME = 'hearsay/me';
 /** The mark by which friends show their devices. */
 export const DEVICES = 'devices';
 const LINK_PATH = '/link';
+/** How long a link for a device works (our choice: long enough to find the phone). */
+export const LINK_MS: number = 60 * 60 * 1000;
 /** Where we save the devices of a friend. */
 export const FRIEND = 'friend/';
 

@@ -21,7 +21,7 @@ import type { KnockPort } from './knock.ts';
 import { lastBackupMs } from './last-backup.ts';
 import { FRIEND, ME, meAgent } from './me-agent.ts';
 import type { Knock, MeCommand } from './me-agent.ts';
-import type { Device, Me, StillThere } from './me.ts';
+import type { Device, Me, SavedBackup, StillThere } from './me.ts';
 import type { MyDevices, MyDevicesPort } from './my-devices.ts';
 import type { KnownDevices } from './shown-devices.ts';
 
@@ -32,7 +32,10 @@ const load = /* @__PURE__ */ lazily(async () => ({
 }));
 
 const loadBackups = /* @__PURE__ */ lazily(() => import('./backup.ts'));
-const loadFriends = /* @__PURE__ */ lazily(() => import('./shown-devices.ts'));
+const loadFriends = /* @__PURE__ */ lazily(async () => ({
+  ...(await import('./shown-devices.ts')),
+  ...(await import('./lost-by-friends.ts')),
+}));
 
 /** What `node.me` needs besides the parts that all groups need. */
 export interface MePort extends Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'place' | 'rename'> {
@@ -52,6 +55,8 @@ const FACE: Readonly<Record<keyof Me, true>> = {
   remove: true,
   backup: true,
   backedUpMs: true,
+  backups: true,
+  revoke: true,
 };
 
 /** Where the group of our devices is saved, and our user's name as all devices know it. */
@@ -101,8 +106,13 @@ export class MeHandle implements Me {
       meAgent({
         knocked: (knock: Knock) => this.#door?.knocked(knock),
         shown: async (...shown) => {
-          const { meetDevices } = await loadFriends();
-          const known = await meetDevices(this.#port.pals, ...shown, (news) => this.#learn(news));
+          const { meetDevices, removeLost } = await loadFriends();
+          const known = await meetDevices(
+            this.#port.pals,
+            ...shown,
+            (news) => this.#learn(news),
+            (loss) => removeLost(this.#port, loss),
+          );
           return known && [save(...known)];
         },
       }),
@@ -144,34 +154,45 @@ export class MeHandle implements Me {
   }
 
   async backup(): Promise<Backup> {
-    const { makeBackup, spareKeyOf } = await loadBackups();
+    const { makeBackup } = await loadBackups();
     const mine = await this.#begin();
     await mine.settled();
     const device = this.#port.device();
     const { data, words, unseen } = await makeBackup(device, this.#port.givenName());
+    await mine.revocation.note(unseen, device.nowMs);
     this.#backedUpMs = device.nowMs;
-    await mine.backedUp(unseen, await spareKeyOf(device));
     return { data, words };
   }
 
   get backedUpMs(): number | undefined {
-    return this.#backedUpMs;
+    const [last] = this.#mine?.revocation.backups.filter(({ by }) => by === this.#port.our) ?? [];
+    return last && (last.atMs ?? this.#backedUpMs);
   }
 
-  /** Makes this a device of the person who made the link. If it is one already, nothing changes. */
+  get backups(): readonly SavedBackup[] {
+    return this.#mine?.revocation.backups.map(({ id, device, atMs }) => ({ id, device, atMs })) ?? [];
+  }
+
+  async revoke(id: string): Promise<readonly StillThere[]> {
+    return (await this.#begin()).revocation.revoke(id);
+  }
+
+  /** Makes this a device of the person who made the link. The link that did so before changes nothing. */
   async join(link: string, showCode: (code: string) => void = () => undefined): Promise<void> {
     const { token, inviter } = parseInvite(link, 0, 'device');
     const invite = memberHash(token);
     const before = this.#app.peek(GROUP) as SavedGroup | undefined;
-    if (before?.invite === invite || this.devices.some(({ id, isThis }) => id === inviter && !isThis)) return;
-    if (this.devices.length > 1)
+    if (before?.invite === invite) return;
+    // We may have been removed without hearing of it, so a new link of a known device knocks, too.
+    const isKnown = this.devices.some(({ id, isThis }) => id === inviter && !isThis);
+    if (this.devices.length > 1 && !isKnown)
       throw new HearsayError('HEARSAY_GROUP_EXISTS', {
         field: 'link',
         message: 'This device is linked to others already. Remove it there first.',
       });
     const { knock } = await load();
     const { by, name, person, ...credentials } = await knock(this.#port, link, showCode);
-    await this.#mine?.wipe();
+    await (this.#mine?.is(credentials) === true && isKnown ? this.#mine.close() : this.#mine?.wipe());
     // Before friends see this device.
     await this.#port.rename(name);
     await this.#port.agree(name);
@@ -186,8 +207,7 @@ export class MeHandle implements Me {
   }
 
   async leaves(name: string): Promise<void> {
-    const group = this.#port.directory.groups.get(name);
-    if (group !== undefined) await this.#mine?.leaves(group).catch(() => undefined);
+    await this.#mine?.leaves(name, [this.#port.our]);
   }
 
   /** All devices of the friend who has this one, as that friend signed it. */
@@ -226,7 +246,7 @@ export class MeHandle implements Me {
   async #open(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
     const { MyDevices: AnyDevices } = await load();
     const mine = await AnyDevices.open(this.#port, group, () => this.#changed(), isNew);
-    this.#mine = mine;
+    this.#mine = this.#port.running.own = mine;
     this.#changed();
     return mine;
   }

@@ -19,14 +19,29 @@ export interface Newcomer {
   readonly code: string;
 }
 
-/**
- * A group with old rules, from which this device cannot remove a lost one. Once you move it with `group.renew()`, the
- * lost device is out.
- */
+/** A group in which `remove` or `revoke` could not end the access. Tell your user of each. */
 export interface StillThere {
   readonly group: string;
-  /** The names of those who go on giving it what people write there. */
+  /** The names of the other members, as far as this device knows them. They go on giving it what people write. */
   readonly friends: readonly string[];
+  /** The devices that are still in. Empty for a backup that nobody has restored. */
+  readonly devices: readonly PeerId[];
+  /**
+   * - `old-rules`: group protocol v1 does not allow it. Once you call `group.renew()`, a lost device is out.
+   * - `not-in-group`: this device has no right there, as after leaving. Ask the member who invited you.
+   * - `limit`: this device has signed its 127 removals there, or the backup is older than its maker's last 32.
+   * - `failed`: the group could not be opened or written. The node tries again at its next start.
+   */
+  readonly reason: 'old-rules' | 'not-in-group' | 'limit' | 'failed';
+}
+
+/** A backup that can still make a device of yours. */
+export interface SavedBackup {
+  readonly id: string;
+  /** The name of the device that made it, if this one knows. */
+  readonly device: string | undefined;
+  /** When it was made, in ms since 1970, if this device knows. */
+  readonly atMs: number | undefined;
 }
 
 /**
@@ -55,9 +70,10 @@ export interface Me {
   /**
    * Removes a lost device from all your groups, which get new keys, and from your friends. It keeps what it has, and
    * gets nothing new. Any device of yours can do that, whichever was there first.
-   * @param options.now Removes it although nobody else is online in some group. What it did there since this device
+   * The backup that it began with ends, too, and so do devices that it added to a group and that {@link devices} lacks.
+   * @param options.now Removes it although members of some group are offline. What it did there since this device
    *   last heard of it may go with it: messages, and friends whom it let in.
-   * @returns groups with old rules where friends still serve it, until you call their `renew()`
+   * @returns each group in which it is still a member. Only an empty list means success
    * @throws HearsayError `HEARSAY_UNREACHABLE` with the names of such groups, `HEARSAY_NOT_A_MEMBER` if it is no
    *   device of yours
    */
@@ -66,15 +82,27 @@ export interface Me {
    * Everything that this device has of your groups and friends, as the bytes of a file, and the six words that open it.
    * `createNode({ dir, backup: { data, words } })` makes a new device of yours from them, also if no other one is left,
    * and with nobody online. Whoever has both is you, so keep them apart. If you lose the device and remove it, its last
-   * backup goes on working. The one that a device began with ends when it makes its own.
+   * backup goes on working.
+   * Saving a backup ends no other one: see {@link revoke}.
    * @example
    * const { data, words } = await node.me.backup();
    * await writeFile('ann.hearsay', data, { mode: 0o600 });
    * console.log('Write these words down:', words);
    */
   backup(): Promise<Backup>;
+  /** The backups of all your devices that still work, newest first. */
+  readonly backups: readonly SavedBackup[];
   /**
-   * When this device last made a backup, in ms since 1970. `undefined` if it never did: then all that it has is at risk
+   * Ends a backup, in all your groups, which get new keys. The file still opens, with what it holds, but gets nothing
+   * new. Devices that it made stay, if this one has heard of them.
+   * @param id from {@link backups}
+   * @returns each group in which the backup still works. Only an empty list means success
+   * @throws HearsayError `HEARSAY_BAD_BACKUP` for any other id
+   */
+  revoke(id: string): Promise<readonly StillThere[]>;
+  /**
+   * When this device last made a backup that still works, in ms since 1970. `undefined` if there is none: then all that
+   * it has is at risk
    * if it is your only one.
    */
   readonly backedUpMs: number | undefined;

@@ -6,9 +6,11 @@ import { keepNewest } from '../keep-newest.ts';
 import { encodePayload } from '../marks/payload.ts';
 import { PalsHandle } from '../pals/pals-handle.ts';
 import type { RemoteAgents } from '../topic/port.ts';
+import { groupTag } from './lost-by-friends.ts';
 import { DEVICES } from './me-agent.ts';
 import { PAL } from './notes.ts';
 import type { Notes } from './notes.ts';
+import { MAX_COVERED } from './shown-devices.ts';
 import type { ShownDevices } from './shown-devices.ts';
 
 export interface MyFriendsPort {
@@ -24,6 +26,8 @@ export interface Ours {
   readonly inside: readonly PeerId[];
   /** Also those that are out. */
   readonly all: readonly PeerId[];
+  /** Ids of the groups that one of them is in. */
+  groups(): readonly string[];
   /** What friends get to see. */
   readonly shown: ShownDevices;
 }
@@ -130,9 +134,12 @@ export class MyFriends {
   /** Tells a friend which devices are ours, unless it knows. Older versions refuse it. */
   #show(peer: PeerId): void {
     const { pals, peers, place } = this.#port;
-    const { all, shown } = this.#ours();
+    const { all, inside, shown, groups } = this.#ours();
     if (all.length < 2 || all.includes(peer) || !pals.targets().includes(peer)) return;
-    const payload = encodePayload(shown);
+    // Only a friend who hears of a lost device needs to know where we remove it ourselves.
+    const ids = all.length > inside.length ? groups() : undefined;
+    const isListed = ids !== undefined && ids.length <= MAX_COVERED;
+    const payload = encodePayload({ ...shown, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
     const hash = shortHash(payload);
     if (this.#shown.get(peer)?.hash === hash) return;
     const showing = { hash, isTaken: false };

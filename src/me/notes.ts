@@ -1,6 +1,8 @@
 /** The map of our devices, with what we have just written. docs/protocol/new-groups.md says what is there. */
 import type { GroupHandle } from '../groups/group-handle.ts';
+import { shortHash } from '../groups/seal.ts';
 import type { PeerId } from '../ids.ts';
+import { encodePayload } from '../marks/payload.ts';
 import type { Unseen } from './backup.ts';
 
 /** How the keys of the map begin. */
@@ -10,6 +12,11 @@ export const PAL = 'pal/';
 export const DEVICE = 'device/';
 /** What a device has signed for its last backup. */
 export const BACKUP = 'backup/';
+/** Each backup, by the id of its grant among our devices. */
+export const BACKUPS = 'backups/';
+/** Each device's read marks, receipts and mutes of each group. */
+export const STATE = 'state/';
+export const stateKey = (group: string, device: PeerId | ''): string => `${STATE}${group}/${device}`;
 /** Where this device alone saves what it has {@link Notes.agreed} to. */
 const AGREED = 'agreed/';
 export const leftKey = (group: string, device: PeerId): string => `left/${group}/${device}`;
@@ -60,17 +67,22 @@ export class Notes {
     values: Readonly<Record<string, unknown>>,
     agreed: Readonly<Record<string, unknown>> = {},
   ): Promise<void> {
-    const all = Object.entries(values);
+    const all = Object.entries(values).filter(([key, value]) => !isEqual(value, this.get(key) ?? null));
     const toSave = Object.entries(agreed).map(([key, value]) => [AGREED + key, value] as const);
     if (all.length + toSave.length === 0) return;
     for (const [key, value] of all) this.#unsaid.set(key, value);
     try {
       await this.#group.command((core) => {
-        core.map.put(values);
+        core.map.put(Object.fromEntries(all));
         core.save(Object.fromEntries(toSave));
       });
     } finally {
       for (const [key, value] of all) if (this.#unsaid.get(key) === value) this.#unsaid.delete(key);
     }
   }
+}
+
+/** The same for equal values, also if their fields are in another order. */
+function isEqual(one: unknown, other: unknown): boolean {
+  return shortHash(encodePayload(one, Infinity)) === shortHash(encodePayload(other, Infinity));
 }

@@ -13,6 +13,7 @@ import { isPeerId, readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
 import { PalsHandle } from '../pals/pals-handle.ts';
+import type { Loss } from './lost-by-friends.ts';
 import { FRIEND } from './me-agent.ts';
 
 export interface ShownDevices {
@@ -31,11 +32,14 @@ export interface KnownDevices extends ShownDevices {
 const NAME_BYTES = 32;
 /** More than 32 devices need in a life. Each new one costs a signature check. */
 const MAX_STATEMENTS = 128;
+/** Groups that a friend can name as covered (our choice: 13 KiB). */
+export const MAX_COVERED = 1_024;
 
 const shape = z.object({
   creator: z.custom<PeerId>(isPeerId),
   name: z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === NAME_BYTES)),
   statements: z.array(z.custom<Uint8Array>(isBytes)).check(z.maxLength(MAX_STATEMENTS)),
+  covered: z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED))),
 }) satisfies z.ZodMiniType<ShownDevices, unknown>;
 
 /** @param statements of the group of our devices */
@@ -50,6 +54,7 @@ export function shownDevices(group: Credentials, statements: readonly Uint8Array
  * A peer shows its devices. Those of a friend become our friends, until the friend removes them. Only changes since the
  * last time count, so our user can drop one of them.
  * @param learn called before that, since all devices of a friend count as one person
+ * @param remove ends the access of newly lost devices to our groups
  * @returns what to save, and under which key, or `undefined` if it is no friend
  * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
  */
@@ -59,6 +64,7 @@ export async function meetDevices(
   data: unknown,
   saved: ReadonlyMap<string, unknown>,
   learn: (known: KnownDevices) => void,
+  remove: (loss: Loss) => Promise<void>,
 ): Promise<readonly [key: string, known: KnownDevices] | undefined> {
   const shown = shape.safeParse(data).data;
   const targets = new Set(pals.targets());
@@ -74,11 +80,12 @@ export async function meetDevices(
   const friend = known && [...known.inside, ...known.removed].find((device) => targets.has(device));
   if (known === undefined || friend === undefined) return undefined;
   const { inside, removed } = known;
+  const lost = removed.filter((device) => before?.removed.includes(device) !== true);
+  if (lost.length > 0 && shown.covered !== undefined) await remove({ lost, inside, covered: shown.covered });
   learn(known);
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
   // First, so that a lost device goes even if there is no room for others.
-  for (const device of removed)
-    if (before?.removed.includes(device) !== true && targets.has(device)) await PalsHandle.drop(pals, device);
+  for (const device of lost) if (targets.has(device)) await PalsHandle.drop(pals, device);
   for (const device of inside)
     if (before?.inside.includes(device) !== true && !targets.has(device)) await pals.meet(device, lists);
   return [key, known];

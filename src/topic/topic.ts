@@ -55,7 +55,7 @@ export interface TopicEvents {
   /** The new messages of one frame as a batch, in place of {@link heard}. @returns whether each may be relayed */
   heardAll?(all: readonly Heard[]): readonly boolean[];
   /** Pre-verifies the signatures of a frame's messages, where WebCrypto is faster. Must change no state. */
-  foresee?(all: readonly Heard[]): Promise<unknown>;
+  preverify?(all: readonly Heard[]): Promise<unknown>;
   /** Bytes for us alone. Answer once what follows from them is on disk, or with a reason to refuse them. */
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
 }
@@ -233,13 +233,13 @@ export class Topic {
 
   /** A frame of rumors. @throws RangeError when no honest peer sends it */
   #hear(peer: PeerId, frame: Uint8Array): void {
-    if (this.#events.foresee === undefined || primitives().ed25519Foresee === undefined)
+    if (this.#events.preverify === undefined || primitives().ed25519Preverify === undefined)
       return this.#deliver(peer, frame);
     // The link reuses the frame's memory once this call returns.
     const copy = new Uint8Array(frame);
     const rumors = this.#rumorsIn(copy);
     const preverify = (): Promise<unknown> | undefined =>
-      rumors.length === 0 ? undefined : this.#events.foresee?.(rumors);
+      rumors.length === 0 ? undefined : this.#events.preverify?.(rumors);
     this.#verifying.add(copy.length, preverify, () => this.#deliver(peer, copy));
   }
 

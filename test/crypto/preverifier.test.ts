@@ -49,7 +49,7 @@ test('with any bit flipped, the result after pre-verification is that of OpenSSL
       const one = signed(text);
       const bytes = one[part];
       if (bytes !== undefined) bytes[(bit >>> 3) % bytes.length]! ^= 1 << (bit & 7);
-      await noble.ed25519Foresee!(...one);
+      await noble.ed25519Preverify!(...one);
       expect([noble.ed25519Verify(...one), node.ed25519Verify(...one)]).toEqual([part === 3, part === 3]);
     }),
     { seed: 1, numRuns: 60 },
@@ -74,7 +74,7 @@ test('where WebCrypto lacks Ed25519, JavaScript verifies', async () => {
   jest.spyOn(crypto.subtle, 'importKey').mockRejectedValue(new Error('Unrecognized name'));
   const noble = makePrimitives();
   const [key, message, signature] = signed('hello');
-  await noble.ed25519Foresee!(key, message, signature);
+  await noble.ed25519Preverify!(key, message, signature);
   expect([message, Uint8Array.of(1)].map((bytes) => noble.ed25519Verify(key, bytes, signature))).toEqual([true, false]);
 });
 

@@ -54,11 +54,11 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that members are saved',
-    file: 'group-core.ts',
+    file: 'group-members.ts',
     code: '...this.#members.signed(false).values(), ...this.#members.signed(true).values()',
     changed: '',
   },
-  { without: 'that secrets are saved', file: 'group-core.ts', code: "save('secrets'", changed: "save(''" },
+  { without: 'that secrets are saved', file: 'group-members.ts', code: "save('secrets'", changed: "save(''" },
   {
     without: 'that a new secret changes the key',
     file: 'seal.ts',
@@ -68,7 +68,7 @@ test.each<Mutation & { readonly without: string }>([
   {
     without: 'that only members get messages',
     file: 'group-core.ts',
-    code: "name === 'roll' || this.#members.isIn(peer)",
+    code: 'name === ROLL || this.#members.mayRead(peer)',
     changed: 'true',
     also: { file: 'first-members.ts', code: 'return this.isRemoved(peer);', changed: 'return false;' },
   },
@@ -80,7 +80,7 @@ test.each<Mutation & { readonly without: string }>([
   {
     without: 'that messages from after a removal disappear',
     file: 'kept-messages.ts',
-    code: 'this.#drop(this.#log.recount(), false);',
+    code: 'this.#drop(dropped, false);',
   },
 ])('the simulation notices a group without "$without"', async ({ without: _without, ...mutation }) => {
   const { simulate: run } = await mutantOf<{ simulate: typeof simulate }>('test/groups/world.ts', 'groups', mutation);

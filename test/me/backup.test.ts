@@ -122,12 +122,15 @@ test('that backup works, too, if the first link was made at the same moment', as
   expect(await history(bob, count(1))).toEqual(['Ann: I am back']);
 });
 
-test('the backup that a device began with ends when it makes the next one', async () => {
+test('the backup that a device began with ends when the user revokes it, and the next one works', async () => {
   const friends = new Friends();
   const { bob, backup: first } = await withPhone(friends);
   const next = await friends.network.node('next', { backup: first });
   await people(bob, (all) => all.some(({ devices }) => devices.includes(next.id)));
+  const [began] = next.me.backups;
   const second = await next.me.backup();
+  expect(next.me.backups.map(({ id }) => id)).toEqual([expect.any(String), began!.id]);
+  expect(await next.me.revoke(began!.id)).toEqual([]);
   const late = await friends.network.node('late', { backup: first });
   const again = await friends.network.node('again', { backup: second });
   await people(bob, (all) => all.some(({ devices }) => devices.includes(again.id)));

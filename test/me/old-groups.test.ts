@@ -29,7 +29,9 @@ test('a directory of the first version comes along to a new device, and so do it
   await people(bob, () => devicesOfAnn(bob).length === 2);
 
   // Only its own devices have to move "notes". For "trip", the user decides.
-  expect(await phone.me.remove(laptop.id)).toEqual([{ group: 'trip', friends: ['Bob'] }]);
+  expect(await phone.me.remove(laptop.id)).toEqual([
+    { group: 'trip', friends: ['Bob'], devices: [laptop.id], reason: 'old-rules' },
+  ]);
   expect([notes, trip].map((group) => devicesOfAnn(group).length)).toEqual([1, 2]);
   await trip.renew();
   await people(bob, () => devicesOfAnn(bob).join() === phone.id);

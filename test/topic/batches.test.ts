@@ -12,7 +12,7 @@ const { createIdentity } = await versionOf(SECOND);
 const { startNode } = await versionOf(SECOND, 'node/node');
 const oldNodes: HearsayNode[] = [];
 afterEach(async () => {
-  delete primitives().ed25519Foresee;
+  delete primitives().ed25519Preverify;
   await Promise.all(oldNodes.splice(0).map((node) => node.close()));
 });
 
@@ -92,7 +92,7 @@ test('a message waits for its pre-verification, and not behind a later poke of i
   const trip = new Trip();
   const [ann, bob] = [await trip.add('current'), await trip.add('current')];
   const pending: (() => void)[] = [];
-  primitives().ed25519Foresee = () => new Promise((resolve) => pending.push(resolve));
+  primitives().ed25519Preverify = () => new Promise((resolve) => pending.push(resolve));
   await ann.send('one');
   await trip.quiet();
   expect(textsOf(bob)).toEqual([]);

@@ -1,0 +1,110 @@
+/** Removes people from a group, and leaves it: which devices go, who should be heard first, and who has heard of it. */
+import { filter, firstValueFrom, map, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { PeerId } from '../ids.ts';
+import { goodbyeTaken$ } from './farewells.ts';
+import { devicesWith } from './grants.ts';
+import type { GroupCore } from './group-core.ts';
+import type { GroupShell } from './group-shell.ts';
+import type { GroupEvent, Keeper, Person } from './group.ts';
+import type { HandlePort } from './handle-port.ts';
+import { unheardError } from './refusals.ts';
+
+/** The part of a group's handle that departures need. */
+export interface DeparturesHost {
+  readonly name: string;
+  readonly shell: GroupShell | undefined;
+  readonly people: readonly Person[];
+  readonly keepers: readonly Keeper[];
+  readonly keepers$: Observable<unknown>;
+  /** The devices that are online: now, and after each change. */
+  readonly online$: Observable<ReadonlySet<PeerId>>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  caughtUp(withinMs: number): Promise<void>;
+  warn(event: GroupEvent): void;
+  /** Emits after this time, or when the group closes. */
+  after(delayMs: number): Observable<void>;
+}
+
+/** How long a removal waits for members to come online, and then for their news, in ms (our choice). */
+const CATCH_UP_MS = 2_000;
+/** How long `leave` waits for somebody to take the goodbye, in ms (our choice). Then a farewell takes over. */
+const GOODBYE_MS = 2_000;
+
+export class Departures {
+  readonly #group: DeparturesHost;
+  readonly #port: HandlePort;
+  #online: ReadonlySet<PeerId> = new Set();
+
+  constructor(group: DeparturesHost, port: HandlePort) {
+    [this.#group, this.#port] = [group, port];
+    group.online$.subscribe((online) => (this.#online = online));
+  }
+
+  /** All devices and backup keys of the person who has these devices. */
+  devicesWith(devices: readonly PeerId[]): readonly PeerId[] {
+    const { grants } = this.#group.shell!.members;
+    return [...new Set(devices.flatMap((device) => devicesWith(device, grants)))];
+  }
+
+  /**
+   * @param isPerson whether the other devices and the backup keys of their owner go, too
+   * @param isUrgent whether to go ahead while members are offline
+   */
+  async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean): Promise<void> {
+    const group = this.#group;
+    const devicesNow = (): readonly PeerId[] => (isPerson ? this.devicesWith(shown) : shown);
+    await group.command((core) => core.expectRemovable(devicesNow()));
+    const unheard = await this.unheard(shown, isUrgent);
+    if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
+    if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
+    let devices = shown;
+    await group.command((core) => core.remove((devices = devicesNow())));
+    await this.#port.invites.takeBack(undefined, { group: group.name, by: devices });
+  }
+
+  /**
+   * Catches up with the members who are online, before a removal.
+   * @param isUrgent waits for nobody to come online
+   * @returns the names of the people who may have seen more of these devices than this one has
+   */
+  async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
+    const group = this.#group;
+    const absent = (): readonly string[] => {
+      if (devices.every((one) => this.#online.has(one)) || group.keepers.some(({ hasAll }) => hasAll)) return [];
+      const others = group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
+      return others.filter(({ online }) => !online).map(({ name }) => name);
+    };
+    const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0));
+    if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
+    if (this.#online.has(this.#port.our)) await group.caughtUp(CATCH_UP_MS);
+    return absent();
+  }
+
+  warnUnheard(device: PeerId, people: readonly string[]): void {
+    const reason = `the removal deletes messages and invites that only these members have seen: ${people.join(', ')}`;
+    const person = this.#group.people.find(({ devices }) => devices.includes(device))?.id ?? device;
+    this.#group.warn({ name: 'unheard', person, reason });
+  }
+
+  /** Signs this device's goodbye. @returns whether somebody has it, or nobody needs it */
+  async sayGoodbye(isEverywhere: boolean): Promise<boolean> {
+    const group = this.#group;
+    const { our, clock } = this.#port;
+    const isIn = (): boolean => group.shell!.members.isIn(our);
+    const devicesNow = (): readonly PeerId[] => {
+      const all = this.devicesWith([our]);
+      const isLast = all.every((device) => device === our || group.shell!.members.isSpare(device));
+      return isEverywhere || isLast ? all : [our];
+    };
+    // A refused call must not hide the group on our other devices.
+    if (isIn()) await group.command((core) => core.expectRemovable(devicesNow()));
+    if (devicesNow().length > 1) await this.unheard(devicesNow(), true);
+    await this.#port.leaves(group.name, devicesNow());
+    await group.command((core) => isIn() && core.remove(devicesNow()));
+    const shell = group.shell!;
+    if (!shell.hasLeft || group.people.length === 0) return true;
+    const taken$ = goodbyeTaken$(shell, clock).pipe(map(() => true));
+    return firstValueFrom(merge(taken$, group.after(GOODBYE_MS).pipe(map(() => false))));
+  }
+}

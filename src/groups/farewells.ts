@@ -1,0 +1,96 @@
+/**
+ * Groups that this device left while no member could hear it. Each runs on, hidden from the app, until a member or a
+ * keeper has the goodbye and this device's last messages. Then its data are deleted.
+ */
+import { filter, firstValueFrom, map, merge, NEVER, ReplaySubject, switchMap } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Clock } from '../clock.ts';
+import { after } from './after.ts';
+import { idOfGroup } from './credentials.ts';
+import type { SavedGroup } from './directory-agent.ts';
+import type { Directory } from './directory.ts';
+import type { GroupShell } from './group-shell.ts';
+import { TICK_MS } from './presence.ts';
+
+/** Members first take the goodbye, and then ask for the last messages: within this time, in ms (our choice). */
+const QUIET_MS = 250;
+
+export interface FarewellsPort {
+  readonly clock: Clock;
+  readonly directory: Directory;
+  run(group: SavedGroup): Promise<GroupShell>;
+}
+
+interface Farewell {
+  /** Settles once the group's data are deleted, or the node closes. */
+  readonly over: Promise<void>;
+  readonly giveUp: ReplaySubject<boolean>;
+}
+
+export class Farewells {
+  readonly #port: FarewellsPort;
+  /** By group id. */
+  readonly #running = new Map<string, Farewell>();
+
+  constructor(port: FarewellsPort) {
+    this.#port = port;
+  }
+
+  /** Runs the saved farewells that do not run yet, and deletes those that the directory has given up. */
+  resume(): void {
+    for (const { group, isGivenUp } of this.#port.directory.farewells) {
+      const id = idOfGroup(group);
+      const { giveUp } = this.#running.get(id) ?? this.#begin(id, group);
+      if (isGivenUp) giveUp.next(true);
+    }
+  }
+
+  /** Waits until the farewell from that group is over. @returns `false` if it still runs after that time */
+  async ended(id: string, withinMs: number): Promise<boolean> {
+    const farewell = this.#running.get(id);
+    if (farewell !== undefined) await firstValueFrom(merge(farewell.over, after(this.#port.clock, withinMs)));
+    return !this.#port.directory.farewells.some(({ group }) => idOfGroup(group) === id);
+  }
+
+  /** The node closes. The farewells go on at its next start. */
+  close(): void {
+    for (const { giveUp } of this.#running.values()) giveUp.next(false);
+  }
+
+  #begin(id: string, group: SavedGroup): Farewell {
+    const giveUp = new ReplaySubject<boolean>(1);
+    const forget = (): void => void this.#running.delete(id);
+    // After a failure the entry stays on disk, and the next `resume` tries again.
+    const farewell = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
+    this.#running.set(id, farewell);
+    return farewell;
+  }
+
+  async #run(id: string, group: SavedGroup, giveUp$: Observable<boolean>): Promise<void> {
+    const { clock, directory } = this.#port;
+    const shell = await this.#port.run(group);
+    let cancel = (): void => undefined;
+    const tick = (): void => {
+      cancel = clock.after(TICK_MS, tick);
+      shell.command((core) => core.tick()).catch(() => undefined);
+    };
+    tick();
+    try {
+      const isOver = await firstValueFrom(merge(giveUp$, goodbyeTaken$(shell, clock).pipe(map(() => true))));
+      if (!isOver) return;
+      await shell.command((core) => core.wipe());
+    } finally {
+      cancel();
+      await shell.close();
+    }
+    await directory.command({ type: 'farewell-over', id });
+  }
+}
+
+/** Emits once a member or a keeper has this device's goodbye, and no member has asked for more since a moment. */
+export function goodbyeTaken$(shell: GroupShell, clock: Clock): Observable<unknown> {
+  return shell.news$.pipe(
+    filter(({ type }) => type === 'all' || type === 'sync' || type === 'keepers' || type === 'people'),
+    switchMap(() => (shell.isGoodbyeTaken ? after(clock, QUIET_MS) : NEVER)),
+  );
+}

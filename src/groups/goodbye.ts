@@ -1,0 +1,45 @@
+/** Tracks whether another member has the statement by which this device left a group. */
+import type { PeerId } from '../ids.ts';
+import type { Membership } from './membership.ts';
+import { asRecord, isRecord } from './summaries.ts';
+
+export class Goodbye {
+  readonly #our: PeerId;
+  readonly #members: Membership;
+  /** Members who are being sent the goodbye, and have not acknowledged it. */
+  readonly #sentTo = new Set<PeerId>();
+  #isTaken = false;
+
+  constructor(our: PeerId, members: Membership) {
+    [this.#our, this.#members] = [our, members];
+  }
+
+  /** True while this device has left, others remain, and none of them is known to have heard it. */
+  get isPending(): boolean {
+    const { members } = this.#members;
+    if (this.#isTaken || members.get(this.#our)?.isIn !== false || this.#members.isRemoved(this.#our)) return false;
+    return [...members.values()].some(({ device, isIn }) => isIn && !this.#members.isSpare(device));
+  }
+
+  /** A neighbour is being sent the membership statements that it lacks. */
+  sending(peer: PeerId): void {
+    if (this.isPending && this.#members.isIn(peer)) this.#sentTo.add(peer);
+  }
+
+  /** All that was sent to neighbours has been acknowledged. */
+  delivered(): void {
+    this.#isTaken ||= this.#sentTo.size > 0;
+  }
+
+  /** The link to a neighbour ended, perhaps before the goodbye got there. */
+  lost(peer: PeerId): void {
+    this.#sentTo.delete(peer);
+  }
+
+  /** A neighbour listed membership statements that it has. */
+  heard(peer: PeerId, summary: unknown): void {
+    if (summary === undefined || !this.isPending || !this.#members.isIn(peer)) return;
+    const ids = asRecord(summary);
+    this.#isTaken = isRecord(ids) && [...this.#members.papersFor(this.#our).keys()].every((id) => id in ids);
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2).
+ *
+ * A key can arrive ahead of the removal that caused it, in a letter from a keeper. So each `secret` statement lists the
+ * grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member, so nodes that
+ * ignore `out` agree with us about the members.
+ */
+import { readHex, writeHex } from '../ids.ts';
+import type { PeerId } from '../ids.ts';
+import { personAt } from './rules.ts';
+import type { Census, Place } from './rules.ts';
+import { CREATION, Statements } from './statements.ts';
+import type { NewSecret, Removal, Said } from './statements.ts';
+
+/** Bytes of a grant's id that `out` holds. A member who wants to match another grant needs 2^64 signatures. */
+const TAG_BYTES = 8;
+
+export interface Secrets {
+  /** All `secret` statements that count. */
+  readonly counted: readonly Said<NewSecret>[];
+  /** The ones that make the key now. */
+  readonly current: readonly Said<NewSecret>[];
+}
+
+export class KeyAccess {
+  /** Open grants whose removal stopped counting because its author was removed in turn, each with that removal. */
+  readonly undone: ReadonlyMap<Place, Said<Removal>>;
+  /** Open grants that the current key excludes, although their removal has not arrived. */
+  readonly #announced: ReadonlySet<Place>;
+  readonly #places: readonly Place[];
+  readonly #readers: ReadonlySet<PeerId>;
+  /** True if somebody who is out may still have every part of the current key. */
+  readonly isStale: boolean;
+
+  /** @param witnessed ids of grants that this device has seen ended */
+  constructor(creator: PeerId, census: Census, secrets: Secrets, witnessed: ReadonlySet<string>) {
+    const { places } = census;
+    const open = places.filter(({ ends }) => ends.length === 0);
+    const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.current)];
+    // A removed member can sign removals at will. They matter only if this device or a key's author saw them count.
+    const doubtful = open.filter((place) => named.has(tagOf(place)) || witnessed.has(place.add));
+    const said = new Statements(creator, doubtful.length === 0 ? [] : census.stored.values());
+    const isByOtherPerson = (place: Place, { statement }: Said): boolean =>
+      !places.some((one) => one.add === statement.place && personAt(one) === personAt(place));
+    this.undone = new Map(
+      doubtful.flatMap((place) => {
+        const removal = said.removalsOf(place.add).find((one) => isByOtherPerson(place, one));
+        return removal === undefined ? [] : [[place, removal] as const];
+      }),
+    );
+    this.#announced = new Set(
+      doubtful.filter((place) => namedNow.has(tagOf(place)) && said.removalsOf(place.add).length === 0),
+    );
+    this.#places = places;
+    this.#readers = new Set(open.filter((place) => !this.#isSuspended(place)).map(({ device }) => device));
+    const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
+    this.isStale = this.#ended.some((place) => !this.#readers.has(place.device) && !excluded.has(tagOf(place)));
+  }
+
+  /** Whether that device may get keys, messages and shared data. */
+  mayRead(device: PeerId): boolean {
+    return this.#readers.has(device);
+  }
+
+  /**
+   * The `out` field of a new secret. A false announcement cannot last: its victim gets no key, makes one, and leaves
+   * its own grants out.
+   * @param by the grant of the secret's author
+   */
+  outFor(by: Place | undefined): Uint8Array | undefined {
+    const above = new Set(lineOf(by));
+    const out = [...this.#ended, ...[...this.#announced].filter((place) => !above.has(place))];
+    const bytes = new Uint8Array(out.length * TAG_BYTES);
+    for (const [i, place] of out.entries()) writeHex(tagOf(place), bytes, i * TAG_BYTES, TAG_BYTES);
+    return out.length === 0 ? undefined : bytes;
+  }
+
+  get #ended(): readonly Place[] {
+    return this.#places.filter((place) => place.ends.length > 0 || this.undone.has(place));
+  }
+
+  /** A removal also ends the grants that its target signed, unless it keeps them. An unseen one may keep none. */
+  #isSuspended(place: Place): boolean {
+    return (
+      this.undone.has(place) ||
+      lineOf(place).some(
+        (one) => this.#announced.has(one) || this.undone.get(one.under!)?.statement.keeps.includes(one.add) === false,
+      )
+    );
+  }
+}
+
+/** A grant, the grant of its signer, and so on up to the creator. */
+export function lineOf(place: Place | undefined): readonly Place[] {
+  const line: Place[] = [];
+  for (let one = place; one !== undefined; one = one.under) line.push(one);
+  return line;
+}
+
+function tagOf({ add }: Place): string {
+  return add === CREATION ? '0'.repeat(2 * TAG_BYTES) : add.slice(0, 2 * TAG_BYTES);
+}
+
+function tagsIn(secrets: readonly Said<NewSecret>[]): ReadonlySet<string> {
+  const tags = new Set<string>();
+  for (const { statement } of secrets) {
+    const { out = new Uint8Array(0) } = statement;
+    for (let at = 0; at + TAG_BYTES <= out.length; at += TAG_BYTES) tags.add(readHex(out, at, TAG_BYTES));
+  }
+  return tags;
+}

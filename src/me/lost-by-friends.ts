@@ -1,0 +1,46 @@
+/**
+ * A friend's `me.remove` covers the groups that the friend's other devices are in. In any other group, such as one
+ * that the lost device joined after the last backup, only the other members can end its access.
+ */
+import { idOfGroup } from '../groups/credentials.ts';
+import type { Directory } from '../groups/directory.ts';
+import type { RunningGroups } from '../groups/running-groups.ts';
+import { shortHash } from '../groups/seal.ts';
+import type { PeerId } from '../ids.ts';
+
+/** A friend's word that devices are lost. */
+export interface Loss {
+  readonly lost: readonly PeerId[];
+  /** The friend's other devices. */
+  readonly inside: readonly PeerId[];
+  /** The groups in which those do the removing, each as {@link groupTag}. */
+  readonly covered: readonly string[];
+}
+
+/** Names a group to one friend, who recognises it only as a member. Two friends cannot compare their lists. */
+export function groupTag(friend: PeerId, group: string): string {
+  return shortHash(new TextEncoder().encode(`hearsay/2 covered group\0${friend}${group}`)).slice(0, 12);
+}
+
+/** Removes the lost devices where the friend cannot. Without the right to, it raises the event `lost-device`. */
+export async function removeLost(
+  { our, directory, running }: { readonly our: PeerId; readonly directory: Directory; readonly running: RunningGroups },
+  { lost, inside, covered }: Loss,
+): Promise<void> {
+  for (const [name, saved] of directory.groups) {
+    // Our removal would also end the backup by which the friend is about to return.
+    if (covered.includes(groupTag(our, idOfGroup(saved)))) continue;
+    const group = await running.openForFriends(name);
+    const { members } = group.shell!;
+    const devices = group.departures.devicesWith(lost.filter((device) => members.isIn(device)));
+    if (devices.length === 0 || [our, ...inside].some((device) => devices.includes(device))) continue;
+    const { person } = members.members.get(devices[0]!)!;
+    await group.command((core) => {
+      if (core.membership.refusalToRemove(devices) === undefined) core.remove(devices);
+    });
+    const reason =
+      'this person has lost a device, which still reads the group. Ask the member who invited them to remove it';
+    if (devices.some((device) => group.shell!.members.isIn(device)))
+      group.warn({ name: 'lost-device', person, reason });
+  }
+}
