@@ -29,7 +29,24 @@ const simulated = (scenario, what, must, options, holds, figures) => ({
   figures: (result) => figures?.(result) ?? { nodes: result.nodes },
 });
 
+/** Histories of the simulator of whole nodes in one run. */
+const HISTORIES = 200;
+
 export const cases = [
+  {
+    name: 'histories',
+    what: 'People use the whole API, amid partitions, crashes, full disks, old copies and months of absence',
+    must: 'Every [checker](#checkers) passes',
+    command: (seed) => [
+      'scripts/histories.js',
+      '--json',
+      '--seeds',
+      `${seed * HISTORIES}-${(seed + 1) * HISTORIES - 1}`,
+    ],
+    faults: ({ failed }) => failed.map(({ seed, checker, text }) => `history ${seed} breaks ${checker}: ${text}`),
+    figures: ({ histories, steps }) => ({ histories, steps }),
+    checkers: ({ checkers }) => checkers,
+  },
   {
     name: 'removed',
     what: 'Members remove each other and let others in, while some have not heard of it',

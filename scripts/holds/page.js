@@ -19,6 +19,21 @@ function row({ what, must }, runs) {
   return `| ${what} | ${must} | ${result} | ${seeds} | ${tried.length === 0 ? '' : faults} |`;
 }
 
+function checkersOf(runs) {
+  const { checkers } = runs.find((run) => run.checkers !== undefined) ?? {};
+  if (checkers === undefined) return [];
+  return [
+    '## Checkers',
+    '',
+    'The [simulator of whole nodes](simulator.md#whole-nodes) checks these promises during each history.',
+    '',
+    '| checker | promise |',
+    '|---|---|',
+    ...Object.entries(checkers).map(([name, promise]) => `| \`${name}\` | ${promise} |`),
+    '',
+  ];
+}
+
 /** @param results for each case that had its turn, its runs */
 export function pageOf(results, { minutes, seed, machine, left }) {
   const runs = [...results.values()].flat().filter(({ skipped }) => skipped === undefined);
@@ -47,5 +62,6 @@ export function pageOf(results, { minutes, seed, machine, left }) {
       [...results.keys(), ...left].map(({ name }) => `\`${name}\``),
     )}. A seed decides what happens, and to whom. When it happens also depends on the machine, except in the [simulator](simulator.md).`,
     '',
+    ...checkersOf(runs),
   ].join('\n');
 }

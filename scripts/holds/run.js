@@ -50,6 +50,7 @@ async function run(one, seed) {
     const verdict = JSON.parse(stdout.slice(stdout.indexOf('{')));
     const skipped = one.skipped?.(verdict);
     found = { skipped, faults: one.faults(verdict), figures: one.figures?.(verdict) ?? {} };
+    found.checkers = one.checkers?.(verdict);
   } catch (error) {
     found = { faults: [`no verdict: ${problem.trim().slice(-1_000) || error}`], figures: {} };
   }

@@ -1,6 +1,7 @@
 /** People who run an app, each on a real node. Only time, dice and links are simulated. */
 import { MemoryLevel } from 'memory-level';
 import { expect } from '../../errors.ts';
+import { loadAll } from '../../lazily.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { startNode } from '../../node/node.ts';
 import { sample } from '../../overlay/dice.ts';
@@ -43,6 +44,8 @@ export class SimulatedTown<App extends Ears> implements Town<App> {
   }
 
   async open(friends: FriendGraph, run: SimulateAppOptions<App>['run']): Promise<void> {
+    // Virtual time must not pass while a node waits for on-demand code.
+    await loadAll();
     const identities = friends.map((_, person) =>
       identityFromSeed(secretFrom(this.#random.fork(`identity ${person}`))),
     );

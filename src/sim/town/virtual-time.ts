@@ -23,6 +23,12 @@ export class VirtualTime {
   /** What was planned at this moment. */
   #new: Planned[] = [];
   #nowMs = 0;
+  readonly #idle: () => Promise<void>;
+
+  /** @param untilIdle resolves once the nodes have nothing more to do at this moment */
+  constructor(untilIdle: () => Promise<void> = idle) {
+    this.#idle = untilIdle;
+  }
 
   /** Since the start. */
   get nowMs(): number {
@@ -42,9 +48,14 @@ export class VirtualTime {
 
   async pass(ms: number): Promise<void> {
     const endMs = this.#nowMs + ms;
-    do await idle();
+    do await this.#idle();
     while (this.#moveOn(endMs));
     this.#nowMs = Math.max(this.#nowMs, endMs);
+  }
+
+  /** Moves the clock at once, as if all computers had slept. The timers that fall due fire late, and in order. */
+  jump(ms: number): void {
+    this.#nowMs += ms;
   }
 
   /** Lets time pass until the promise settles. @throws HearsayError `HEARSAY_TIMEOUT` after ten minutes */
@@ -53,7 +64,7 @@ export class VirtualTime {
     const over = (): void => void (isOver = true);
     promise.then(over, over);
     const endMs = this.#nowMs + PATIENCE_MS;
-    do await idle();
+    do await this.#idle();
     while (!isOver && this.#moveOn(endMs));
     if (isOver) return promise;
     throw new HearsayError('HEARSAY_TIMEOUT', {
@@ -67,11 +78,18 @@ export class VirtualTime {
     // Those of one person are in order already.
     for (const planned of this.#new.sort((a, b) => a.owner - b.owner)) this.#agenda.push(planned.atMs, planned);
     this.#new = [];
-    const { nextMs } = this.#agenda;
-    if (nextMs > untilMs) return false;
-    this.#nowMs = nextMs;
-    while (this.#agenda.nextMs === nextMs) this.#agenda.pop()?.run?.();
-    return true;
+    let hasRun = false;
+    // A moment whose events were all cancelled needs no wait for the nodes.
+    while (!hasRun && this.#agenda.nextMs <= untilMs) {
+      const { nextMs } = this.#agenda;
+      this.#nowMs = Math.max(this.#nowMs, nextMs);
+      while (this.#agenda.nextMs === nextMs) {
+        const run = this.#agenda.pop()?.run;
+        hasRun ||= run !== undefined;
+        run?.();
+      }
+    }
+    return hasRun;
   }
 }
 

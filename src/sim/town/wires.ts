@@ -28,6 +28,8 @@ export class Wires {
   /** Those that listen. */
   readonly byAddress: Map<string, WiredLinks> = new Map();
   readonly traffic: { messages: number; bytes: number } = { messages: 0, bytes: 0 };
+  /** Whether a partition keeps two people from dialling each other. */
+  isCut: (a: number, b: number) => boolean = () => false;
 
   constructor(time: VirtualTime, latency: Latency) {
     this.time = time;
@@ -104,22 +106,26 @@ export class WiredLinks implements AnyLinks {
   }
 
   send(peer: PeerId, message: Uint8Array, rest: Uint8Array = new Uint8Array(0)): boolean {
+    return this.#send(peer, [message, rest], undefined);
+  }
+
+  /** A parcel arrives in one piece. */
+  sendParcel(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
+    return this.#send(peer, parts, label.slice());
+  }
+
+  #send(peer: PeerId, parts: readonly Uint8Array[], label: Uint8Array | undefined): boolean {
     const end = this.#up.get(peer);
     if (end === undefined) return false;
     // The sender may use its bytes again.
-    const bytes = Buffer.concat([message, rest]);
+    const bytes = Buffer.concat(parts);
     const { traffic } = this.#wires;
     traffic.messages += 1;
     traffic.bytes += bytes.length;
     this.traffic.sentBytes += bytes.length;
     end.traffic.sentBytes += bytes.length;
-    this.#later(end.other, 1, () => end.other.#receive(this.id, end.wire, bytes));
+    this.#later(end.other, 1, () => end.other.#receive(this.id, end.wire, bytes, label));
     return true;
-  }
-
-  /** Only files travel in parcels, and nobody here has a folder for them. */
-  sendParcel(): boolean {
-    return false;
   }
 
   congested(): boolean {
@@ -175,10 +181,18 @@ export class WiredLinks implements AnyLinks {
   /** Vanishes without a word. What is on its way to here is lost. */
   leave(): void {
     this.isAway = true;
-    for (const end of [...this.#up.values()]) {
-      this.#lose(end, LOST);
-      this.#wires.time.after(SILENCE_MS, this.#person, () => end.other.#loseWire(this.id, end.wire, LOST));
-    }
+    for (const peer of this.peers()) this.breakLink(peer);
+  }
+
+  /**
+   * Breaks one link. The frames on their way to here are lost, and so are those that the peer sends until it notices.
+   * @param silenceMs until it does
+   */
+  breakLink(peer: PeerId, silenceMs: number = SILENCE_MS): void {
+    const end = this.#up.get(peer);
+    if (end === undefined) return;
+    this.#lose(end, LOST);
+    this.#wires.time.after(silenceMs, this.#person, () => end.other.#loseWire(this.id, end.wire, LOST));
   }
 
   /** Is there again, and dials its friends, as a computer does that wakes up. */
@@ -203,7 +217,7 @@ export class WiredLinks implements AnyLinks {
 
   #meet(other: WiredLinks): boolean {
     if (this.isUp(other.id)) return true;
-    if (!this.#isThere || !other.#isThere) return false;
+    if (!this.#isThere || !other.#isThere || this.#wires.isCut(this.#person, other.#person)) return false;
     // It may not have missed us yet.
     other.#loseWire(this.id, other.#up.get(this.id)?.wire, LOST);
     const wire = {};
@@ -222,12 +236,13 @@ export class WiredLinks implements AnyLinks {
     });
   }
 
-  #receive(from: PeerId, wire: object, bytes: Uint8Array): void {
+  #receive(from: PeerId, wire: object, bytes: Uint8Array, label: Uint8Array | undefined): void {
     const end = this.#up.get(from);
     if (end?.wire !== wire) return;
     this.traffic.receivedBytes += bytes.length;
     end.traffic.receivedBytes += bytes.length;
-    this.#options.events.onMessage(from, bytes);
+    if (label === undefined) this.#options.events.onMessage(from, bytes);
+    else this.#options.events.onParcel(from, label, bytes, 0);
   }
 
   #loseWire(peer: PeerId, wire: object | undefined, reason: string): void {

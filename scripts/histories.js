@@ -1,0 +1,21 @@
+// Runs the simulator of whole nodes: `node scripts/histories.js --seeds 1-1000`. See docs/simulator.md.
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import process from 'node:process';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const { outputFiles } = await build({
+  entryPoints: [`${root}test/sim/histories/command.ts`],
+  bundle: true,
+  packages: 'external',
+  platform: 'node',
+  format: 'esm',
+  write: false,
+});
+// Within the repository, where it finds the packages.
+const file = `${root}build/histories-${process.pid}.js`;
+mkdirSync(`${root}build`, { recursive: true });
+writeFileSync(file, outputFiles[0].contents);
+const { main } = await import(pathToFileURL(file).href).finally(() => rmSync(file));
+process.exitCode = await main(root, process.argv.slice(2));

@@ -1,0 +1,329 @@
+/**
+ * One checker for each promise of SECURITY.md and the guides. `always` runs after each step. `settled` has to become
+ * true once all devices are online, which happens several times in a history. Checkers without either are asked where
+ * the call is made.
+ */
+import type { Device, Open } from './device.ts';
+import type { Room, Said, Violation } from './model.ts';
+import type { World } from './world.ts';
+
+/** Yields what is wrong. */
+type Check = (world: World) => Iterable<string>;
+
+export interface Checker {
+  readonly promise: string;
+  readonly always?: Check;
+  readonly settled?: Check;
+}
+
+const WEEK_MS = 7 * 24 * 3_600_000;
+
+export const CHECKERS = {
+  'only-members-read': {
+    promise: 'A text of a group never reaches the app or the disk of a keeper, or of anybody who was never let in',
+    *always({ model }) {
+      for (const { device, said, where } of model.reads)
+        if (!model.roomsFor(said).some((room) => room.wasOpenTo(device.person)))
+          yield `${device.label} has ${about(said)} in ${where}, and was never let into that group`;
+    },
+  },
+  'removed-read-nothing': {
+    promise: 'A person or device that was removed or has left reads nothing from those who have heard of it',
+    *always({ model }) {
+      for (const { device, said, where } of model.reads) {
+        const bar = said.bars.find((one) => model.keepsOut(one, device));
+        if (bar !== undefined && device !== said.by && model.roomsFor(said).length === 1)
+          yield `${device.label} has ${about(said)} in ${where}, whose author knew of the ${bar.kind} by ${bar.by.label}`;
+      }
+    },
+  },
+  'removed-stay-out': {
+    promise: 'No backup, sleeping device or old copy brings back a person or device that was removed or has left',
+    *always(world) {
+      yield* listedThoughOut(world, true);
+    },
+    *settled(world) {
+      yield* listedThoughOut(world, false);
+    },
+  },
+  'left-stays-away': {
+    promise: 'A group that a device has left does not come back to it',
+    *always({ model, opens }) {
+      for (const { device, room, name } of opens)
+        if (room.bars.some((bar) => bar.kind === 'leave' && bar.by === device && model.keepsOut(bar, device)))
+          yield `${device.label} has left "${name}", and has it again`;
+    },
+  },
+  'private-stays-private': {
+    promise:
+      'A message moves to another group only with `accept(link, { as })`, or between private groups of one person',
+    *always({ model, opens }) {
+      for (const open of opens)
+        for (const said of messagesIn(open, model))
+          if (said.room !== open.room && !model.roomsFor(said).includes(open.room))
+            yield `${at(open)} shows ${about(said)}, which was written in another group`;
+    },
+  },
+  genuine: {
+    promise: 'Each message in a history was sent, by the person whom it names. A refused one never shows',
+    *always(world) {
+      for (const { device, said, where } of world.model.reads) {
+        if (said.outcome === 'refused') yield `${device.label} has ${about(said)} in ${where}, though it was refused`;
+        if (said.kind === 'passing' && ['history', 'its disk'].includes(where))
+          yield `${device.label} has ${about(said)} in ${where}, though it was sent with keep: false`;
+      }
+      for (const open of world.opens)
+        for (const { from, data } of open.group.history) {
+          const { person } = world.model.said.get(data.text)?.by ?? {};
+          if (world.find(from.id)?.person !== person || (from.me && person !== open.device.person))
+            yield `${at(open)} says that ${data.text} is by ${world.find(from.id)?.label}, with me: ${from.me}`;
+        }
+    },
+  },
+  once: {
+    promise: 'A history has each message once',
+    *always({ model, opens }) {
+      for (const open of opens) {
+        const twice = messagesIn(open, model).find((said, i, all) => all.indexOf(said) < i);
+        if (twice !== undefined) yield `${at(open)} has ${about(twice)} twice`;
+      }
+    },
+  },
+  'causal-order': {
+    promise: 'An answer never comes before its question',
+    *always({ model, opens }) {
+      for (const open of opens) {
+        const [all, { room }] = [messagesIn(open, model), open];
+        const later = new Set(all);
+        for (const said of all) {
+          later.delete(said);
+          const question = said.room === room && said.after.find((one) => one.room === room && later.has(one));
+          if (question) yield `${at(open)} has ${about(said)} before ${about(question)}, which its author had`;
+        }
+      }
+    },
+  },
+  'same-people': {
+    promise: 'All who take themselves for members see the same people, so whoever is out gets to know it',
+    *settled(world) {
+      const peopleAt = ({ group }: Open): string =>
+        String(group.people.map(({ devices }) => `(${labelsOf(world, devices)})`).sort());
+      for (const members of membersByRoom(world)) yield* differences(members, peopleAt);
+    },
+  },
+  'members-stay': {
+    promise: 'Whoever was let in is a member until somebody removes them',
+    *settled({ model, opens }) {
+      for (const room of model.rooms.values())
+        for (const admission of room.admissions) {
+          const { by, epoch } = admission;
+          if (by.isGone || !model.stands(admission) || model.wasCut(by, room, epoch)) continue;
+          if (opens.some((open) => open.device === by && open.room === room && !open.isMember))
+            yield `${by.label} accepted a link of ${admission.inviter.label}, and is no member`;
+        }
+    },
+  },
+  'same-history': {
+    promise: 'All members end up with the same messages, in the same order',
+    *settled(world) {
+      const textsAt = ({ group }: Open): string => group.history.map(({ data }) => data.text).join(' ');
+      for (const members of membersByRoom(world)) yield* differences(members.filter(showsAll), textsAt);
+    },
+  },
+  'nothing-lost': {
+    promise: 'A message whose `send` resolved stays, also after crashes and full disks',
+    *settled({ model, opens }) {
+      for (const said of model.said.values()) {
+        if (said.kind !== 'message' || said.takenBack !== undefined || !model.stands(said)) continue;
+        const open = opens.find(({ device, room }) => device === said.by && room === said.room);
+        if (open === undefined || !open.isMember || !showsAll(open) || model.wasCut(said.by, said.room)) continue;
+        if (!messagesIn(open, model).includes(said)) yield `${at(open)} has lost its own ${said.token}`;
+      }
+    },
+  },
+  'taken-back-for-good': {
+    promise: 'A message that was taken back goes everywhere, and never shows again',
+    *always({ model, opens }) {
+      for (const open of opens) {
+        const [{ shown, hidden }, all] = [model.memoryOf(open), messagesIn(open, model)];
+        for (const said of shown) {
+          if (said.takenBack?.room !== open.room || !model.stands(said.takenBack)) continue;
+          if (!all.includes(said)) {
+            if (showsAll(open) && model.stands(said)) hidden.add(said);
+          } else if (hidden.has(said) || said.takenBack.by === open.device)
+            yield `${at(open)} shows ${about(said)}, which it knows was taken back`;
+        }
+      }
+    },
+    *settled({ model, opens }) {
+      for (const open of opens.filter(({ isMember }) => isMember))
+        for (const said of messagesIn(open, model))
+          if (said.takenBack?.room === open.room && model.stands(said.takenBack) && !model.wasCut(said.takenBack.by))
+            yield `${at(open)} still shows ${about(said)}, which was taken back`;
+    },
+  },
+  unread: {
+    promise: 'A message of somebody else is unread until a device of the person marks it, also if it comes late',
+    *always({ model, opens }) {
+      for (const open of opens.filter((one) => one.isMember && showsAll(one))) {
+        const [{ device, room, group }, memory] = [open, model.memoryOf(open)];
+        if (model.wasPutBack(device)) continue;
+        const unread = new Set(group.unread.map((message) => model.messageOf(message)));
+        const marked = [...(room.marked.get(device.person) ?? [])];
+        for (const said of messagesIn(open, model)) {
+          if (said.room !== room || said.by.person === device.person) continue;
+          if (memory.marked.has(said) && unread.has(said))
+            yield `${at(open)} has marked ${about(said)}, and it is unread`;
+          const isMarked = marked.some(({ by, step }) => by === said.by && step >= said.step);
+          if (said.step > memory.memberSince && !isMarked && !unread.has(said) && !model.wasPutBack(said.by))
+            yield `${at(open)} never marked ${about(said)}, and it is not unread`;
+        }
+      }
+    },
+  },
+  'same-devices': {
+    promise: 'The devices of a person agree on which they are, and on the name',
+    *settled(world) {
+      const devicesAt = ({ node }: Device): string =>
+        `${labelsOf(
+          world,
+          node!.me.devices.map(({ id }) => id),
+        )}, called ${node!.name}`;
+      for (const [a, b] of siblingsIn(world))
+        if (devicesAt(a) !== devicesAt(b)) yield `${a.label} has ${devicesAt(a)}, and ${b.label} has ${devicesAt(b)}`;
+    },
+  },
+  'one-person': {
+    promise: 'All linked devices of a person are in its groups, and friends see them as one person',
+    *settled(world) {
+      for (const [a, b] of siblingsIn(world))
+        for (const open of a.open.values()) {
+          if (!open.isMember || world.model.wasCut(a, open.room) || world.model.wasCut(b, open.room)) continue;
+          if (!open.group.people.some(({ me, devices }) => me && devices.includes(b.id)))
+            yield `${at(open)} does not count ${b.label} as the same person`;
+          else if (![...b.open.values()].some(({ room }) => room === open.room))
+            yield `${b.label} lacks the group that ${a.label} calls "${open.name}"`;
+        }
+    },
+  },
+  'shared-data': {
+    promise: 'Members who share a CRDT end up with the same state',
+    *settled(world) {
+      const itemsAt = ({ shared }: Open): string => String([...shared!.set.items].sort());
+      for (const members of membersByRoom(world))
+        yield* differences(
+          members.filter(({ shared }) => shared !== undefined),
+          itemsAt,
+        );
+    },
+  },
+  'gossip-audience': {
+    promise: 'A message of an app reaches only those whom `hops`, `hear` and `tell` allow, and each once in 14 days',
+    *always({ model: { gossip }, running, nowMs }) {
+      for (const device of running)
+        for (const [i, text] of tipsAt(device).entries()) {
+          const tip = gossip.tips.get(text)!;
+          if (tipsAt(device).indexOf(text) < i && nowMs - tip.atMs < WEEK_MS) yield `${device.label} got ${text} twice`;
+          if (tip.isRefused) yield `${device.label} got ${text}, though it was refused`;
+          if (!gossip.audienceOf(tip).has(device)) yield `${device.label} got ${text} of ${tip.by.label}`;
+        }
+    },
+  },
+  'gossip-arrives': {
+    promise: 'Friends get the messages of an app that they missed when they come back',
+    *settled({ model, nowMs }) {
+      for (const { by, text, owed, atMs } of model.gossip.tips.values())
+        for (const friend of owed)
+          if (
+            nowMs - atMs < WEEK_MS &&
+            friend.tips !== undefined &&
+            by.tips !== undefined &&
+            !tipsAt(friend).includes(text)
+          )
+            yield `${friend.label} lacks ${text} of ${by.label}`;
+    },
+  },
+  'same-state': {
+    promise: 'Wrapped objects apply the calls that they share in the same order, and keep their own after a restart',
+    *settled({ app, running, model }) {
+      if (app !== 'object') return;
+      for (const a of running.filter(({ tips }) => tips !== undefined)) {
+        for (const { by, text, isDone } of model.gossip.tips.values())
+          if (by === a && isDone && !model.wasPutBack(a) && !tipsAt(a).includes(text))
+            yield `${a.label} has lost its ${text}`;
+        const common = (one: Device, other: Device): string =>
+          String(tipsAt(one).filter((text) => tipsAt(other).includes(text)));
+        for (const b of running)
+          if (common(a, b) !== common(b, a))
+            yield `${a.label} has [${common(a, b)}], and ${b.label} has [${common(b, a)}]`;
+      }
+    },
+  },
+  'keepers-deliver': { promise: 'Members who only ever meet at a keeper get each other’s messages, after any absence' },
+  'files-arrive': {
+    promise: 'A file arrives unchanged from a member who has it, or from a keeper who was said to have all',
+  },
+  'links-are-limited': { promise: 'A link lets in no more people than it has places, and nobody after `uninvite`' },
+  'calls-take-effect': { promise: 'A call that resolves has had its effect, such as `part`, `mute` or `me.remove`' },
+  'calls-end': { promise: 'Each call resolves or fails within ten minutes' },
+  'clear-errors': { promise: 'A call fails only with a `HearsayError` that names no bug, and no invariant breaks' },
+  'starts-again': { promise: 'A node starts after any crash' },
+  'no-crash': { promise: 'No error goes uncaught, and no agent stops while its disk has room' },
+  'no-false-alarm': { promise: 'No honest member is called two-faced, or a sender of bad data' },
+} as const satisfies Record<string, Checker>;
+
+/** The first thing that is wrong. */
+export function check(world: World, when: 'always' | 'settled'): Violation | undefined {
+  for (const [checker, { [when]: run }] of Object.entries<Checker>(CHECKERS))
+    if (world.model.minds(checker)) for (const text of run?.(world) ?? []) return { checker, text };
+  return undefined;
+}
+
+/** @param isAtOnce looks only at the device that did the removal */
+function* listedThoughOut({ model, opens }: World, isAtOnce: boolean): Iterable<string> {
+  for (const open of opens)
+    for (const bar of open.room.bars) {
+      if (!open.isMember || (isAtOnce && (bar.by !== open.device || bar.kind === 'leave'))) continue;
+      const back = open.listed.find((device) => model.keepsOut(bar, device));
+      if (back !== undefined) yield `${at(open)} lists ${back.label}, despite the ${bar.kind} by ${bar.by.label}`;
+    }
+}
+
+export function messagesIn({ group }: Open, model: World['model']): readonly Said[] {
+  return group.history.flatMap((message) => model.messageOf(message) ?? []);
+}
+
+/** Whether its history has to be whole. A device that was full stores fewer messages, and says so. */
+export function showsAll({ device, room, group }: Open): boolean {
+  return device.traits.keep === undefined && !device.wasFull && !room.muters.has(device.person) && !group.hasOlder;
+}
+
+function tipsAt({ tips }: Device): readonly string[] {
+  return tips?.list() ?? [];
+}
+
+function membersByRoom({ opens }: World): Iterable<readonly Open[]> {
+  const rooms = new Map<Room, Open[]>();
+  for (const open of opens) if (open.isMember) rooms.set(open.room, [...(rooms.get(open.room) ?? []), open]);
+  return rooms.values();
+}
+
+/** Each running device with each other one that it calls its own. */
+function* siblingsIn(world: World): Iterable<readonly [Device, Device]> {
+  for (const device of world.running)
+    for (const { id, isThis } of device.node!.me.devices) {
+      const other = world.find(id);
+      if (!isThis && other?.node !== undefined) yield [device, other];
+    }
+}
+
+function* differences([first, ...others]: readonly Open[], viewOf: (open: Open) => string): Iterable<string> {
+  for (const other of others)
+    if (viewOf(other) !== viewOf(first!))
+      yield `${at(first!)} has [${viewOf(first!)}], ${at(other)} has [${viewOf(other)}]`;
+}
+
+const labelsOf = (world: World, ids: readonly string[]): string =>
+  String(ids.map((id) => world.find(id)?.label ?? 'a spare key').sort());
+export const at = ({ device, name }: Open): string => `${device.label}'s "${name}"`;
+export const about = ({ token, by }: Said): string => `${token} of ${by.label}`;

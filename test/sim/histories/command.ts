@@ -1,0 +1,130 @@
+/** `node scripts/histories.js`: runs ranges of seeds in several processes, and sums up. See docs/simulator.md. */
+import { readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { parseArgs } from 'node:util';
+import type { Step } from './history.ts';
+import { MUTANTS } from './mutants.ts';
+import { Pool } from './pool.ts';
+import type { Job, Result } from './worker.ts';
+
+const USAGE = `Usage: node scripts/histories.js [options]
+  --seeds 1-10000,20000   the histories to run (default 1-100)
+  --processes 2           how many run at once (default: one for each core)
+  --shrink                shrinks each failing history, and prints it as a test
+  --first                 stops after the first failing history
+  --log                   prints each step, and what each device shows after it
+  --steps <file>          runs the steps of a printed test, in the world of the seed
+  --ignore <checkers>     goes on if these fail
+  --strict <exemptions>   checks what is otherwise exempt
+  --mutant <name>         brings an old fault back, and by default runs the seed that finds it; "all" runs each
+  --counts                prints how often each method and fault was drawn
+  --json                  prints the summary as JSON`;
+
+const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
+const OPTIONS = {
+  ...{ seeds: text, processes: text, steps: text, ignore: text, strict: text, mutant: text },
+  ...{ shrink: flag, first: flag, log: flag, counts: flag, json: flag },
+};
+type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'];
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+function seedsIn(ranges: string): readonly number[] {
+  return ranges.split(',').flatMap((range) => {
+    const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? [];
+    if (!(Number(first) <= Number(last))) throw new RangeError(`"${range}" is no range of seeds.`);
+    return Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => Number(first) + i);
+  });
+}
+
+/** The lines of a printed test that are steps. */
+function stepsIn(file: string): readonly Step[] {
+  const lines = readFileSync(file, 'utf8').match(/^\s*\['.*\](?=,?$)/gm) ?? [];
+  return lines.map((line) => JSON.parse(line.replaceAll(/(\w+):/g, '"$1":').replaceAll("'", '"')) as Step);
+}
+
+class Summary {
+  histories = 0;
+  steps = 0;
+  cpuMs = 0;
+  readonly failed: { seed: number; checker: string; text: string }[] = [];
+  readonly counts: Record<string, number> = {};
+  checkers: Result['checkers'] = {};
+
+  add({ seed, steps, cpuMs, counts, violation, checkers }: Result): void {
+    this.histories += 1;
+    this.steps += steps.length;
+    this.cpuMs += cpuMs;
+    this.checkers = checkers;
+    for (const [name, count] of Object.entries(counts)) this.counts[name] = (this.counts[name] ?? 0) + count;
+    if (violation !== undefined) this.failed.push({ seed, ...violation });
+  }
+
+  print(values: Values): void {
+    if (values.json === true) return print(JSON.stringify(this));
+    const { histories, failed } = this;
+    if (values.counts === true)
+      for (const name of Object.keys(this.counts).sort()) print(`${name} ${this.counts[name]}`);
+    for (const name of new Set(failed.map(({ checker }) => checker))) {
+      const seeds = failed.flatMap(({ seed, checker }) => (checker === name ? seed : [])).sort((a, b) => a - b);
+      print(`${name} failed ${seeds.length} times: ${seeds.slice(0, 20).join(',')}`);
+    }
+    const each = `${Math.round(this.steps / histories)} steps and ${Math.round(this.cpuMs / histories)} ms of CPU each`;
+    print(`${histories - failed.length} of ${histories} histories hold, with ${each}.`);
+  }
+}
+
+async function run(root: string, values: Values, name: string | undefined): Promise<Summary> {
+  const mutant = name === undefined ? undefined : MUTANTS[name];
+  if (name !== undefined && mutant === undefined)
+    throw new RangeError(`The mutants are ${Object.keys(MUTANTS).join(', ')}.`);
+  const processes = Number(values.processes ?? availableParallelism());
+  if (!Number.isInteger(processes) || processes < 1) throw new RangeError('--processes takes a whole number from 1.');
+  const seeds = seedsIn(values.seeds ?? String(mutant?.seed ?? '1-100')).values();
+  const job: Omit<Job, 'seed'> = {
+    shrinks: values.shrink === true,
+    isLogged: values.log === true,
+    ignored: values.ignore?.split(',') ?? [],
+    strict: values.strict?.split(',') ?? [],
+    ...(values.steps !== undefined && { steps: stepsIn(values.steps) }),
+  };
+  const [pool, summary] = [await Pool.open(root, mutant?.changes), new Summary()];
+  const work = async (): Promise<void> => {
+    for (const seed of seeds) {
+      if (values.first === true && summary.failed.length > 0) return;
+      const result = await pool.run({ ...job, seed }).catch((error: Error) => error);
+      if (result instanceof Error) {
+        summary.histories += 1;
+        summary.failed.push({ seed, checker: 'the simulator', text: result.message });
+      } else summary.add(result);
+      if (values.json === true) continue;
+      if (result instanceof Error) print(result.message);
+      else {
+        result.lines.forEach(print);
+        if (result.violation !== undefined)
+          print(result.test ?? `seed ${seed}: ${result.violation.checker}: ${result.violation.text}`);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: processes }, work));
+  pool.close();
+  summary.print(values);
+  return summary;
+}
+
+/** @returns the exit code: 0 if all histories hold or, with mutants, if each is found */
+export async function main(root: string, args: string[]): Promise<number> {
+  try {
+    const { values } = parseArgs({ options: OPTIONS, args });
+    if (values.mutant === undefined) return (await run(root, values, undefined)).failed.length === 0 ? 0 : 1;
+    let code = 0;
+    for (const name of values.mutant === 'all' ? Object.keys(MUTANTS) : [values.mutant]) {
+      if (values.json !== true) print(`${name}: ${MUTANTS[name]?.fault ?? 'unknown'}`);
+      if ((await run(root, values, name)).failed.length === 0) code = 1;
+    }
+    return code;
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n\n${USAGE}\n`);
+    return 2;
+  }
+}

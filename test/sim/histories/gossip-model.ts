@@ -1,0 +1,142 @@
+/** The model of the app under `withGossip`: who was whose friend, and who may and must therefore hear a tip. */
+import type { HearsayNode } from '../../../src/node/hearsay-node.ts';
+import type { GossipConfig } from '../../../src/wrapper/config.ts';
+import { HOPS } from './apps.ts';
+import type { Tips } from './apps.ts';
+import type { Device } from './device.ts';
+import type { Model } from './model.ts';
+
+export interface Tip {
+  readonly by: Device;
+  readonly text: string;
+  readonly atMs: number;
+  readonly hops: number;
+  /** Whom its author had added when it was published, or has added since. */
+  readonly targets: Set<Device>;
+  /** Friends since an earlier epoch, for as long as nothing disturbs the friendship. */
+  readonly owed: Set<Device>;
+  isDone: boolean;
+  isRefused: boolean;
+}
+
+/** All that a device has ever had, since a tip may wait for long. */
+class Past {
+  readonly targets = new Set<Device>();
+  /** The epoch in which the friendship with each device last changed. */
+  readonly changed = new Map<Device, number>();
+  readonly configs: Partial<GossipConfig>[] = [];
+  hops = HOPS;
+  /** The epoch in which the app was last changed, stopped or put back. */
+  disturbed = -1;
+
+  allowed(side: 'hear' | 'tell', whom: GossipConfig['hear']): boolean {
+    return this.configs.some((config) => config[side] === whom);
+  }
+}
+
+export class GossipModel {
+  readonly tips = new Map<string, Tip>();
+  /** Of the rumor that was published last. */
+  lastId: string | undefined;
+  readonly #model: Model;
+  readonly #pasts = new Map<Device, Past>();
+
+  constructor(model: Model) {
+    this.#model = model;
+  }
+
+  follow(device: Device, { pals }: HearsayNode): void {
+    const past = this.#pastOf(device);
+    pals.changes$.subscribe({
+      next: ({ type, peer }) => {
+        const other = this.#model.world.find(peer);
+        if (other === undefined) return;
+        // Each start repeats what is there.
+        if (type === 'part' || type === 'away' || (type === 'meet' && !past.targets.has(other)))
+          past.changed.set(other, this.#model.epoch);
+        if (type === 'meet') past.targets.add(other);
+        for (const tip of this.tips.values()) {
+          if (tip.by === device && type === 'meet') tip.targets.add(other);
+          if (type === 'part' && (tip.by === device || tip.by === other))
+            tip.owed.delete(tip.by === device ? other : device);
+        }
+      },
+      error: () => undefined,
+    });
+  }
+
+  followApp(device: Device, app: Tips['app']): void {
+    const model = this.#model;
+    app.config$.subscribe((config) => {
+      const past = this.#pastOf(device);
+      past.hops = config.hops;
+      past.configs.push(config);
+    });
+    app.published$.subscribe(({ id }) => (this.lastId = id));
+    app.changed$.subscribe(() => model.emitted(device, 'changed$', 0));
+    app.received$.subscribe(() => model.emitted(device, 'received$', 0));
+    app.relayed$.subscribe(() => model.emitted(device, 'relayed$', 0));
+    app.events$.subscribe(({ name }) => {
+      model.log(`${device.label}'s app: ${name}`);
+      // The app is told of what it lost.
+      if (name === 'missed') this.forget(device);
+      if (name === 'bad-rumor' || name === 'bad-payload') model.broke('no-false-alarm', `${device.label} says ${name}`);
+    });
+  }
+
+  publish(by: Device, text: string): Tip {
+    const { world, epoch } = this.#model;
+    const devicesOf = (ids: readonly string[]): Device[] => ids.flatMap((id) => world.find(id) ?? []);
+    const isSteady = (a: Device, b: Device): boolean => {
+      const { changed, disturbed, configs } = this.#pastOf(a);
+      const isPlain = configs.every(({ hops, pass }) => hops !== 0 && pass === false);
+      return (changed.get(b) ?? epoch) < epoch && disturbed < epoch && isPlain && !changed.has(a);
+    };
+    const owed = devicesOf(by.node!.pals.mutuals()).filter((other) => isSteady(by, other) && isSteady(other, by));
+    const { hops, configs } = this.#pastOf(by);
+    const tip: Tip = {
+      by,
+      text,
+      atMs: world.nowMs,
+      // A proxy publishes with the full number of hops.
+      hops: configs.some(({ pass }) => pass !== false) ? Infinity : hops,
+      targets: new Set(devicesOf(by.node!.pals.targets())),
+      owed: new Set(owed),
+      isDone: false,
+      isRefused: false,
+    };
+    this.tips.set(text, tip);
+    return tip;
+  }
+
+  /** From now on, nothing that was published so far is owed to this device, or by it. */
+  forget(device: Device): void {
+    this.#pastOf(device).disturbed = this.#model.epoch;
+    for (const { by, owed } of this.tips.values())
+      if (by === device) owed.clear();
+      else owed.delete(device);
+  }
+
+  /** The devices that a tip may reach, by `hops`, `hear` and `tell`. */
+  audienceOf(tip: Tip): ReadonlySet<Device> {
+    const reached = new Set([tip.by]);
+    const { devices } = this.#model.world;
+    for (let hop = 0; hop < Math.min(tip.hops, devices.length); hop += 1)
+      for (const from of [...reached]) for (const to of devices) if (this.#mayPass(tip, from, to)) reached.add(to);
+    return reached;
+  }
+
+  #mayPass(tip: Tip, from: Device, to: Device): boolean {
+    const [teller, hearer] = [this.#pastOf(from), this.#pastOf(to)];
+    const isKnown = from === tip.by && !this.#model.wasPutBack(from);
+    const [isTarget, isLeeche] = [(isKnown ? tip : teller).targets.has(to), hearer.targets.has(from)];
+    const tells = teller.allowed('tell', 'anybody') || (isTarget && (isLeeche || teller.allowed('tell', 'targets')));
+    const wasTarget = teller.targets.has(to);
+    const hears = hearer.allowed('hear', 'anybody') || (isLeeche && (wasTarget || hearer.allowed('hear', 'targets')));
+    return tells && hears;
+  }
+
+  #pastOf(device: Device): Past {
+    return this.#pasts.get(device) ?? this.#pasts.set(device, new Past()).get(device)!;
+  }
+}

@@ -1,0 +1,78 @@
+/** A fixed list of histories holds, uses the whole API, and suffers every fault. */
+import { readFileSync } from 'node:fs';
+import { beforeAll, expect, test } from '@jest/globals';
+import { ROOT, run } from './expect-to-hold.ts';
+import type { Result } from './worker.ts';
+
+/** About 30 s on one core. `node scripts/histories.js` runs more. */
+const SEEDS = Array.from({ length: 45 }, (_, i) => i + 1);
+const IGNORED = [
+  'unread',
+  'removed-stay-out',
+  'removed-read-nothing',
+  'calls-take-effect',
+  'left-stays-away',
+  'same-people',
+  'one-person',
+  'calls-end',
+  'taken-back-for-good',
+  'no-false-alarm',
+];
+
+/** Public members that no history uses, and why. */
+const EXCUSED: Readonly<Record<string, string>> = {
+  'node.nearby$': 'It needs multicast DNS, which the simulated network lacks. test/nearby has its own simulation.',
+  'file.file': 'A copy of a field of the attachment.',
+  'file.key': 'A copy of a field of the attachment.',
+  'pals.block': 'Pending.',
+  'pals.unblock': 'Pending.',
+  'pals.blocked': 'Pending.',
+  'me.backups': 'Pending.',
+  'me.revoke': 'Pending.',
+};
+
+const results: Result[] = [];
+beforeAll(async () => {
+  for (const seed of SEEDS) results.push(await run({ seed, ignored: IGNORED }));
+});
+
+const drawn = (name: string): boolean => results.some(({ counts }) => name in counts);
+
+test('every promise holds in every history', () => {
+  const broken = results.flatMap(({ seed, violation }) =>
+    violation === undefined ? [] : { ...violation, shrink: `node scripts/histories.js --seeds ${seed} --shrink` },
+  );
+  expect(broken).toEqual([]);
+  expect(Math.min(...results.map(({ steps }) => steps.length))).toBeGreaterThanOrEqual(50);
+});
+
+test('each public member of a node, its user, its pals, a group, a file and an app is drawn, or excused', () => {
+  const members = new Set(results.flatMap((result) => result.members));
+  expect([...members].filter((name) => !name.includes('.')).sort()).toEqual([
+    'app',
+    'file',
+    'group',
+    'me',
+    'node',
+    'pals',
+  ]);
+  expect([...members].filter((name) => name.includes('.') && !drawn(name) && !(name in EXCUSED))).toEqual([]);
+  expect(Object.keys(EXCUSED).filter(drawn)).toEqual([]);
+});
+
+test('each kind of step and each fault is drawn', () => {
+  expect(results[0]!.kinds.filter((name) => !drawn(name))).toEqual([]);
+});
+
+test('a seed gives the same trace whatever ran before it, and so do its steps', async () => {
+  const { seed, steps, trace } = results[0]!;
+  expect(await run({ seed, ignored: IGNORED })).toMatchObject({ steps, trace });
+  expect(await run({ seed, steps, ignored: IGNORED })).toMatchObject({ steps, trace });
+  expect(new Set(results.map((result) => result.trace)).size).toBe(SEEDS.length);
+});
+
+test('docs/it-holds.md lists each checker with its promise', () => {
+  const page = readFileSync(`${ROOT}docs/it-holds.md`, 'utf8');
+  const rows = Object.entries(results[0]!.checkers).map(([name, promise]) => `| \`${name}\` | ${promise} |`);
+  expect(rows.filter((row) => !page.includes(row))).toEqual([]);
+});

@@ -1,0 +1,72 @@
+/**
+ * Takes the place of `#primitives`. Random bytes come from the seed. Signatures, key agreement and encryption are
+ * cheap imitations: a wrong key, nonce or byte fails as it does with the real ones, but anybody who reads this file can
+ * forge them, which no simulated node tries. `REAL_CRYPTO=1` keeps the real ones, except for scrypt.
+ */
+import { hash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { makePrimitives as makeReal } from '../../../../src/crypto/node.ts';
+import type { Primitives } from '../../../../src/crypto/primitives.ts';
+import { mix32 } from '../../../../src/random.ts';
+import { machine } from './machine.ts';
+
+const TAG_BYTES = 16;
+const SIGNATURE_BYTES = 64;
+
+const digest = (...parts: readonly Uint8Array[]): Buffer => hash('sha256', Buffer.concat(parts), 'buffer');
+
+export function makePrimitives(): Primitives {
+  return {
+    ...makeReal(),
+    ...(process.env['REAL_CRYPTO'] !== '1' && imitations()),
+    randomBytes: (length) => machine.fill(Buffer.alloc(length)),
+    scrypt: (password, salt) => Promise.resolve(digest(password, salt)),
+  };
+}
+
+function imitations(): Partial<Primitives> {
+  const known = new WeakMap<Uint8Array, Uint8Array>();
+  const publicKey = (secret: Uint8Array): Uint8Array =>
+    known.get(secret) ?? known.set(secret, digest(secret)).get(secret)!;
+  const signature = (key: Uint8Array, message: Uint8Array): Buffer =>
+    stretch(fold(message, fold(key, 1)), crc32(message), Buffer.allocUnsafe(SIGNATURE_BYTES));
+  return {
+    ed25519PublicKey: (seed) => digest(seed),
+    ed25519Sign: (seed, message) => signature(publicKey(seed), message),
+    ed25519Verify: (key, message, given) => signature(key, message).equals(given),
+    x25519PublicKey: (secret) => digest(secret),
+    x25519: (secret, theirs) => digest(...[digest(secret), theirs].sort(Buffer.compare)),
+    seal(key, nonce, plaintext, associated) {
+      const [secret, sealed] = [fold(nonce, fold(key, 1)), Buffer.allocUnsafe(plaintext.length + TAG_BYTES)];
+      mask(secret, plaintext, sealed);
+      stretch(fold(associated, secret), crc32(plaintext), sealed.subarray(plaintext.length));
+      return sealed;
+    },
+    open(key, nonce, sealed, associated) {
+      if (sealed.length < TAG_BYTES) return undefined;
+      const [secret, plaintext] = [fold(nonce, fold(key, 1)), Buffer.allocUnsafe(sealed.length - TAG_BYTES)];
+      mask(secret, sealed.subarray(0, plaintext.length), plaintext);
+      const tag = stretch(fold(associated, secret), crc32(plaintext), Buffer.allocUnsafe(TAG_BYTES));
+      return tag.equals(sealed.subarray(plaintext.length)) ? plaintext : undefined;
+    },
+  };
+}
+
+/** FNV-1a, from a given state. */
+function fold(bytes: Uint8Array, state: number): number {
+  let folded = state;
+  for (let i = 0; i < bytes.length; i += 1) folded = Math.imul(folded ^ bytes[i]!, 0x01000193);
+  return folded;
+}
+
+/** Fills bytes with a stream that depends on all bits of two numbers. */
+function stretch(a: number, b: number, into: Buffer): Buffer {
+  for (let at = 0; at < into.length; at += 4) into.writeUInt32LE(mix32(mix32(a + at) ^ b), at);
+  return into;
+}
+
+/** Changes every byte, so that no checker finds a message in what is sealed. */
+function mask(secret: number, from: Uint8Array, into: Uint8Array): void {
+  const byte = (mix32(secret) & 0xff) | 0x80;
+  for (let i = 0; i < from.length; i += 1) into[i] = from[i]! ^ byte;
+}

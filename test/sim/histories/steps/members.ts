@@ -1,0 +1,175 @@
+/** Steps that change who is in a group. */
+import type { Device, Open } from '../device.ts';
+import type { Admission, Data, Invitation } from '../model.ts';
+import type { World } from '../world.ts';
+import { expectEffect, inGroup, kind, onDevice, running } from './step.ts';
+import type { Dice } from './step.ts';
+
+const anywhere = (dice: Dice) => dice.inGroup(() => ({}));
+
+async function invite(world: World, open: Open, options: { people?: number; device?: boolean }) {
+  const { device: by, name, room, group } = open;
+  const made = await world.try(by, () => group.invite(options));
+  if (made.is !== 'done') return undefined;
+  const { people: places = 1 } = options;
+  expectEffect(world, by, 'invite', () => group.placesLeft(made.value) === places);
+  return { link: made.value, by, name, room, places, users: new Set<Device>(), isTakenBack: false };
+}
+
+async function accept(world: World, device: Device, invitation: Invitation, as: string | undefined): Promise<void> {
+  const { model } = world;
+  const { link, by: inviter, users } = invitation;
+  // The inviter's group of that name may have taken the place of the one that the link was made in.
+  const room = inviter.open.get(invitation.name)?.room ?? invitation.room;
+  const rooms = new Set([room, invitation.room]);
+  const admissions: Admission[] = [...rooms].map((one) => ({ ...model.act(device, one), inviter }));
+  for (const admission of admissions) admission.room.admissions.push(admission);
+  const { groups, me } = device.node!;
+  if (as !== undefined && [...groups, ...me.hidden].includes(as))
+    for (const one of rooms) one.brought.add(`${device.person}/${as}`);
+  const wasKnown = users.has(device) || model.memoriesOf(device).has(room) || device.parent !== undefined;
+  const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
+  const outcome = await world.meet(device, inviter, () =>
+    world.try(device, () => device.node!.accept<Data>(link, options)),
+  );
+  const isDead = outcome.is === 'refused' && /INVITE_(USED|EXPIRED)/.test(outcome.code);
+  if (isDead) for (const admission of admissions) admission.outcome = 'refused';
+  if (outcome.is !== 'done' || device.node === undefined) return;
+  const open = device.hold(outcome.value);
+  // The same link opens the group again, and lets nobody in.
+  if (!users.has(device) && open.room === room && !wasKnown) admissions[0]!.outcome = 'done';
+  if (!wasKnown) takePlace(world, device, invitation);
+}
+
+function takePlace({ model, devices }: World, device: Device, { by, users, places, isTakenBack }: Invitation): void {
+  const hasOtherWay = model.wasPutBack(by) || devices.some(({ parent }) => parent === device);
+  if ((isTakenBack || users.size >= places) && !hasOtherWay)
+    model.broke('links-are-limited', `${device.label} got in by a link of ${by.label} that had ended`);
+  users.add(device);
+}
+
+/** Whether removing these devices ends every place that their person was given, for all that the remover can know. */
+function coversAll({ model }: World, open: Open, person: string, devices: readonly Device[]): boolean {
+  const admissions = open.room.admissionsOf(person);
+  const isSeen = ({ by, epoch, inviter }: Admission): boolean => {
+    const isOld = epoch < model.epoch && model.memoryOf(open).memberSince < model.epochBegan;
+    if (!devices.includes(by)) return isOld && !open.listed.includes(by);
+    return isOld || inviter === open.device || admissions.length === 1;
+  };
+  return person !== open.room.founder && admissions.every(isSeen);
+}
+
+export const MEMBERS = {
+  /** Opens a group: a new one, one that is closed, or one that is hidden. */
+  open: onDevice(
+    3,
+    (dice) =>
+      dice.onDevice(({ closed, node }) => ({ group: dice.pick([...closed, ...node!.me.hidden]) ?? dice.groupName() })),
+    async (world, device, { group }) => {
+      const opened = await world.try(device, () => device.node!.group<Data>(group, device.groupOptions));
+      if (opened.is === 'done' && device.node !== undefined) device.hold(opened.value);
+    },
+  ),
+
+  close: inGroup(
+    1.5,
+    (dice) => dice.inGroup(() => ({ opensAgain: dice.oneIn(2) })),
+    async (world, { device, group, name }, { opensAgain }) => {
+      if (!opensAgain) device.closed.add(name);
+      await world.try(device, () => group.close());
+    },
+  ),
+
+  /** Makes a link, which somebody uses at once. */
+  join: inGroup(
+    5,
+    (dice) =>
+      dice.inGroup((open) => {
+        const isAny = dice.oneIn(4);
+        const isNew = ({ person }: Device) => isAny || !open.listed.some((one) => one.person === person);
+        const who = dice.user((one) => one !== open.device && isNew(one));
+        return who && { who: who.label, ...(dice.oneIn(2) && { as: dice.oneIn(4) ? dice.groupName() : open.name }) };
+      }),
+    async (world, open, { who, as }) => {
+      const device = running(world, who);
+      if (device === undefined) return false;
+      const invitation = await invite(world, open, device.person === open.device.person ? { device: true } : {});
+      if (invitation !== undefined && device.node !== undefined) await accept(world, device, invitation, as);
+      return undefined;
+    },
+  ),
+
+  invite: inGroup(
+    1,
+    (dice) => dice.inGroup(() => ({ link: dice.number(), people: dice.pick([1, 1, 2, 3]) })),
+    async (world, open, { link, people }) => {
+      const invitation = await invite(world, open, { people });
+      if (invitation !== undefined) world.invitations.set(link, invitation);
+    },
+  ),
+
+  accept: kind({
+    weight: 2,
+    draw(dice) {
+      const [link, invitation] = dice.pick([...dice.world.invitations]) ?? [];
+      const who = invitation && dice.user(({ person }) => person !== invitation.by.person);
+      return who && { by: who.label, link: link!, ...(dice.oneIn(2) && { as: dice.groupName() }) };
+    },
+    async run(world, { by, link, as }) {
+      const [device, invitation] = [running(world, by), world.invitations.get(link)];
+      return device !== undefined && invitation !== undefined && accept(world, device, invitation, as);
+    },
+  }),
+
+  uninvite: inGroup(0.5, anywhere, async (world, { device, group, name, room }) => {
+    if ((await world.try(device, () => group.uninvite())).is !== 'done') return;
+    for (const one of world.invitations.values())
+      if (one.by === device && one.name === name && one.room === room) one.isTakenBack = true;
+  }),
+
+  remove: inGroup(
+    4,
+    (dice) =>
+      dice.inGroup(({ listed, device, room }) => {
+        const isAny = dice.oneIn(4);
+        const isOurs = ({ person }: Device) =>
+          room.admissionsOf(person).some(({ inviter }) => inviter.person === device.person);
+        const whom = dice.pick(listed.filter((one) => one !== device && (isAny || isOurs(one))));
+        return whom && { whom: whom.label, now: !dice.oneIn(4) };
+      }),
+    async (world, open, { whom, now }) => {
+      const [{ model }, { device, group, room }, target] = [world, open, world.find(whom)];
+      const person = group.people.find(({ devices }) => devices.includes(target?.id as never));
+      if (target === undefined || person === undefined) return false;
+      const devices = person.me ? [target] : open.listed.filter(({ id }) => person.devices.includes(id));
+      const isWhole = target.person !== device.person && coversAll(world, open, target.person, devices);
+      const act = model.act(device, room);
+      const remove = group.remove as (id: Device['id'], options: object) => Promise<unknown>;
+      const outcome = await world.try(device, () => remove(person.me ? target.id : person.id, { now }));
+      if (outcome.is === 'refused') return undefined;
+      act.outcome = outcome.is;
+      model.cut(target.person, room, device);
+      if (isWhole) model.bar(act, 'remove', target.person, devices);
+      else if (person.me && room.admissionsOf(target.person).length <= 1) model.bar(act, 'remove', target, devices);
+      return undefined;
+    },
+  ),
+
+  leave: inGroup(1.5, anywhere, async (world, { device, group, room, name, isMember }) => {
+    const { model } = world;
+    const act = model.act(device, room);
+    const isOnly = !world.devices.some((other) => other !== device && other.person === device.person);
+    const isPlain = room.admissionsOf(device.person).filter(({ epoch }) => epoch === model.epoch).length <= 1;
+    model.cut(device.person, room, device);
+    act.outcome = (await world.try(device, () => group.leave())).is;
+    if (isMember && isPlain) model.bar(act, 'leave', isOnly ? device.person : device, [device]);
+    model.memoriesOf(device).delete(room);
+    if (act.outcome === 'done') expectEffect(world, device, 'leave', () => !device.node!.groups.includes(name));
+  }),
+
+  renew: inGroup(
+    0.3,
+    anywhere,
+    async (world, { device, group }) => void (await world.try(device, () => group.renew())),
+  ),
+};
