@@ -67,6 +67,8 @@ export interface PeerExplanation {
  * - `invalid`: the app's schema refuses the data, so they stay here.
  * - `not-a-pal`: our `tell` only allows pals, and we have not added that peer.
  * - `not-mutual`: our `tell` only allows mutuals, and that peer has not added us.
+ * - `no-label`: our `tell` names a label that the peer does not have.
+ * - `blocked`: our user has blocked that person.
  * - `not-listening`: it does not run the app, or its `hear` does not allow us.
  * - `offline`: it is away, and did not listen when it left.
  * - `came-later`: it began to listen after the message.
@@ -79,6 +81,8 @@ export type WhyNot =
   | 'invalid'
   | 'not-a-pal'
   | 'not-mutual'
+  | 'no-label'
+  | 'blocked'
   | 'not-listening'
   | 'offline'
   | 'came-later';

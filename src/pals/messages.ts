@@ -34,6 +34,7 @@ export interface RedeemAnswer {
 
 export type Command =
   | { readonly type: 'meet' | 'part'; readonly peer: PeerId; readonly lists: readonly string[] }
+  | { readonly type: 'block' | 'unblock'; readonly devices: readonly PeerId[] }
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
   /** See `endInvites`. */
@@ -55,6 +56,7 @@ const hello = z.object({
 const redeem = z.object({ token });
 const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.enum(['meet', 'part']), peer, lists }),
+  z.strictObject({ type: z.enum(['block', 'unblock']), devices: z.array(peer) }),
   z.strictObject({ type: z.literal('invite'), invites: z.record(z.string(), z.custom<SavedInvite>()) }),
   z.strictObject({ type: z.literal('end'), which: z.custom<Which>(), isLeft: z.boolean() }),
   z.strictObject({ type: z.literal('redeem'), peer, token }),

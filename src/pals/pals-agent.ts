@@ -10,6 +10,7 @@ import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import type { NodeLimits } from '../limits.ts';
 import type { Random } from '../random.ts';
+import { block, blockedIn, isBlockedIn, unblock } from './blocks.ts';
 import { Pals } from './core/core.ts';
 import type { PalsEvent, PalsInput } from './core/types.ts';
 import { addInvites, endInvites, inviteOf, invitesIn, tokenHash, useInvite } from './invite-table.ts';
@@ -47,9 +48,9 @@ const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
 /**
  * The agent, one per node.
  *
- * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>` and
- * `/lists`, a map from peer to boolean from `/receipts`, our invites from `/invites`, and one of them from
- * `/invite/<token in hex>`.
+ * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>`,
+ * `/lists`, `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, a map from peer to boolean from
+ * `/receipts`, our invites from `/invites`, and one of them from `/invite/<token in hex>`.
  */
 export class PalsAgent implements Agent {
   readonly open: Required<Agent>['open'] = { pokes: [GESTURE, HELLO, REDEEM] };
@@ -134,6 +135,10 @@ export class PalsAgent implements Agent {
         return core.friends.addedUs();
       case 'lists':
         return core.friends.lists();
+      case 'labels':
+        return core.friends.labelsOf(list as PeerId);
+      case 'blocked':
+        return list === undefined ? blockedIn(bowl.saved) : isBlockedIn(bowl.saved, list as PeerId);
       case 'receipts':
         return core.friends.receipts();
       case 'invites':
@@ -160,6 +165,10 @@ export class PalsAgent implements Agent {
         return this.#step({ type: 'Meet', peer: command.peer, lists: command.lists }, bowl);
       case 'part':
         return this.#step({ type: 'Part', peer: command.peer, lists: command.lists }, bowl);
+      case 'block':
+        return command.devices.includes(bowl.our) ? [refuse('self')] : block(bowl.saved, command.devices);
+      case 'unblock':
+        return unblock(bowl.saved, command.devices);
       case 'invite':
         return addInvites(bowl.saved, command.invites);
       case 'end':

@@ -30,6 +30,8 @@ export interface Acquaintance {
   /** Whether it is another device of our own user. */
   isOurs(peer: PeerId): boolean;
   nameOf(peer: PeerId): string | undefined;
+  /** A block or a label has changed, and is saved. */
+  trustChanged?(): void;
 }
 
 const NO_MORE: Acquaintance = { devicesOf: (peer) => [peer], isOurs: () => false, nameOf: () => undefined };
@@ -74,7 +76,9 @@ export class PalsHandle {
    */
   async meet(peer: PeerId, lists: readonly string[] = []): Promise<void> {
     await this.#invites.command({ type: 'meet', peer: peerId(peer), lists: checkedLists(lists) });
-    if (lists.length > 0) this.#labelled.next();
+    if (lists.length === 0) return;
+    this.#known.trustChanged?.();
+    this.#labelled.next();
   }
 
   /**
@@ -83,14 +87,52 @@ export class PalsHandle {
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
   async part(peer: PeerId, lists: readonly string[] = []): Promise<void> {
-    const devices = new Set([peerId(peer), ...this.#known.devicesOf(peer)]);
-    await Promise.all([...devices].map((device) => PalsHandle.drop(this, device, lists)));
+    await Promise.all(this.#devicesOf(peer).map((device) => PalsHandle.drop(this, device, lists)));
     if (lists.length > 0) this.#labelled.next();
   }
 
   /** Drops one device, and not the friend who has lost it, or only takes it off these lists. @internal */
   static async drop(pals: PalsHandle, device: PeerId, lists: readonly string[] = []): Promise<void> {
     await pals.#invites.command({ type: 'part', peer: device, lists });
+    if (lists.length > 0) pals.#known.trustChanged?.();
+  }
+
+  /**
+   * Blocks a person with all devices, in all apps under `withGossip` and all topics of this node. They are neither
+   * heard nor told, whatever the config says, and their signed messages are neither delivered nor relayed. Friendship
+   * and groups stay as they are. Resolves once that is saved.
+   * @param peer any of the devices, also of a stranger
+   * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_REFUSED` for a device of your own, `HEARSAY_OVERLOADED` past
+   *   10,000 blocked devices
+   */
+  async block(peer: PeerId): Promise<void> {
+    const devices = this.#devicesOf(peer);
+    if (devices.some((device) => this.#known.isOurs(device)))
+      throw new HearsayError('HEARSAY_REFUSED', {
+        field: 'peer',
+        message: 'This is a device of your own. To end its access, remove it with `node.me`.',
+      });
+    await this.#invites.command({ type: 'block', devices });
+    this.#known.trustChanged?.();
+  }
+
+  /**
+   * Ends the block of a person. Signed messages that were dropped meanwhile do not come again.
+   * @throws HearsayError `HEARSAY_BAD_PEER_ID`
+   */
+  async unblock(peer: PeerId): Promise<void> {
+    await this.#invites.command({ type: 'unblock', devices: this.#devicesOf(peer) });
+    this.#known.trustChanged?.();
+  }
+
+  /** The devices that blocked people had when you blocked them. Sorted. */
+  blocked(): readonly PeerId[] {
+    return this.#app.peek('/blocked') as readonly PeerId[];
+  }
+
+  #devicesOf(peer: PeerId): readonly PeerId[] {
+    const id = peerId(peer);
+    return [...new Set([id, ...this.#known.devicesOf(id)])];
   }
 
   /** Emits when friends may be on other lists. @internal */

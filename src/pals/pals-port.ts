@@ -3,6 +3,7 @@ import type { Observable } from 'rxjs';
 import type { MarkedData } from '../agent.ts';
 import { HearsayError } from '../errors.ts';
 import type { NodeLimits } from '../limits.ts';
+import { MAX_BLOCKED } from './blocks.ts';
 import { MAX_LISTS_PER_PAL } from './core/lists.ts';
 import { COMMAND } from './messages.ts';
 import type { Command } from './messages.ts';
@@ -29,6 +30,8 @@ export async function commandPals(app: PalsPort, command: Command, { maxPals }: 
         `There is no room for another pal. Drop some, or raise \`limits.maxPals\` (${maxPals}).`,
       );
     if (value === 'too-many-lists') throw overloaded('lists', `A pal can be on at most ${MAX_LISTS_PER_PAL} lists.`);
+    if (value === 'too-many-blocked')
+      throw overloaded('block', `At most ${MAX_BLOCKED} devices can be blocked. Unblock some.`);
     throw cause;
   }
 }

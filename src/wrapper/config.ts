@@ -3,9 +3,13 @@
  * /lib/gossip.
  */
 import { expect } from '../errors.ts';
+import { isName } from '../marks/names.ts';
 
-/** Which peers: those you added who also added you (`mutuals`), all those you added (`targets`), or `anybody`. */
-export type Whos = 'anybody' | 'targets' | 'mutuals';
+/**
+ * Which peers: those you added who also added you (`mutuals`), all those you added (`targets`), those you added and
+ * those who added you (`pals`), or `anybody`. `{ label }`: those you added with that label, and your own devices.
+ */
+export type Whos = 'anybody' | 'pals' | 'targets' | 'mutuals' | { readonly label: string };
 
 /** The saved settings of one gossiping agent. Change them with `configure`. */
 export interface GossipConfig {
@@ -29,7 +33,7 @@ export interface GossipConfig {
   /**
    * Hides who wrote a message by handing it to another peer first. `true`: a coin toss decides, here and at each peer
    * that gets it. `'stem'` hides more: your own messages always go through another peer, the same one for about ten
-   * minutes. Both need `hops` of 2 or more.
+   * minutes. Both need `hops` of 2 or more, or `passWithOneHop`.
    * @defaultValue `false` (Urbit's example)
    */
   readonly pass: boolean | 'stem';
@@ -46,7 +50,7 @@ export const DEFAULT_GOSSIP_CONFIG: GossipConfig = Object.freeze({
 /** The most hops any app can have (our choice: ten reach 10,000 strangers in the simulator). */
 export const MAX_HOPS = 15;
 
-const WHOS: readonly unknown[] = ['anybody', 'targets', 'mutuals'];
+const WHOS: readonly unknown[] = ['anybody', 'pals', 'targets', 'mutuals'];
 
 /** Checks `maxHops`, which is 15 if not given. @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
@@ -55,13 +59,13 @@ export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
 }
 
 /** See test/rules.md#pass-needs-hops. */
-const MIN_HOPS_TO_PASS = 2;
+export const MIN_HOPS_TO_PASS = 2;
 
 /** Fills in defaults. @throws HearsayError as {@link configChange} does */
-export function gossipConfig(given: unknown, maxHops: number): GossipConfig {
+export function gossipConfig(given: unknown, maxHops: number, hopsToPass: number = MIN_HOPS_TO_PASS): GossipConfig {
   const change = configFields(given, maxHops);
   const config = Object.freeze({ ...DEFAULT_GOSSIP_CONFIG, ...change });
-  expectRoomToPass(change, config, config);
+  expectRoomToPass(change, config, config, hopsToPass);
   return config;
 }
 
@@ -69,6 +73,7 @@ export function gossipConfig(given: unknown, maxHops: number): GossipConfig {
  * Checks a change. Fields that are missing or `undefined` stay out of the result.
  * @param current the config to change
  * @param code the config that the code gives: messages leave a stem with its hops
+ * @param hopsToPass the least `hops` with which `pass` may be on
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value
  */
 export function configChange(
@@ -76,9 +81,10 @@ export function configChange(
   maxHops: number,
   current: GossipConfig,
   code: GossipConfig,
+  hopsToPass: number = MIN_HOPS_TO_PASS,
 ): Partial<GossipConfig> {
   const change = configFields(given, maxHops);
-  expectRoomToPass(change, { ...current, ...change }, code);
+  expectRoomToPass(change, { ...current, ...change }, code, hopsToPass);
   return change;
 }
 
@@ -89,15 +95,20 @@ function configFields(given: unknown, maxHops: number): Partial<GossipConfig> {
     const rule = ruleBroken(field, value, maxHops);
     expect(rule === undefined, field, rule!, value);
   }
-  return Object.fromEntries(fields);
+  return Object.fromEntries(fields.map(([field, value]) => [field, frozen(value)]));
 }
 
 /** @param change decides which field the error names */
-function expectRoomToPass(change: Partial<GossipConfig>, config: GossipConfig, code: GossipConfig): void {
-  if (mayPass(config, code)) return;
-  const hopsRule = `to be at least ${MIN_HOPS_TO_PASS} while \`pass\` is on`;
+function expectRoomToPass(
+  change: Partial<GossipConfig>,
+  config: GossipConfig,
+  code: GossipConfig,
+  least: number,
+): void {
+  if (mayPass(config, code, least)) return;
+  const hopsRule = `to be at least ${least} while \`pass\` is on`;
   expect(change.pass !== undefined, 'hops', hopsRule, config.hops);
-  const rule = `to be false unless \`hops\` is at least ${MIN_HOPS_TO_PASS}, for \`stem\` also in the code`;
+  const rule = `to be false unless \`hops\` is at least ${least}, for \`stem\` also in the code`;
   expect(false, 'pass', rule, config.pass);
 }
 
@@ -106,8 +117,8 @@ export function expectNoPass({ pass = false }: Partial<GossipConfig>): void {
   expect(pass === false, 'pass', 'to be false with `by`, since passing hides the author', pass);
 }
 
-function mayPass({ pass, hops }: GossipConfig, code: GossipConfig): boolean {
-  return pass === false || (hops >= MIN_HOPS_TO_PASS && (pass === true || code.hops >= MIN_HOPS_TO_PASS));
+function mayPass({ pass, hops }: GossipConfig, code: GossipConfig, least: number): boolean {
+  return pass === false || (hops >= least && (pass === true || code.hops >= least));
 }
 
 /**
@@ -120,6 +131,7 @@ export function configInEffect(
   persisted: unknown,
   maxHops: number,
   code: GossipConfig,
+  hopsToPass: number = MIN_HOPS_TO_PASS,
 ): { readonly config: GossipConfig; readonly clamped: readonly string[] } {
   const config: Record<string, unknown> = {};
   const clamped: string[] = [];
@@ -127,18 +139,35 @@ export function configInEffect(
     const value = fieldOf(persisted, field) ?? fieldOf(code, field);
     const allowed = ruleBroken(field, value, maxHops) === undefined;
     if (!allowed) clamped.push(field);
-    config[field] = allowed ? value : field === 'hops' && isInteger(value, 0, MAX_HOPS) ? maxHops : fallback;
+    config[field] = allowed ? frozen(value) : field === 'hops' && isInteger(value, 0, MAX_HOPS) ? maxHops : fallback;
   }
-  if (!mayPass(config as unknown as GossipConfig, code)) {
+  if (!mayPass(config as unknown as GossipConfig, code, hopsToPass)) {
     config['pass'] = false;
     clamped.push('pass');
   }
   return { config: Object.freeze(config) as unknown as GossipConfig, clamped };
 }
 
+/**
+ * The changed fields as they are saved. Versions without labels read an unknown `tell` as `mutuals`, which may be more
+ * people. So beside a label they find `hops: 0`, and stay silent. The chosen hops move to a field that they ignore.
+ */
+export function toSaved(chosen: unknown): unknown {
+  if (labelOf(fieldOf(chosen, 'tell')) === undefined) return chosen;
+  return { ...(chosen as object), hops: 0, hopsBesideLabel: fieldOf(chosen, 'hops') ?? null };
+}
+
+/** Reads {@link toSaved} back. If an older version has changed `hops` since, that change counts. */
+export function fromSaved(saved: unknown): unknown {
+  if (fieldOf(saved, 'hopsBesideLabel') === undefined) return saved;
+  const { hopsBesideLabel, hops, ...rest } = saved as Readonly<Record<string, unknown>>;
+  const chosen = hops === 0 ? hopsBesideLabel : hops;
+  return chosen === null ? rest : { ...rest, hops: chosen };
+}
+
 /** Whether two configs agree in every field that this code knows. */
 export function sameConfig(one: unknown, other: unknown): boolean {
-  return Object.keys(DEFAULT_GOSSIP_CONFIG).every((field) => fieldOf(one, field) === fieldOf(other, field));
+  return Object.keys(DEFAULT_GOSSIP_CONFIG).every((field) => isSame(fieldOf(one, field), fieldOf(other, field)));
 }
 
 /**
@@ -146,9 +175,12 @@ export function sameConfig(one: unknown, other: unknown): boolean {
  * are none.
  */
 export function describeDifferences(saved: unknown, given: GossipConfig): string {
-  const show = (value: unknown): string => (typeof value === 'object' ? 'something else' : String(value));
+  const show = (value: unknown): string => {
+    const label = labelOf(value);
+    return label === undefined ? (typeof value === 'object' ? 'something else' : String(value)) : `label ${label}`;
+  };
   return Object.entries(given)
-    .filter(([field, value]) => ![undefined, value].includes(fieldOf(saved, field) as typeof value))
+    .filter(([field, value]) => fieldOf(saved, field) !== undefined && !isSame(fieldOf(saved, field), value))
     .map(([field, value]) => `${field}: saved ${show(fieldOf(saved, field))}, given ${show(value)}`)
     .join('; ');
 }
@@ -160,12 +192,30 @@ function ruleBroken(field: string, value: unknown, maxHops: number): string | un
       return isInteger(value, 0, maxHops) ? undefined : `to be an integer from 0 to ${maxHops}`;
     case 'hear':
     case 'tell':
-      return WHOS.includes(value) ? undefined : `to be one of ${WHOS.join(', ')}`;
+      return WHOS.includes(value) || labelOf(value) !== undefined
+        ? undefined
+        : `to be one of ${WHOS.join(', ')}, or { label } with 1 to 64 bytes`;
     case 'pass':
       return typeof value === 'boolean' || value === 'stem' ? undefined : 'to be true, false or stem';
     default:
       return `to be one of the known fields: ${Object.keys(DEFAULT_GOSSIP_CONFIG).join(', ')}`;
   }
+}
+
+/** `undefined` unless the value is `{ label }` and nothing else: another field might narrow it. */
+function labelOf(value: unknown): string | undefined {
+  const label = fieldOf(value, 'label');
+  return isName(label) && Object.keys(value as object).length === 1 ? label : undefined;
+}
+
+function isSame(one: unknown, other: unknown): boolean {
+  return one === other || (labelOf(one) !== undefined && labelOf(one) === labelOf(other));
+}
+
+/** A label of our own, which its giver cannot change later. */
+function frozen(value: unknown): unknown {
+  const label = labelOf(value);
+  return label === undefined ? value : Object.freeze({ label });
 }
 
 function fieldOf(config: unknown, field: string): unknown {

@@ -5,7 +5,7 @@ import { forget, refuse } from '../agent.ts';
 import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../agent.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId, RumorId } from '../ids.ts';
-import { RUMORS_PATH, SOURCE_PATH, isReserved } from '../marks/paths.ts';
+import { RUMORS_PATH, SOURCE_PATH, TRUST_WIRE, isReserved } from '../marks/paths.ts';
 import { configChange, expectNoPass } from './config.ts';
 import type { GossipConfig } from './config.ts';
 import { FORBIDDEN } from './core/audience.ts';
@@ -65,10 +65,11 @@ export class GossipRun {
     }));
     const held = readHeld(code.marks, bowl);
     this.#unreadableHeld = held.unreadable;
-    const { our, random, limits } = bowl;
+    const { our, random, limits, trust } = bowl;
     this.#core = new GossipCore({
       our,
       random,
+      trust,
       ...code,
       ...limits,
       persisted: bowl.saved.get(CONFIG_KEY),
@@ -138,6 +139,7 @@ export class GossipRun {
       );
     const list = PALS_WIRES.subjectOf(wire);
     if (list !== undefined) return this.#palsSaid(list, sign, bowl);
+    if (wire === TRUST_WIRE) return this.#step({ type: 'TrustChanged' }, bowl);
     if (wire === OVERLAY_WIRE) return this.#overlaySaid(sign, bowl);
     return isOurs(wire) ? undefined : this.#pass(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
   }
@@ -169,7 +171,8 @@ export class GossipRun {
   }
 
   /** Handles a rumor that came over a link. */
-  hear({ id, hops, had, newSince, verdict, body, size }: HeardRumor, bowl: Bowl): Effects {
+  hear({ id, hops, had, newSince, verdict, body, size, isBlocked }: HeardRumor, bowl: Bowl): Effects {
+    if (isBlocked) return undefined;
     const from = bowl.src;
     // The exchange also hands over rumors that the agent got as a proxy, or published itself.
     const isNew =
@@ -234,9 +237,10 @@ export class GossipRun {
 
   #configure(given: unknown, bowl: Bowl): Effects {
     if (!bowl.admin) return refuse('forbidden');
+    const { maxHops, given: code, hopsToPass, needsAuthors } = this.#code;
     try {
-      const change = configChange(given, this.#code.maxHops, this.config, this.#code.given);
-      if (this.#code.needsAuthors) expectNoPass(change);
+      const change = configChange(given, maxHops, this.config, code, hopsToPass);
+      if (needsAuthors) expectNoPass(change);
       return this.#step({ type: 'Configured', change }, bowl);
     } catch (error) {
       if (bowl.src === bowl.our) throw error;
@@ -253,6 +257,8 @@ export class GossipRun {
     own: (bowl: Bowl) => readonly Effect[],
     replayed = false,
   ): Effects {
+    // The block may be newer than the rumor, which waited in the queue, in quarantine or for a proxy.
+    if (by !== undefined && bowl.trust?.isBlocked(by) === true) return own(bowl);
     const proof = by === undefined ? undefined : { by };
     const received: Effect =
       bowl.isFollowed === false

@@ -19,6 +19,8 @@ function errorOf(act: () => unknown): HearsayError {
   throw new Error('nothing was thrown');
 }
 
+const WHOS_RULE = 'to be one of anybody, pals, targets, mutuals, or { label } with 1 to 64 bytes';
+
 describe('the config', () => {
   test('defaults fill in missing fields', () => {
     expect(gossipConfig({ hops: 3, tell: undefined }, 15)).toEqual({
@@ -34,8 +36,10 @@ describe('the config', () => {
     { given: { hops: 16 }, field: 'hops', rule: 'to be an integer from 0 to 15' },
     { given: { hops: 1.5 }, field: 'hops', rule: 'to be an integer from 0 to 15' },
     { given: { hops: '2' }, field: 'hops', rule: 'to be an integer from 0 to 15' },
-    { given: { hear: 'friends' }, field: 'hear', rule: 'to be one of anybody, targets, mutuals' },
-    { given: { tell: null }, field: 'tell', rule: 'to be one of anybody, targets, mutuals' },
+    { given: { hear: 'friends' }, field: 'hear', rule: WHOS_RULE },
+    { given: { tell: null }, field: 'tell', rule: WHOS_RULE },
+    { given: { tell: { label: '' } }, field: 'tell', rule: WHOS_RULE },
+    { given: { tell: { label: 'family', except: 'Bob' } }, field: 'tell', rule: WHOS_RULE },
     { given: { pass: 'maybe' }, field: 'pass', rule: 'to be true, false or stem' },
     { given: { hop: 2 }, field: 'hop', rule: 'to be one of the known fields: hops, hear, tell, pass' },
     { given: ['hops'], field: 'config', rule: 'to be an object' },

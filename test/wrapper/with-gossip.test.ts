@@ -212,7 +212,7 @@ describe('the rest', () => {
     await host.settle();
     await host.poke('do', null);
     const { effects } = await host.watch(GOSSIP, CAT);
-    expect(effects).toEqual([answers('far', 2), answers('mine', 8)]);
+    expect(effects).toEqual([save(`/~/gossip/subscriber/${CAT}`, true), answers('far', 2), answers('mine', 8)]);
   });
 
   test('readConfig works inside the agent and around it, and nowhere else', async () => {
@@ -268,7 +268,7 @@ describe('wrappers around wrappers', () => {
     // Inside: start, subscriber, poke, rumor. Around: the same, and one pal.
     expect([inside, around]).toEqual([
       { events: 4, effects: 1 },
-      { events: 5, effects: 9 },
+      { events: 5, effects: 10 },
     ]);
   });
 });

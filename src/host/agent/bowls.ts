@@ -2,13 +2,14 @@
  * Makes the context (`Bowl`) of each event. Plain objects, since wrappers copy them.
  */
 import { nextTurn } from '#platform';
-import type { Bowl, Effect, Seen } from '../../agent.ts';
+import type { Bowl, Effect, Seen, Trust } from '../../agent.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import type { Random } from '../../random.ts';
 import type { AgentStatePort } from '../state/agent-state.ts';
 
 export interface BowlsPort extends AgentStatePort {
   readonly random: Random;
+  readonly trust?: Trust | undefined;
   sign(message: Uint8Array): Uint8Array;
   isAdmin(peer: PeerId): boolean;
   seen(id: RumorId): Seen | undefined;
@@ -43,7 +44,7 @@ export class Bowls {
   }
 
   of(src: PeerId, handler: string, saved: Bowl['saved'], run: object, now: number = this.#port.clock.now()): Bowl {
-    const { our, limits, random } = this.#port;
+    const { our, limits, random, trust } = this.#port;
     return {
       our,
       src,
@@ -53,6 +54,7 @@ export class Bowls {
       admin: this.#port.isAdmin(src),
       run,
       random,
+      trust,
       limits,
       seen: this.#seen,
       tellers: this.#tellers,

@@ -4,7 +4,7 @@ import { hasAddedUs, oldestDone, STRANGER } from './record.ts';
 import type { PalRecord } from './types.ts';
 
 /** The friend graph, for reading. All arrays are sorted. */
-export type Friends = Pick<Roster, 'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'lists' | 'receipts'>;
+export type Friends = Pick<Roster, 'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'labelsOf' | 'lists' | 'receipts'>;
 
 /** Devices that a person may have, on average (our choice). */
 const DEVICES_EACH = 4;
@@ -39,6 +39,10 @@ export class Roster {
 
   isAdded(peer: PeerId): boolean {
     return this.of(peer).lists !== null;
+  }
+
+  labelsOf(peer: PeerId): readonly string[] {
+    return this.of(peer).lists ?? [];
   }
 
   /** The labels in use. */

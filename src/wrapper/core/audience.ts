@@ -15,6 +15,8 @@ export class Audience<Body> {
   readonly #context: Context<Body>;
   /** Peers on the lists of the circle that asked to hear us and may not, or no longer. */
   readonly #refused: Set<PeerId> = new Set();
+  /** When we last watched a peer again without waiting. Only of peers that we want to hear. */
+  readonly #askedAgainMs: Map<PeerId, number> = new Map();
 
   constructor(context: Context<Body>) {
     this.#context = context;
@@ -51,9 +53,16 @@ export class Audience<Body> {
   }
 
   kicked(peer: PeerId, reason: string): void {
-    if (!this.#context.hearing.kicked(peer)) return;
+    const { hearing, nowMs } = this.#context;
+    if (!hearing.kicked(peer)) return;
     this.#context.notice({ name: 'kicked', peer, reason });
-    this.#context.emit({ type: 'SetTimer', timer: { of: 'hear', peer }, delayMs: KICKED_RETRY_MS });
+    // Unlike Urbit, we ask again at once: the refused watch stands, so the peer can let us in the moment that its
+    // policy does. Only once in a while, or a peer that accepts and kicks would keep us busy.
+    const isFirst = Math.abs(nowMs - (this.#askedAgainMs.get(peer) ?? -Infinity)) >= KICKED_RETRY_MS;
+    if (reason !== FORBIDDEN || !isFirst)
+      return this.#context.emit({ type: 'SetTimer', timer: { of: 'hear', peer }, delayMs: KICKED_RETRY_MS });
+    this.#askedAgainMs.set(peer, nowMs);
+    this.retry(peer);
   }
 
   /** The wait after a kick is over. */
@@ -76,6 +85,7 @@ export class Audience<Body> {
     if (change === 'watch') this.#context.emit({ type: 'Watch', peer });
     if (change === 'leave') this.#context.emit({ type: 'Leave', peer });
     if (change === 'rest') this.#context.emit({ type: 'CancelTimer', timer: { of: 'hear', peer } });
+    if (change === 'leave' || change === 'rest') this.#askedAgainMs.delete(peer);
     const refused = this.#refused.delete(peer);
     if (this.#context.mayTell(peer)) return;
     const kicked = subscribers.delete(peer);
@@ -85,9 +95,20 @@ export class Audience<Body> {
 
   /** The policy changed. @param before the config that was in effect */
   reviewAll(before: GossipConfig): void {
-    const { circle, hearing, subscribers, config } = this.#context;
+    this.#reviewEverybody();
+    if (this.#context.config.tell !== before.tell && before.tell !== 'anybody')
+      this.#context.emit({ type: 'Reconsider' });
+  }
+
+  /** A block or a label changed. */
+  trustChanged(): void {
+    this.#reviewEverybody();
+    this.#context.emit({ type: 'Reconsider' });
+  }
+
+  #reviewEverybody(): void {
+    const { circle, hearing, subscribers } = this.#context;
     for (const peer of new Set([...circle.everybody(), ...hearing.peers(), ...subscribers.keys()])) this.review(peer);
-    if (config.tell !== before.tell && before.tell !== 'anybody') this.#context.emit({ type: 'Reconsider' });
   }
 
   #noteRefused(peer: PeerId): void {

@@ -1,23 +1,29 @@
 /**
  * The peers we know, and which of them the policy lets us hear and tell. Pure.
  */
+import type { Trust } from '../../agent.ts';
 import type { PeerId } from '../../ids.ts';
 import type { Whos } from '../config.ts';
 import type { NeighborChange, PalChange, PalsList } from './messages.ts';
 
 type ListName = PalsList | 'neighbors';
 
+/** Why our `tell` does not allow a peer. */
+export type Refusal = 'blocked' | 'not-a-pal' | 'not-mutual' | 'no-label';
+
 /** The lists never contain ourselves. `maxPals` bounds targets and leeches, the topic's overlay bounds neighbours. */
 export class Circle {
   readonly #our: PeerId;
+  readonly #trust: Trust | undefined;
   readonly #lists: Readonly<Record<ListName, Set<PeerId>>> = {
     targets: new Set(),
     leeches: new Set(),
     neighbors: new Set(),
   };
 
-  constructor(our: PeerId) {
+  constructor(our: PeerId, trust?: Trust) {
     this.#our = our;
+    this.#trust = trust;
   }
 
   apply(change: PalChange, peer: PeerId): void {
@@ -45,18 +51,23 @@ export class Circle {
 
   /** `anybody`: targets, leeches and neighbours. */
   mayHear(whos: Whos, peer: PeerId): boolean {
-    return whos === 'anybody' ? Object.values(this.#lists).some((list) => list.has(peer)) : this.isPal(whos, peer);
+    const isKnown = whos !== 'anybody' || Object.values(this.#lists).some((list) => list.has(peer));
+    return isKnown && this.mayTell(whos, peer);
   }
 
   /** `anybody`: every peer that asks. */
   mayTell(whos: Whos, peer: PeerId): boolean {
-    return whos === 'anybody' || this.isPal(whos, peer);
+    return this.refusal(whos, peer) === undefined;
   }
 
-  /** Why we may not tell the peer. */
-  refusal(whos: Whos, peer: PeerId): 'not-a-pal' | 'not-mutual' | undefined {
-    if (this.mayTell(whos, peer)) return undefined;
-    return this.#lists.targets.has(peer) ? 'not-mutual' : 'not-a-pal';
+  /** Why we may not tell the peer. A block counts more than any policy. */
+  refusal(whos: Whos, peer: PeerId): Refusal | undefined {
+    const { targets, leeches } = this.#lists;
+    if (this.#trust?.isBlocked(peer) === true) return 'blocked';
+    if (whos === 'anybody' || (whos === 'pals' && leeches.has(peer))) return undefined;
+    if (!targets.has(peer)) return 'not-a-pal';
+    if (typeof whos === 'object') return this.#trust?.hasLabel(peer, whos.label) === true ? undefined : 'no-label';
+    return whos === 'mutuals' && !leeches.has(peer) ? 'not-mutual' : undefined;
   }
 
   isPal(whos: 'targets' | 'mutuals', peer: PeerId): boolean {

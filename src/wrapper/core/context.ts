@@ -1,7 +1,7 @@
 /**
  * The state that the parts of the gossip core share. Pure.
  */
-import type { AgentEvent } from '../../agent.ts';
+import type { AgentEvent, Trust } from '../../agent.ts';
 import type { PeerId } from '../../ids.ts';
 import type { Random } from '../../random.ts';
 import type { GossipConfig } from '../config.ts';
@@ -29,7 +29,13 @@ export class Context<Body> {
   #effects: GossipEffect<Body>[] | undefined;
 
   constructor(
-    { our, maxHops, given, random }: Pick<Context<Body>, 'our' | 'maxHops' | 'given' | 'random'>,
+    {
+      our,
+      maxHops,
+      given,
+      random,
+      trust,
+    }: Pick<Context<Body>, 'our' | 'maxHops' | 'given' | 'random'> & { readonly trust?: Trust | undefined },
     config: GossipConfig,
   ) {
     this.our = our;
@@ -37,7 +43,7 @@ export class Context<Body> {
     this.given = given;
     this.random = random;
     this.config = config;
-    this.circle = new Circle(our);
+    this.circle = new Circle(our, trust);
   }
 
   mayTell(peer: PeerId): boolean {

@@ -8,13 +8,14 @@
  * Duties of the caller: perform all effects in order; check what an agent gave (`configChange`, the marks) before it
  * becomes an input, since a step cannot be taken back.
  */
-import type { AgentLimits } from '../../agent.ts';
+import type { AgentLimits, Trust } from '../../agent.ts';
 import { assertNever } from '../../errors.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import type { Random } from '../../random.ts';
-import { configInEffect, describeDifferences, sameConfig } from '../config.ts';
+import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameConfig, toSaved } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import { Audience } from './audience.ts';
+import type { Refusal } from './circle.ts';
 import { Context } from './context.ts';
 import type { HeldWay } from './held.ts';
 import { LocalWatches } from './local-watches.ts';
@@ -33,6 +34,12 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
   readonly given: GossipConfig;
   /** The fields of the config that were changed at run time, as they were saved; `undefined` if none was. */
   readonly persisted: unknown;
+  /** The least `hops` with which `pass` may be on. @defaultValue 2 */
+  readonly hopsToPass?: number;
+  /** The fields that nobody has changed are saved at the start, too. @defaultValue false */
+  readonly pinConfig?: boolean;
+  /** Read whenever a peer is judged. A change comes as `TrustChanged`. Without it there are no blocks or labels. */
+  readonly trust?: Trust | undefined;
   /** In any order. */
   readonly quarantined: readonly QuarantineEntry[];
   /** Rumors held for proxies, in any order. */
@@ -62,11 +69,14 @@ export class GossipCore<Body> {
   readonly #rumors: Rumors<Body>;
   readonly #audience: Audience<Body>;
   readonly #localWatches: LocalWatches<Body>;
+  readonly #setup: Pick<CoreSetup<Body>, 'maxHops' | 'given' | 'hopsToPass' | 'pinConfig'>;
   #persisted: unknown;
 
   constructor(setup: CoreSetup<Body>) {
-    this.#persisted = setup.persisted;
-    this.#context = new Context(setup, configInEffect(this.#persisted, setup.maxHops, setup.given).config);
+    const { maxHops, given, hopsToPass = MIN_HOPS_TO_PASS, pinConfig = false } = setup;
+    this.#setup = { maxHops, given, hopsToPass, pinConfig };
+    this.#persisted = fromSaved(setup.persisted);
+    this.#context = new Context(setup, this.#inEffect().config);
     this.#passing = new Passing(this.#context, setup, setup.held);
     this.#rumors = new Rumors(this.#context, this.#passing, setup, setup.quarantined);
     this.#audience = new Audience(this.#context);
@@ -86,7 +96,7 @@ export class GossipCore<Body> {
   }
 
   /** Why our `tell` does not allow the peer; `undefined`: it does. */
-  refusal(peer: PeerId): 'not-a-pal' | 'not-mutual' | undefined {
+  refusal(peer: PeerId): Refusal | undefined {
     return this.#context.circle.refusal(this.#context.config.tell, peer);
   }
 
@@ -122,6 +132,8 @@ export class GossipCore<Body> {
       case 'PalChanged':
         this.#context.circle.apply(input.change, input.peer);
         return this.#audience.palChanged(input.peer);
+      case 'TrustChanged':
+        return this.#audience.trustChanged();
       case 'PalsRefused':
         return this.#localWatches.palsRefused(input.list, input.reason);
       case 'PalsKicked':
@@ -172,7 +184,8 @@ export class GossipCore<Body> {
   }
 
   #onStarted(): void {
-    const { given, maxHops, config } = this.#context;
+    const { given, config } = this.#context;
+    if (this.#setup.pinConfig === true) this.#persist({ ...given, ...(this.#persisted as object | undefined) });
     const differences = describeDifferences(this.#persisted, given);
     if (differences !== '')
       this.#context.notice({
@@ -180,7 +193,7 @@ export class GossipCore<Body> {
         reason: differences,
         detail: { code: given, persisted: this.#persisted },
       });
-    const { clamped } = configInEffect(this.#persisted, maxHops, given);
+    const { clamped } = this.#inEffect();
     if (clamped.length > 0)
       this.#context.notice({
         name: 'config-clamped',
@@ -193,22 +206,31 @@ export class GossipCore<Body> {
   }
 
   #onConfigured(change: Partial<GossipConfig>): void {
-    const { maxHops, given, config: before } = this.#context;
-    const persisted = this.#persisted;
+    const before = this.#context.config;
     // A saved value that this code forbids stays saved until that field is changed.
-    this.#persisted = { ...(persisted as object | undefined), ...change };
-    if (sameConfig(persisted, this.#persisted)) return;
-    const { config } = configInEffect(this.#persisted, maxHops, given);
-    this.#context.config = config;
-    this.#context.emit({ type: 'SaveConfig', config: this.#persisted });
+    if (!this.#persist({ ...(this.#persisted as object | undefined), ...change })) return;
+    this.#context.config = this.#inEffect().config;
     this.#useConfig();
     this.#localWatches.changed(before);
     this.#audience.reviewAll(before);
   }
 
+  /** @returns whether that is a change */
+  #persist(chosen: object): boolean {
+    if (sameConfig(this.#persisted, chosen)) return false;
+    this.#persisted = chosen;
+    this.#context.emit({ type: 'SaveConfig', config: toSaved(chosen) });
+    return true;
+  }
+
+  #inEffect(): ReturnType<typeof configInEffect> {
+    const { maxHops, given, hopsToPass } = this.#setup;
+    return configInEffect(this.#persisted, maxHops, given, hopsToPass);
+  }
+
   /** Puts the config into effect in the host, and reports it to the app. */
   #useConfig(): void {
-    const { config, maxHops } = this.#context;
+    const { config, given, maxHops } = this.#context;
     const isSilent = config.hops === 0;
     this.#context.emit({
       type: 'Relay',
@@ -218,6 +240,8 @@ export class GossipCore<Body> {
       isPublic: config.tell === 'anybody',
     });
     this.#context.emit({ type: 'ReportConfig', config });
+    if (config.pass !== false && (config.pass === 'stem' ? given : config).hops < MIN_HOPS_TO_PASS)
+      this.#context.notice({ name: 'pass-hides-nothing', reason: 'with one hop, `pass` does not hide the author' });
   }
 
   #onTimerFired(timer: Timer, tellers: readonly PeerId[] = []): void {

@@ -43,6 +43,8 @@ export type Input<Body> =
   /** The first event of a run. */
   | { readonly type: 'Started' }
   | { readonly type: 'PalChanged'; readonly change: PalChange; readonly peer: PeerId }
+  /** Our user blocked or unblocked somebody, or changed labels. */
+  | { readonly type: 'TrustChanged' }
   | { readonly type: 'PalsRefused'; readonly list: PalsList; readonly reason: string }
   | { readonly type: 'PalsKicked'; readonly list: PalsList }
   | { readonly type: 'NeighborChanged'; readonly change: NeighborChange; readonly peer: PeerId }

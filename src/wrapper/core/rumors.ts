@@ -22,7 +22,7 @@ export interface Relaying {
   readonly leastReach: number;
 }
 
-const NEVER: Relaying = { delayMs: Infinity, leastReach: 0 };
+export const NEVER: Relaying = { delayMs: Infinity, leastReach: 0 };
 const AT_ONCE: Relaying = { delayMs: 0, leastReach: 0 };
 
 export class Rumors<Body> {

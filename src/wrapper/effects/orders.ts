@@ -31,6 +31,9 @@ export interface Code {
   readonly maxHops: number;
   /** The config that the code gives. */
   readonly given: GossipConfig;
+  /** The least `hops` with which `pass` may be on. */
+  readonly hopsToPass: number;
+  readonly pinConfig: boolean;
   /** The app relies on proven authors, so `pass` has to stay off. */
   readonly needsAuthors: boolean;
 }
@@ -103,7 +106,10 @@ function reservedFact(
     case CONFIG_PATH:
       if (effect.mark !== GOSSIP_CONFIG_MARK)
         throw bad(`on ${CONFIG_PATH} to have the mark ${GOSSIP_CONFIG_MARK}`, effect.mark);
-      return { type: 'Configured', change: configChange(effect.data, code.maxHops, config, code.given) };
+      return {
+        type: 'Configured',
+        change: configChange(effect.data, code.maxHops, config, code.given, code.hopsToPass),
+      };
     default:
       throw bad(`to have as its reserved path ${SOURCE_PATH} or ${CONFIG_PATH}`, reserved[0]);
   }

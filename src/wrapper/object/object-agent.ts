@@ -118,10 +118,11 @@ class ObjectRun {
   }
 
   /** Every call that has hops left here, whoever made it. So a greeting does not show which unsigned calls are ours. */
-  greeting({ seen }: Bowl): readonly Effect[] {
+  greeting({ seen, trust }: Bowl): readonly Effect[] {
     return this.#log
       .all()
       .filter(({ id, mayTravel }) => mayTravel || (seen(id)?.hops ?? 0) > 0)
+      .filter(({ by }) => by === undefined || trust?.isBlocked(by) !== true)
       .map(({ method, count, payload }) => fact([], method, { count, payload } satisfies CallMessage));
   }
 

@@ -5,9 +5,11 @@
 import type { Bowl, RawRumor, ReadRumor, Report } from '../../agent.ts';
 import { isHalfOf } from '../../ids.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
+import { claimedAuthor } from '../../marks/define-marks.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipCore } from '../core/core.ts';
 import type { Input, Verdict } from '../core/messages.ts';
+import { NEVER } from '../core/rumors.ts';
 import { COUNTED } from '../effects/host-effects.ts';
 import { readQuarantine } from '../saved/quarantine-entries.ts';
 import type { SavedRumor } from '../saved/quarantine-entries.ts';
@@ -26,6 +28,8 @@ export interface HeardRumor extends ReadRumor {
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
   readonly body: Body;
+  /** Its author is blocked, so it is neither relayed nor delivered. */
+  readonly isBlocked: boolean;
   /** Bytes of the rumor. */
   readonly size: number;
 }
@@ -45,7 +49,7 @@ export class Intake {
   /** Reads a rumor in a frame. The frame is overwritten after this call. @param newSince see {@link HeardRumor} */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
-    { limits, isFollowed }: Bowl,
+    { limits, isFollowed, trust }: Bowl,
     newSince: object | undefined,
   ): HeardRumor | RumorFault {
     const rumor = parseRumor(bytes.subarray(bodyAt, end), limits.maxPayloadBytes);
@@ -54,7 +58,8 @@ export class Intake {
     if (!isHalfOf(id, bytes, idAt)) return 'wrong-id';
     const { verdict, shown } = readBody(this.#marks, rumor, this.#agent);
     const body = verdict.type === 'unknown' ? { shown, bytes: rumor.bytes.slice() } : { shown };
-    const { delayMs, leastReach } = this.#core.relaying(id, verdict);
+    const isBlocked = isByBlocked(rumor, trust);
+    const { delayMs, leastReach } = isBlocked ? NEVER : this.#core.relaying(id, verdict);
     const reach = Math.max(hops, leastReach);
     const isRelayed = reach > 0 && delayMs < Infinity && this.#core.config.hops > 0 && from !== undefined;
     const relayed: Report | undefined = !isRelayed
@@ -70,6 +75,7 @@ export class Intake {
       newSince: had ? undefined : newSince,
       verdict,
       body,
+      isBlocked,
       size: rumor.bytes.length,
       delayMs,
       leastReach,
@@ -79,12 +85,14 @@ export class Intake {
 
   /**
    * Reads a rumor to pass on (test/rules.md#w19).
-   * @returns `undefined` if we cannot read it: refuse it, so that the sender finds another proxy
+   * @returns `undefined` if we cannot read it, or have blocked its author: refuse it, so that the sender finds another
+   *   proxy
    */
-  poke(data: unknown, { src: from, limits, seen }: Bowl): Input<Body> | undefined {
+  poke(data: unknown, { src: from, limits, seen, trust }: Bowl): Input<Body> | undefined {
     const passed = parsePassed(data, limits.maxPayloadBytes);
     if (typeof passed === 'string' || !KNOWN_KINDS.includes(passed.rumor.kind)) return undefined;
     const { hops, rumor } = passed;
+    if (isByBlocked(rumor, trust)) return undefined;
     const id = rumorId(this.#agent, rumor.mark, rumor.payload);
     const { verdict, shown } = readBody(this.#marks, rumor, this.#agent);
     return {
@@ -116,6 +124,12 @@ export class Intake {
   #isReadable({ rumor: { kind, mark } }: SavedRumor): boolean {
     return KNOWN_KINDS.includes(kind) && this.#marks.has(mark);
   }
+}
+
+/** The claim is enough, also under a mark that we cannot verify: a forged one only costs the forger its own rumor. */
+function isByBlocked({ payload }: WireRumor, trust: Bowl['trust']): boolean {
+  const author = claimedAuthor(payload);
+  return author !== undefined && trust?.isBlocked(author) === true;
 }
 
 function invalidData({ reason, error }: Extract<Verdict, { type: 'invalid' }>, peer: PeerId | undefined): Report {

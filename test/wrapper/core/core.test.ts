@@ -31,7 +31,7 @@ const away = (peer: typeof BOB): In => ({ type: 'PalChanged', change: 'away', pe
 const asks = (peer: typeof BOB): In => ({ type: 'WatchAsked', peer });
 const left = (peer: typeof BOB): In => ({ type: 'SubscriberLeft', peer });
 const refused = (peer: typeof BOB): In => ({ type: 'WatchRefused', peer, reason: 'gossip-forbidden' });
-const kicked = (peer: typeof BOB): In => ({ type: 'Kicked', peer, reason: 'gossip-forbidden' });
+const kicked = (peer: typeof BOB, reason = 'stopped'): In => ({ type: 'Kicked', peer, reason });
 const retries = (peer: typeof BOB): In => ({ type: 'TimerFired', timer: { of: 'hear', peer } });
 const configured = (change: Partial<GossipConfig>): In => ({ type: 'Configured', change });
 
@@ -388,6 +388,26 @@ rows('watching peers', [
     config: { hear: 'targets' },
     before: [meet(BOB)],
     input: kicked(BOB),
+    effects: [
+      notice({ name: 'kicked', peer: BOB, reason: 'stopped' }),
+      { type: 'SetTimer', timer: { of: 'hear', peer: BOB }, delayMs: 15_000 },
+    ],
+  },
+  {
+    name: 'after a kick by the policy of a peer, we watch again at once',
+    config: { hear: 'targets' },
+    before: [meet(BOB)],
+    input: kicked(BOB, 'gossip-forbidden'),
+    effects: [
+      { type: 'Notice', event: { name: 'kicked', peer: BOB, reason: 'gossip-forbidden' } },
+      { type: 'Watch', peer: BOB },
+    ],
+  },
+  {
+    name: 'after a second such kick soon after, we wait 15 seconds',
+    config: { hear: 'targets' },
+    before: [meet(BOB), kicked(BOB, 'gossip-forbidden')],
+    input: kicked(BOB, 'gossip-forbidden'),
     effects: [
       notice({ name: 'kicked', peer: BOB, reason: 'gossip-forbidden' }),
       { type: 'SetTimer', timer: { of: 'hear', peer: BOB }, delayMs: 15_000 },

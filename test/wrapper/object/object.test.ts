@@ -69,8 +69,8 @@ describe('a call', () => {
 
   test('counts twice if two people make the same one at the same count', async () => {
     const [ann, bob] = await people(2, also({ hops: 2, pass: true }));
-    await Promise.all([ann, bob].map(({ app }) => app.call.add('milk')));
     await befriend(ann.node, bob.node);
+    await Promise.all([ann, bob].map(({ app }) => app.call.add('milk')));
     await converge([ann, bob], 2);
   });
 

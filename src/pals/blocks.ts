@@ -1,0 +1,28 @@
+/** The devices that our user has blocked, among the saved values of the pals agent. Peers are never told of a block. */
+import { forget, refuse, save } from '../agent.ts';
+import type { Bowl, Effect } from '../agent.ts';
+import type { PeerId } from '../ids.ts';
+
+const PREFIX = '/blocked/';
+/** Our choice: the default of `limits.maxPals`. */
+export const MAX_BLOCKED = 10_000;
+
+export function isBlockedIn(saved: Bowl['saved'], device: PeerId): boolean {
+  return saved.has(PREFIX + device);
+}
+
+/** Sorted. */
+export function blockedIn(saved: Bowl['saved']): readonly PeerId[] {
+  const keys = [...saved.keys()].filter((key) => key.startsWith(PREFIX));
+  return keys.map((key) => key.slice(PREFIX.length) as PeerId).sort();
+}
+
+export function block(saved: Bowl['saved'], devices: readonly PeerId[]): readonly Effect[] {
+  const added = devices.filter((device) => !isBlockedIn(saved, device));
+  const isFull = saved.size + added.length > MAX_BLOCKED && blockedIn(saved).length + added.length > MAX_BLOCKED;
+  return isFull ? [refuse('too-many-blocked')] : added.map((device) => save(PREFIX + device, true));
+}
+
+export function unblock(saved: Bowl['saved'], devices: readonly PeerId[]): readonly Effect[] {
+  return devices.filter((device) => isBlockedIn(saved, device)).map((device) => forget(PREFIX + device));
+}

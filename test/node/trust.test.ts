@@ -1,0 +1,252 @@
+/** Trust that names people: blocks, labels and `pals`. */
+import { describe, expect, test } from '@jest/globals';
+import * as z from 'zod';
+import { defineMarks, withGossip } from '../../src/index.ts';
+import type { GossipApp, HearsayNode, PeerId, SharingOptions } from '../../src/index.ts';
+import { block, MAX_BLOCKED } from '../../src/pals/blocks.ts';
+import { trustOf } from '../../src/pals/trust.ts';
+import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
+import type { Remains } from '../support/nodes.ts';
+import { SECOND, versionOf } from '../support/version.ts';
+
+const schemas = { line: z.string(), signed: { schema: z.string(), signed: true } } as const;
+const marks = defineMarks(schemas);
+
+interface Person {
+  readonly node: HearsayNode & { readonly remains: Remains };
+  readonly id: PeerId;
+  readonly app: GossipApp<typeof schemas>;
+  readonly heard: readonly unknown[];
+}
+
+async function person(network: TestNetwork, options: SharingOptions = {}, remains?: Remains): Promise<Person> {
+  const node = await network.node('someone', {}, remains);
+  const app = await node.run('lines', withGossip({}, { marks, ...options }));
+  const heard: unknown[] = [];
+  app.received$.subscribe(({ data }) => heard.push(data));
+  return { node, id: node.id, app, heard };
+}
+
+/** Ann, and two friends of hers. */
+async function three(options: SharingOptions = {}): Promise<[Person, Person, Person, TestNetwork]> {
+  const network = new TestNetwork();
+  const [ann, bob, cat] = [
+    await person(network, options),
+    await person(network, options),
+    await person(network, options),
+  ];
+  for (const friend of [bob, cat]) await befriend(ann.node, friend.node);
+  return [ann, bob, cat, network];
+}
+
+let lines = 0;
+
+/** Publishes new lines until one arrives, since a subscription takes a round trip. Links keep their order. */
+async function reaches(from: Person, to: Person): Promise<void> {
+  const before = lines;
+  while (!to.heard.some((line) => Number(line) > before)) {
+    await from.app.publish('line', String((lines += 1)));
+    await new Promise(setImmediate);
+  }
+}
+
+const wordsOf = ({ heard }: Person): unknown[] => heard.filter((line) => Number.isNaN(Number(line)));
+
+/** Publishes a line. @returns the reason why `peer` does not get it, or its state */
+async function say({ app }: Person, line: string, peer: PeerId): Promise<string | undefined> {
+  const [{ id }] = await Promise.all([next(app.published$), app.publish('line', line)]);
+  const found = app.explain(id)?.peers.find((one) => one.peer === peer);
+  return found?.reason ?? found?.state;
+}
+
+describe('a blocked person', () => {
+  test.each(['mutuals', 'anybody'] as const)('is neither told nor heard under `%s`, until unblocked', async (whos) => {
+    const [ann, mal] = await three({ hear: whos, tell: whos });
+    const kicked = next(mal.app.events$, ({ name }) => name === 'kicked');
+    await ann.node.pals.block(mal.id);
+    expect(await say(ann, 'secret', mal.id)).toBe('blocked');
+    await kicked;
+    expect(await say(mal, 'spam', ann.id)).not.toBe('sent');
+    expect([ann.node.pals.blocked(), ann.node.pals.mutuals().includes(mal.id)]).toEqual([[mal.id], true]);
+    expect([wordsOf(ann), wordsOf(mal)]).toEqual([[], []]);
+    await ann.node.pals.unblock(mal.id);
+    await reaches(mal, ann);
+    await reaches(ann, mal);
+  });
+
+  test('stays blocked after a restart, from the first moment', async () => {
+    const [before, mal, , network] = await three({ tell: 'anybody' });
+    await before.node.pals.block(mal.id);
+    await before.node.close();
+    await mal.app.close();
+    const ann = await person(network, { tell: 'anybody' }, before.node.remains);
+    const atMal = await mal.node.run('lines', withGossip({}, { marks }));
+    await next(atMal.events$, ({ name, reason }) => name === 'watch-refused' && reason === 'gossip-forbidden');
+    expect(await say(ann, 'secret', mal.id)).toBe('blocked');
+  });
+
+  test('has signed messages neither delivered nor relayed, even if a friend brings them', async () => {
+    const [ann, bob, cat, network] = await three({ hops: 3 });
+    const mal = await person(network, { hops: 3 });
+    await befriend(bob.node, mal.node);
+    await ann.node.pals.block(mal.id);
+    const last = next(cat.app.received$, ({ data }) => data === 'unsigned');
+    await mal.app.publish('signed', 'spam');
+    await mal.app.publish('line', 'unsigned');
+    await last;
+    expect([bob, ann, cat].map(wordsOf)).toEqual([['spam', 'unsigned'], ['unsigned'], ['unsigned']]);
+  });
+
+  test('has earlier calls of an object left out of greetings', async () => {
+    const network = new TestNetwork();
+    const [ann, mal, cat] = [await network.node('ann'), await network.node('mal'), await network.node('cat')];
+    const got = new Set<string>();
+    const options = { methods: { add: z.string() }, hops: 2 };
+    const atAnn = await ann.run('set', withGossip(new Set<string>(), options));
+    const atMal = await mal.run('set', withGossip(new Set<string>(), options));
+    const atCat = await cat.run('set', withGossip(got, options));
+    await befriend(ann, mal);
+    await Promise.all([next(atAnn.received$), atMal.call.add('spam')]);
+    await atAnn.call.add('milk');
+    await ann.pals.block(mal.id);
+    await Promise.all([next(atCat.received$, ({ data }) => data === 'milk'), befriend(ann, cat)]);
+    expect([...got]).toEqual(['milk']);
+  });
+
+  test('cannot be ourselves, or a text that is no id', async () => {
+    const { node, id } = await person(new TestNetwork());
+    await expect(node.pals.block(id)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
+    await expect(node.pals.block('Mal' as PeerId)).rejects.toMatchObject({ code: 'HEARSAY_BAD_PEER_ID' });
+    expect(node.pals.blocked()).toEqual([]);
+  });
+});
+
+describe('blocks and labels', () => {
+  const [laptop, phone, ours] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [PeerId, PeerId, PeerId];
+  const known = {
+    devicesOf: (peer: PeerId) => (peer === ours ? [ours] : [laptop, phone]),
+    isOurs: (peer: PeerId) => peer === ours,
+  };
+
+  test('hold for a device that was linked later, and our own devices have every label', () => {
+    const said = new Map<string, unknown>([
+      [`/blocked/${laptop}`, true],
+      [`/labels/${laptop}`, ['family']],
+    ]);
+    const trust = trustOf((path) => said.get(path) ?? (path.startsWith('/blocked') ? false : []), known);
+    expect([trust.isBlocked(phone), trust.hasLabel(phone, 'family'), trust.hasLabel(phone, 'work')]).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    expect([trust.isBlocked(ours), trust.hasLabel(ours, 'work')]).toEqual([false, true]);
+  });
+
+  test('fail closed while the friend graph cannot be read', () => {
+    const trust = trustOf(() => undefined, known);
+    expect([trust.isBlocked(phone), trust.hasLabel(phone, 'family')]).toEqual([true, false]);
+  });
+
+  test('a block past the bound is refused', () => {
+    const saved = new Map(Array.from({ length: MAX_BLOCKED }, (_, n) => [`/blocked/${n}`, true]));
+    expect(block(saved, [phone])).toEqual([{ type: 'refuse', reason: 'too-many-blocked' }]);
+  });
+});
+
+describe('a label', () => {
+  test('in `tell` follows its changes at once', async () => {
+    const [ann, bob, cat] = await three();
+    await ann.node.pals.meet(bob.id, ['family']);
+    await ann.app.configure({ tell: { label: 'family' } });
+    expect(await say(ann, 'first', cat.id)).toBe('no-label');
+    await ann.node.pals.part(bob.id, ['family']);
+    expect(await say(ann, 'second', bob.id)).toBe('no-label');
+    await ann.node.pals.meet(cat.id, ['family']);
+    await reaches(ann, cat);
+    await ann.app.configure({ tell: 'mutuals' });
+    await reaches(ann, bob);
+    expect([wordsOf(bob), wordsOf(cat)]).toEqual([['first'], []]);
+  });
+
+  test('in `hear` follows its changes', async () => {
+    const network = new TestNetwork();
+    const [ann, bob] = [await person(network, { hear: { label: 'family' } }), await person(network)];
+    await befriend(ann.node, bob.node);
+    expect(await say(bob, 'first', ann.id)).toBe('not-listening');
+    await ann.node.pals.meet(bob.id, ['family']);
+    await reaches(bob, ann);
+    expect(wordsOf(ann)).toEqual([]);
+  });
+
+  test.each([[{}], [{ hops: 3 }]])(
+    'with %j makes a node of 9ff840f silent, and is back after the upgrade',
+    async (more) => {
+      const [network, remains] = [new TestNetwork(), newRemains('ann')];
+      const first = await person(network, { hops: 2 }, remains);
+      await first.app.configure({ tell: { label: 'family' }, ...more });
+      await first.node.close();
+
+      const old = await versionOf(SECOND);
+      const node = await old.createNode({ store: remains.store, identity: remains.identity, listen: false });
+      const app = await node.run('lines', old.withGossip({}, { marks: old.defineMarks({}), hops: 2, tell: 'anybody' }));
+      expect(await next(app.config$)).toMatchObject({ hops: 0 });
+      await app.poke('gossip-config', { hear: 'targets' });
+      await node.close();
+
+      const { app: again } = await person(network, { hops: 2 }, remains);
+      expect(await next(again.config$)).toEqual({
+        hops: 2,
+        hear: 'targets',
+        tell: { label: 'family' },
+        pass: false,
+        ...more,
+      });
+    },
+  );
+});
+
+test('`pals` are those whom we added and those who added us, and no stranger', async () => {
+  const network = new TestNetwork();
+  const ann = await person(network, { hear: 'pals', tell: 'pals' });
+  const open = { hear: 'anybody', tell: 'anybody' } as const;
+  const [target, leeche, stranger] = [
+    await person(network, open),
+    await person(network, open),
+    await person(network, open),
+  ];
+  for (const { node } of [target, leeche, stranger]) await befriend(ann.node, node);
+  const away = next(ann.node.pals.changes$, ({ type }) => type === 'away');
+  await target.node.pals.part(ann.id);
+  await away;
+  await ann.node.pals.part(leeche.id);
+  for (const pal of [target, leeche]) {
+    await reaches(ann, pal);
+    await reaches(pal, ann);
+  }
+  const gone = next(ann.node.pals.changes$, ({ type, peer }) => type === 'away' && peer === stranger.id);
+  await stranger.node.pals.part(ann.id);
+  await gone;
+  await ann.node.pals.part(stranger.id);
+  await ann.app.publish('line', 'queued behind both changes');
+  expect(ann.app.peek(`/x/~/gossip/refusal/${stranger.id}`)).toBe('not-a-pal');
+});
+
+describe('options from Urbit', () => {
+  test('with `pinConfig`, the config of the first start stays', async () => {
+    const network = new TestNetwork();
+    const { node } = await person(network, { hops: 2, pinConfig: true });
+    await node.close();
+    const { app } = await person(network, { hops: 5, tell: 'anybody', pinConfig: true }, node.remains);
+    expect(await next(app.config$)).toEqual({ hops: 2, hear: 'mutuals', tell: 'mutuals', pass: false });
+  });
+
+  test('with `passWithOneHop`, a message arrives, and the app is warned', async () => {
+    const [network, options] = [new TestNetwork(), { pass: true, passWithOneHop: true }];
+    const [ann, bob] = [await person(network, options), await person(network, options)];
+    await befriend(ann.node, bob.node);
+    await next(ann.app.events$, ({ name }) => name === 'pass-hides-nothing');
+    expect(await next(ann.app.config$)).toMatchObject({ hops: 1, pass: true });
+    await Promise.all([next(bob.app.received$), ann.app.publish('line', 'hi')]);
+    await expect(ann.app.configure({ hops: 0 })).rejects.toMatchObject({ field: 'hops' });
+  });
+});
