@@ -1,5 +1,6 @@
 /** What the control socket needs of its node. */
 import type { App } from '../app.ts';
+import type { SavedGroup } from '../../groups/directory-agent.ts';
 import type { Kept } from '../../keep/wire.ts';
 import type { Outlook } from '../../peers/people/outlook.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
@@ -31,6 +32,8 @@ export interface ControlPort {
   readonly apps: () => ReadonlyMap<string, App>;
   /** Those whose config can be changed: all but the groups. */
   readonly adjustable: () => ReadonlyMap<string, App>;
+  /** The node's groups, open or not, by the user's names for them. */
+  readonly groups: () => ReadonlyMap<string, SavedGroup>;
   /** Where the node's page is, if it has one. */
   readonly page: () => PageAddress | undefined;
   /** What the node does next to have a link to each pal, or a better one. */
