@@ -78,6 +78,7 @@ export class Files {
     // Perhaps it was on its way.
     const load = this.#loads.get(file);
     if (load !== undefined) this.#complete(load, 0);
+    this.#port.arrived(file);
     const { name = '', type = '' } = typeof source === 'string' ? aboutPath(source) : (source as Partial<File>);
     const key = Buffer.from(primitives().randomBytes(KEY_BYTES)).toString('base64').slice(0, -1);
     return {
@@ -301,6 +302,7 @@ export class Files {
     this.#newest = file;
     const saved = this.#store.finish(file);
     this.#complete(load, from);
+    this.#port.arrived(file);
     saved.then(() => this.#makeRoom()).catch((cause: unknown) => this.#warnNotSaved(cause));
   }
 

@@ -1,5 +1,6 @@
 /** Stands for the files of a group until the first one comes. Then it loads the code for them. Shell. */
 import { catchError, defer, distinctUntilChanged, EMPTY, from as eventually, switchMap } from 'rxjs';
+import { primitives } from '../crypto/index.ts';
 import { expect, HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
@@ -30,6 +31,11 @@ export interface FilesLimits {
 const LOADED_BYTES: number = 16 * 2 ** 20;
 
 const loadCode = /* @__PURE__ */ lazily(() => import('./files.ts'));
+
+/** Names the files of a group on the disk. The group keeps its name when it moves to another topic. */
+export function placeOf(group: string): string {
+  return primitives().sha256Hex(new TextEncoder().encode(group)).slice(0, 32);
+}
 
 export class GroupFiles {
   readonly #port: GroupFilesPort;

@@ -69,6 +69,8 @@ export interface FilesPort {
   ownerOf(file: string): PeerId | undefined;
   /** Looks for a file at friends who keep for the group. `undefined` if none of them has all of it. */
   kept(file: string): Promise<Uint8Array | undefined>;
+  /** All of a file is here now. */
+  arrived(file: string): void;
   /** How many bytes of files by others to keep. `undefined`: as many as this device can afford. */
   keptBytes(): number | undefined;
   /** `bad-file`: a member sent garbage. `not-saved`: the disk is full. */

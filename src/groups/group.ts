@@ -66,8 +66,16 @@ export interface Keeper {
   readonly id: PeerId;
   /** What this friend wants to be called, if we know. */
   readonly name?: string;
-  /** It has everything that this device has. You can go offline, and the others still get it. */
+  /**
+   * It has all messages and documents that this device has, and your latest files except {@link notKept}. You can go
+   * offline, and the others still get these.
+   */
   readonly hasAll: boolean;
+  /**
+   * Files that you sent within the last day and that it does not keep: they are beyond your latest 8 MiB, or it has no
+   * room. Others only get them from a member who is online. Absent if there are none.
+   */
+  readonly notKept?: readonly Attachment[];
 }
 
 /** A problem worth logging. */

@@ -6,23 +6,25 @@
 import type { Clock } from '../clock.ts';
 import { concat } from '../concat.ts';
 import { primitives } from '../crypto/index.ts';
-import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import { readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
-import { keepNewest } from '../keep-newest.ts';
 import type { KeeperLinks } from '../keep/keeper-links.ts';
 import { tipOf } from '../keep/tip.ts';
 import { FILE_CHAIN, PART_BYTES } from '../keep/wire.ts';
 import type { ShelfState } from '../keep/wire.ts';
-import type { Message } from './group.ts';
+import type { Keeper } from './group.ts';
 
 /** The latest files of one person, up to so many bytes (our choice: a quarter of what a keeper has for everybody). */
 const KEPT_BYTES: number = 8 * 2 ** 20;
 /** How many these are at most: after each start we ask whether they are there (our choice). */
 const MAX_KEPT = 32;
-/** Files that we remember to have brought: more than four keepers have. */
-const MAX_BROUGHT = 1_000;
+/** The app hears which files a keeper lacks, of so many that were sent within this time, in ms (both our choice). */
+const MAX_RECENT = 64;
+const RECENT_MS: number = 24 * 60 * 60 * 1000;
+/** The pause after an upload that broke off, in ms. It doubles each time, up to the second value. */
+const AGAIN_MS = 1_000;
+const MAX_AGAIN_MS: number = 10 * 60 * 1000;
 /** How long a keeper may take for an answer, in ms. */
 const PATIENCE_MS = 30_000;
 const NONCE_BYTES = 12;
@@ -52,97 +54,205 @@ function sealedFor(keeper: PeerId, { file, key }: Attachment): Sealed {
   };
 }
 
+/** A file in a message of our user. */
+export interface SentFile {
+  readonly attachment: Attachment;
+  readonly atMs: number;
+  /** This device sent it, and no other one of our user. */
+  readonly isSentHere: boolean;
+}
+
 export interface KeptFilesPort {
   readonly links: Pick<KeeperLinks, 'close' | 'follow' | 'put' | 'read'>;
   readonly clock: Clock;
-  /** Friends who keep for the group and answer now. */
-  keepers(): readonly PeerId[];
   /** The id of the group's own shelf there. */
   shelfAt(keeper: PeerId): string | undefined;
-  history(): readonly Message[];
+  /** Oldest first. */
+  sent(): readonly SentFile[];
   /** `undefined` if it is not all here. */
   content(file: string): Promise<Uint8Array | undefined>;
+  /** The keepers have changed, or what they have. */
+  list(keepers: readonly Keeper[]): void;
 }
+
+/** A file that we upload, or only look for because the app may have to hear that it is missing. */
+interface Wanted extends SentFile {
+  readonly name: string;
+  readonly isLatest: boolean;
+}
+
+/**
+ * What we know of a file at a keeper. `lacking`: it will not get it. `absent`: this device lacks it, too. `unsure`: it
+ * had it, but a later upload may have pushed it out.
+ */
+type Verdict = 'kept' | 'lacking' | 'absent' | 'unsure';
 
 export class KeptFiles {
   readonly #port: KeptFilesPort;
-  /** What keepers got from us in this run. */
-  readonly #brought = new Set<string>();
+  /** Friends who keep for the group and answer now, with what they have of everything but files. */
+  #keepers: readonly Keeper[] = [];
+  /** By keeper and by {@link Wanted.name}, for as long as both are there. */
+  #verdicts = new Map<PeerId, Map<string, Verdict>>();
+  #wanted: readonly Wanted[] | undefined;
+  #listed = '[]';
   #isBringing = false;
-  #isDue = false;
+  #againMs = AGAIN_MS;
+  #cancelAgain: (() => void) | undefined;
 
   constructor(port: KeptFilesPort) {
     this.#port = port;
   }
 
-  /** Brings the latest files of our user to all keepers, one after the other. Call it when something has changed. */
-  async bring(): Promise<void> {
-    this.#isDue = true;
-    if (this.#isBringing) return;
-    this.#isBringing = true;
-    while (this.#isDue) {
-      this.#isDue = false;
-      for (const keeper of this.#port.keepers())
-        for (const attachment of this.#latest())
-          // Each question to one that is gone would take half a minute.
-          if (this.#port.keepers().includes(keeper)) await this.#bringOne(keeper, attachment).catch(() => undefined);
-    }
-    this.#isBringing = false;
+  use(keepers: readonly Keeper[]): void {
+    this.#keepers = keepers;
+    this.#verdicts = new Map(keepers.map(({ id }) => [id, this.#verdicts.get(id) ?? new Map<string, Verdict>()]));
+    this.#goOn();
   }
 
-  /** Looks for a file of a message at all keepers. */
-  async find(file: string): Promise<Uint8Array | undefined> {
-    const attachment = this.#port
-      .history()
-      .flatMap(({ data }) => attachmentsIn(data))
-      .find((one) => one.file === file);
-    if (attachment === undefined || attachment.size > KEPT_BYTES) return undefined;
-    for (const keeper of this.#port.keepers()) {
-      const content = await this.#get(keeper, attachment);
-      if (content !== undefined) return content;
-    }
+  /** The messages of our user may have other files than before. */
+  changed(): void {
+    this.#wanted = undefined;
+    this.#goOn();
+  }
+
+  /** All of a file is on this device now. */
+  arrived(file: string): void {
+    for (const verdicts of this.#verdicts.values())
+      for (const [name, verdict] of verdicts) if (verdict === 'absent' && name.startsWith(file)) verdicts.delete(name);
+    this.#goOn();
+  }
+
+  end(): void {
+    this.use([]);
+    this.#cancelAgain?.();
+  }
+
+  /** Looks for a file at all keepers. @param attachments those that name it: each key has a shelf of its own */
+  async find(attachments: readonly Attachment[]): Promise<Uint8Array | undefined> {
+    const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
+    for (const attachment of [...small.values()].slice(-MAX_KEPT).reverse())
+      for (const { id } of this.#keepers) {
+        const content = await this.#get(id, attachment);
+        if (content !== undefined) return content;
+      }
     return undefined;
   }
 
-  #latest(): readonly Attachment[] {
-    const ours = this.#port.history().flatMap(({ from, data }) => (from.me ? attachmentsIn(data) : []));
-    const latest = ours.filter(({ size }) => size <= KEPT_BYTES).slice(-MAX_KEPT);
-    let bytes = 0;
-    // Oldest first, since a full keeper drops what came first.
-    return latest
-      .reverse()
-      .filter(({ size }) => (bytes += size) <= KEPT_BYTES)
-      .reverse();
+  /** Oldest first, since a full keeper drops what came first. */
+  get #files(): readonly Wanted[] {
+    if (this.#wanted !== undefined) return this.#wanted;
+    const sent = new Map<string, SentFile>();
+    for (const one of this.#port.sent().toReversed()) {
+      const name = one.attachment.file + one.attachment.key;
+      if (!sent.has(name)) sent.set(name, one);
+    }
+    const room = { bytes: KEPT_BYTES, latest: MAX_KEPT, recent: MAX_RECENT };
+    const wanted = [...sent].flatMap(([name, one]) => {
+      const { size } = one.attachment;
+      const isLatest = size <= KEPT_BYTES && (room.bytes -= size) >= 0 && (room.latest -= 1) >= 0;
+      return isLatest || (one.isSentHere && this.#isRecent(one) && (room.recent -= 1) >= 0)
+        ? [{ ...one, name, isLatest }]
+        : [];
+    });
+    const names = new Set(wanted.map(({ name }) => name));
+    for (const verdicts of this.#verdicts.values())
+      for (const name of verdicts.keys()) if (!names.has(name)) verdicts.delete(name);
+    return (this.#wanted = wanted.reverse());
   }
 
-  async #bringOne(keeper: PeerId, attachment: Attachment): Promise<void> {
-    const name = keeper + attachment.file + attachment.key;
-    if (this.#brought.has(name) || !(await this.#put(keeper, attachment))) return;
-    this.#brought.add(name);
-    keepNewest(this.#brought, MAX_BROUGHT);
+  #isRecent({ atMs }: SentFile): boolean {
+    return this.#port.clock.now() - atMs < RECENT_MS;
   }
 
-  /** Goes on where it stopped. @returns whether all of it is there, or was once */
-  async #put(keeper: PeerId, attachment: Attachment): Promise<boolean> {
-    const { shelf, seal } = sealedFor(keeper, attachment);
+  #goOn(): void {
+    this.#list();
+    void this.#bring();
+  }
+
+  #list(): void {
+    const keepers = this.#keepers.map((keeper) => {
+      const verdicts = this.#verdicts.get(keeper.id)!;
+      const isLacking = ({ name, isSentHere }: Wanted): boolean =>
+        verdicts.get(name) === 'lacking' || (isSentHere && verdicts.get(name) === 'absent');
+      const notKept = this.#files.filter((one) => isLacking(one) && this.#isRecent(one)).map((one) => one.attachment);
+      const hasAll = keeper.hasAll && this.#next(keeper.id) === undefined;
+      return { ...keeper, hasAll, ...(notKept.length > 0 && { notKept }) };
+    });
+    const listed = JSON.stringify(keepers);
+    if (listed === this.#listed) return;
+    this.#listed = listed;
+    this.#port.list(keepers);
+  }
+
+  /** The next file to settle at a keeper. The second looks come after all uploads. */
+  #next(keeper: PeerId): Wanted | undefined {
+    const verdicts = this.#verdicts.get(keeper);
+    if (verdicts === undefined) return undefined;
+    const files = this.#files;
+    return files.find(({ name }) => !verdicts.has(name)) ?? files.find(({ name }) => verdicts.get(name) === 'unsure');
+  }
+
+  /** Settles one file after the other. A keeper at which that fails waits for the next round. */
+  async #bring(): Promise<void> {
+    if (this.#isBringing) return;
+    this.#isBringing = true;
+    const failed = new Set<PeerId>();
+    for (;;) {
+      const { id } = this.#keepers.find((one) => !failed.has(one.id) && this.#next(one.id) !== undefined) ?? {};
+      if (id === undefined) break;
+      if (!(await this.#settle(id, this.#next(id)!))) failed.add(id);
+      this.#list();
+    }
+    this.#isBringing = false;
+    this.#cancelAgain?.();
+    if (!this.#keepers.some(({ id }) => failed.has(id))) return void (this.#againMs = AGAIN_MS);
+    this.#cancelAgain = this.#port.clock.after(this.#againMs, () => void this.#bring());
+    this.#againMs = Math.min(MAX_AGAIN_MS, 2 * this.#againMs);
+  }
+
+  /** @returns whether there is a verdict now */
+  async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
+    const verdicts = this.#verdicts.get(keeper)!;
+    if (attachment.size > KEPT_BYTES) {
+      verdicts.set(name, 'lacking');
+      return true;
+    }
+    const { shelf } = sealedFor(keeper, attachment);
     const state = await this.#stateOf(keeper, shelf);
-    if (state === undefined || state.isClosed) return state !== undefined;
-    const content = await this.#port.content(attachment.file);
-    if (content === undefined) return false;
+    if (state === undefined) return false;
+    const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
+    const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
+    if (isWhole && !state.isClosed) this.#port.links.close(keeper, shelf);
+    // A file that was pushed out is not put again: it would push out another one.
+    const mayPut = isLatest && !isWhole && !state.isClosed && !isCut && !verdicts.has(name);
+    const verdict = mayPut ? await this.#put(keeper, attachment, state) : isWhole ? 'kept' : 'lacking';
+    if (mayPut && verdict !== 'absent')
+      for (const [other, was] of verdicts) if (was === 'kept') verdicts.set(other, 'unsure');
+    if (verdict !== undefined) verdicts.set(name, verdict);
+    return verdict !== undefined;
+  }
+
+  /** Goes on where it stopped. @returns `undefined` if it is worth another try */
+  async #put(keeper: PeerId, attachment: Attachment, state: ShelfState): Promise<Verdict | undefined> {
+    const { shelf, seal } = sealedFor(keeper, attachment);
+    const content = await this.#port.content(attachment.file).catch(() => undefined);
+    if (content === undefined) return 'absent';
     const beside = this.#port.shelfAt(keeper);
     let [part, after] = state.chains[FILE_CHAIN] ?? [0, ''];
     for (; part * PART_BYTES < content.length; part += 1) {
+      if (!this.#verdicts.has(keeper)) return undefined;
       const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
       const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#within<string | undefined>('late', (done) => {
         this.#port.links.put(keeper, put, done);
         return () => undefined;
       });
-      if (refused !== undefined) return false;
+      if (refused === 'full' || refused === 'forbidden') return 'lacking';
+      // After `closed` or `behind`, the state of the shelf tells the rest.
+      if (refused !== undefined) return undefined;
       after = tipOf(item);
     }
-    this.#port.links.close(keeper, shelf);
-    return true;
+    return 'unsure';
   }
 
   /** @returns `undefined` if the keeper does not have all of it */

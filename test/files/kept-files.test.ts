@@ -29,11 +29,10 @@ test('photos arrive although members are never online together, also those of so
   await next(his.keepers$, (keepers) => keepers.length === 1);
   await bob.close();
 
-  /** Sends a photo, and leaves once the keeper has it. */
+  /** Sends a photo, and leaves as soon as hearsay says that one can. */
   const leaveWith = async (node: HearsayNode, group: Group<Post>, size: number): Promise<void> => {
-    const before = cat.metrics().receivedBytes;
     await group.send({ photo: await group.attach(content(size)) });
-    while (cat.metrics().receivedBytes < before + size) await new Promise((resolve) => setImmediate(resolve));
+    await next(group.keepers$, () => node.reach.offline?.endsWith('You can go offline.') === true);
     await node.close();
   };
   /** Waits for a photo of that size. */
@@ -42,10 +41,10 @@ test('photos arrive although members are never online together, also those of so
     const blob = await group.file(data.photo).blob();
     expect(Buffer.from(await blob.arrayBuffer()).equals(content(size))).toBe(true);
   };
-  await leaveWith(ann, trip, 300_000);
+  await leaveWith(ann, trip, 3_000_000);
   bob = await open('bob');
   const again = await bob.group<Post>('trip');
-  await sees(again, 300_000);
+  await sees(again, 3_000_000);
   await leaveWith(bob, again, 200_000);
   ann = await open('ann');
   await sees(await ann.group<Post>('trip'), 200_000);

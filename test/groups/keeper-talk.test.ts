@@ -2,8 +2,6 @@
 import { expect, test } from '@jest/globals';
 import { KeeperTalk } from '../../src/groups/keeper-talk.ts';
 import type { KeeperTalkPort } from '../../src/groups/keeper-talk.ts';
-import { KeptFiles } from '../../src/groups/kept-files.ts';
-import type { Message } from '../../src/groups/group.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { ShelfEvents } from '../../src/keep/shelf-links.ts';
 
@@ -26,33 +24,4 @@ test('a question to a keeper whose link is lost ends with the link', () => {
   talk.perform({ type: 'ask', keeper: CAT, shelf: 'trip', chain: 'log' });
   events!.lost();
   expect(ended).toEqual(['trip']);
-});
-
-test('files go on to the next keeper when one of them is gone', async () => {
-  const online = new Set([CAT, DAN]);
-  const asked: PeerId[] = [];
-  const files = ['1', '2', '3'].map((digit) => ({
-    file: `${digit.repeat(64)}-9`,
-    key: digit.repeat(43),
-    size: 9,
-    name: 'a.txt',
-    type: 'text/plain',
-  }));
-  const kept = new KeptFiles({
-    links: {
-      follow: (keeper: PeerId, _shelf: string, on: ShelfEvents) => {
-        asked.push(keeper);
-        if (keeper === CAT) online.delete(CAT);
-        on.lost();
-        return () => undefined;
-      },
-    } as never,
-    clock: { now: () => 0, after: () => () => undefined },
-    keepers: () => [...online],
-    shelfAt: () => undefined,
-    history: () => [{ from: { me: true }, data: files }] as unknown as readonly Message[],
-    content: () => Promise.resolve(undefined),
-  });
-  await kept.bring();
-  expect(asked).toEqual([CAT, DAN, DAN, DAN]);
 });

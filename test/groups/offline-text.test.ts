@@ -1,10 +1,14 @@
 /** What people read about friends who keep for their groups. */
 import { expect, test } from '@jest/globals';
-import type { Group, Keeper, Person } from '../../src/index.ts';
+import type { Attachment, Group, Keeper, Person } from '../../src/index.ts';
 import { offlineText } from '../../src/groups/offline-text.ts';
 import type { PeerId } from '../../src/ids.ts';
 
 const keeper = (name: string, hasAll = true): Keeper => ({ id: name as PeerId, ...(name !== 'x' && { name }), hasAll });
+const lacking = (name: string, ...files: readonly string[]): Keeper => ({
+  ...keeper(name),
+  notKept: files.map((file) => ({ name: file }) as Attachment),
+});
 type Shown = Pick<Group, 'keepers' | 'people'>;
 const group = (keepers: readonly Keeper[], ...isMe: readonly boolean[]): Shown => ({
   keepers,
@@ -29,6 +33,21 @@ test.each<[string, readonly Shown[], string | undefined]>([
     'each group has another friend',
     [shared(keeper('Bob')), shared(keeper('Dan'))],
     'The computers of your friends keep your messages. You can go offline.',
+  ],
+  [
+    'a file is not kept',
+    [shared(lacking('Bob', 'film.mp4'))],
+    "Bob's computer keeps your messages, but not film.mp4. Your friends only get that file while somebody who has it is online.",
+  ],
+  [
+    'files of two groups are not kept',
+    [shared(lacking('Bob', 'a.jpg')), shared(lacking('Bob', 'b.jpg'))],
+    "Bob's computer keeps your messages, but not 2 of your files. Your friends only get those while somebody who has them is online.",
+  ],
+  [
+    'another friend keeps the file',
+    [shared(lacking('Bob', 'a.jpg'), keeper('Dan'))],
+    "Dan's computer keeps your messages. You can go offline.",
   ],
   [
     'one group is late',
