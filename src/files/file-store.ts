@@ -26,7 +26,7 @@ export interface FileStore {
   blob(file: string, type: string): Promise<Blob>;
   /** Where a file lies, in Node. */
   pathOf(file: string): string | undefined;
-  /** Deletes a file, or all of the group. */
+  /** Deletes a file, or all of the group. A file leaves {@link files} at once. */
   remove(file?: string): Promise<void>;
   close(): Promise<void>;
 }

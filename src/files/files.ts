@@ -9,12 +9,13 @@ import { primitives } from '../crypto/index.ts';
 import { HearsayError } from '../errors.ts';
 import { readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
+import { keepNewest } from '../keep-newest.ts';
 import { giveBack } from '../lent-bytes.ts';
 import { safeName, safeType, sizeOf } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { CHUNK_BYTES, HASH_BYTES, HASHES } from './chunks.ts';
 import type { Part } from './chunks.ts';
-import { SOMEBODY, surplus } from './fair-room.ts';
+import { SOMEBODY, surplus, US } from './fair-room.ts';
 import { Loading } from './loading.ts';
 import type { FileProgress, FilesPort } from './port.ts';
 import { BUSY, encodeQuestion, LACKS, readQuestion } from './question.ts';
@@ -28,6 +29,8 @@ const KEEPERS_MS = 2_000;
 const KEEPERS_AGAIN_MS = 60_000;
 /** What we read from the disk for one member at the same time: as much as an honest one asks for. */
 const MAX_GIVING_BYTES: number = 4 * CHUNK_BYTES;
+/** Attachments of this run that we remember (our choice: more than anybody picks before sending). */
+const MAX_ATTACHED = 1_024;
 
 /** A file that the app has asked for, or that loads by itself. */
 interface Load {
@@ -54,6 +57,8 @@ export class Files {
   readonly #loads = new Map<string, Load>();
   /** Bytes that we read for members now. */
   readonly #giving = new Map<PeerId, number>();
+  /** The key of the last attachment that this run made of each file. */
+  readonly #attached = new Map<string, string>();
   /** The last file that came, or begins to. It stays, however large it is. */
   #newest = '';
   /** We have said that there is no room for all files that load by themselves. */
@@ -80,14 +85,40 @@ export class Files {
     if (load !== undefined) this.#complete(load, 0);
     this.#port.arrived(file);
     const { name = '', type = '' } = typeof source === 'string' ? aboutPath(source) : (source as Partial<File>);
-    const key = Buffer.from(primitives().randomBytes(KEY_BYTES)).toString('base64').slice(0, -1);
+    const key = Buffer.from(primitives().randomBytes(KEY_BYTES))
+      .toString('base64')
+      .slice(0, -1)
+      .replace(/\+/g, '-')
+      .replace(/\//g, '_');
+    this.#attached.delete(file);
+    keepNewest(this.#attached.set(file, key), MAX_ATTACHED);
     return {
       file,
       size: sizeOf(file),
       name: safeName(given.name ?? name),
       type: safeType(given.type ?? type),
-      key: key.replace(/\+/g, '-').replace(/\//g, '_'),
+      key,
     };
+  }
+
+  isWhole(file: string): boolean {
+    return this.#store.files.get(file)?.isWhole === true;
+  }
+
+  /**
+   * Whether our user still needs a file that a take-back would delete: it was attached again for a message to come, or
+   * this device attached it and only others took it back.
+   * @param keys of the attachments that were taken back
+   */
+  isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
+    const key = this.#attached.get(file);
+    return (key !== undefined && !keys.includes(key)) || (!isOurs && this.#store.files.get(file)?.by === US);
+  }
+
+  /** Deletes what is here of a file. @param why for those who wait for it */
+  async delete(file: string, why: HearsayError): Promise<void> {
+    this.#end(file, why);
+    await this.#store.remove(file);
   }
 
   /** How a file comes along, also one that nobody has asked for yet. */
@@ -127,7 +158,7 @@ export class Files {
 
   /** The content of a file that is here. */
   async content(file: string): Promise<Uint8Array | undefined> {
-    return this.#isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
+    return this.isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
   }
 
   /** See `GroupFile.url`. */
@@ -211,12 +242,8 @@ export class Files {
     return performance.now();
   }
 
-  #isWhole(file: string): boolean {
-    return this.#store.files.get(file)?.isWhole === true;
-  }
-
   #has(file: string, chunk: number): boolean {
-    return this.#isWhole(file) || this.#loading.has(file, chunk);
+    return this.isWhole(file) || this.#loading.has(file, chunk);
   }
 
   /** @returns why we do not give it. If a part was here when we last ended, we go on with it. */
@@ -232,7 +259,7 @@ export class Files {
     const load: Load = {
       file,
       progress: new ReplaySubject(1),
-      hasBegun: this.#isWhole(file),
+      hasBegun: this.isWhole(file),
       by: SOMEBODY,
       hashes: undefined,
       keepersMs: Infinity,

@@ -16,6 +16,7 @@ import { isFile } from './attachment.ts';
 import { CHUNK_BYTES, HASH_BYTES, HASHES, lengthOf } from './chunks.ts';
 import { US } from './fair-room.ts';
 import type { StoredFile } from './fair-room.ts';
+import { FileLocks } from './file-locks.ts';
 import { chunksIn, expectSize, HashList } from './reading.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 
@@ -101,6 +102,7 @@ class Folder implements FileStore {
   readonly files: Map<string, StoredFile>;
   readonly #path: string;
   readonly #open = new Map<string, Promise<FileHandle>>();
+  readonly #locks = new FileLocks();
   #isClosed = false;
   #added = 0;
   /** The disk kept us waiting the last time. */
@@ -119,20 +121,29 @@ class Folder implements FileStore {
         await list.add(chunk);
       const { file, hashes } = await list.end();
       await this.#letGo(place);
-      // A Blob of the file that is here must not notice.
-      if (this.files.get(file)?.isWhole === true) await rm(this.pathOf(place));
-      else {
-        await this.#letGo(file);
-        await rename(this.pathOf(place), this.pathOf(file));
-      }
-      await this.begin(file, US, hashes);
-      await this.finish(file);
+      await this.#locks.run(file, () => this.#adopt(place, file, hashes));
       return file;
     } catch (error) {
       await this.#letGo(place);
       await rm(this.pathOf(place), { force: true });
       throw error;
     }
+  }
+
+  /** Makes a new file one of ours. */
+  async #adopt(place: string, file: string, hashes: Uint8Array): Promise<void> {
+    const known = this.files.get(file);
+    if (known?.isWhole === true) {
+      // A Blob of the file that is here must not notice.
+      await rm(this.pathOf(place));
+      await writeFile(this.#aboutOf(file), senderOf(US), { flag: 'r+' });
+      this.files.set(file, { ...known, by: US });
+      return;
+    }
+    await this.#letGo(file);
+    await rename(this.pathOf(place), this.pathOf(file));
+    await this.#begin(file, US, hashes);
+    await this.#finish(file);
   }
 
   /** Copies a file. That takes no room where the disk can share it. */
@@ -179,11 +190,14 @@ class Folder implements FileStore {
     return { hashes, chunks };
   }
 
-  async begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
-    const sender = new Uint8Array(SENDER_BYTES);
-    writeHex(by, sender, 0);
+  begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
+    return this.#locks.run(file, () => this.#begin(file, by, hashes));
+  }
+
+  async #begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
+    if (this.#isWhole(file)) return;
     this.files.set(file, { by, atMs: Date.now(), isWhole: false });
-    await writeFile(this.#aboutOf(file), concat([sender, hashes]), { mode: MODE });
+    await writeFile(this.#aboutOf(file), concat([senderOf(by), hashes]), { mode: MODE });
     await (await open(this.pathOf(file), 'a', MODE)).close();
   }
 
@@ -216,16 +230,23 @@ class Folder implements FileStore {
     return bytes;
   }
 
-  async finish(file: string): Promise<void> {
-    const before = this.files.get(file)!;
-    const part = this.#aboutOf(file);
+  finish(file: string): Promise<void> {
+    const before = this.files.get(file);
+    if (before === undefined || before.isWhole) return Promise.resolve();
     // It can be read from now on.
+    this.files.set(file, { ...before, isWhole: true });
+    return this.#locks.run(file, () => this.#finish(file));
+  }
+
+  async #finish(file: string): Promise<void> {
+    const before = this.files.get(file);
+    if (before === undefined) return;
     this.files.set(file, { ...before, isWhole: true });
     try {
       await (await this.#handle(file)).datasync();
-      await rename(part, this.#aboutOf(file));
+      await rename(`${this.pathOf(file)}.part`, `${this.pathOf(file)}.whole`);
     } catch (error) {
-      this.files.set(file, before);
+      if (this.files.has(file)) this.files.set(file, { ...before, isWhole: false });
       throw error;
     }
   }
@@ -243,18 +264,26 @@ class Folder implements FileStore {
       await this.close();
       return rm(this.#path, { recursive: true, force: true });
     }
-    await this.#letGo(file);
-    for (const end of ['', '.part', '.whole']) await rm(this.pathOf(file) + end, { force: true });
     this.files.delete(file);
+    await this.#locks.run(file, async () => {
+      this.files.delete(file);
+      await this.#letGo(file);
+      for (const end of ['', '.part', '.whole']) await rm(this.pathOf(file) + end, { force: true });
+    });
   }
 
   async close(): Promise<void> {
+    await this.#locks.settled();
     this.#isClosed = true;
     for (const file of [...this.#open.keys()]) await this.#letGo(file);
   }
 
+  #isWhole(file: string): boolean {
+    return this.files.get(file)?.isWhole === true;
+  }
+
   #aboutOf(file: string): string {
-    return `${this.pathOf(file)}.${this.files.get(file)?.isWhole === true ? 'whole' : 'part'}`;
+    return `${this.pathOf(file)}.${this.#isWhole(file) ? 'whole' : 'part'}`;
   }
 
   #handle(file: string): Promise<FileHandle> {
@@ -277,4 +306,10 @@ class Folder implements FileStore {
       () => undefined,
     );
   }
+}
+
+function senderOf(by: string): Uint8Array {
+  const sender = new Uint8Array(SENDER_BYTES);
+  writeHex(by, sender, 0);
+  return sender;
 }

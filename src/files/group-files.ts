@@ -10,6 +10,15 @@ import type { Files } from './files.ts';
 import type { FilesPort, GroupFile } from './port.ts';
 import type { FileSource } from './file-store.ts';
 
+/** Files to delete, because their messages were taken back. */
+export interface Erasure {
+  readonly file: string;
+  /** Those of its attachments in these messages. */
+  readonly keys: readonly string[];
+  /** Our user took one of them back. Otherwise, a file that this device attached stays. */
+  readonly isOurs: boolean;
+}
+
 export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
   /** Where the node keeps files. `undefined` if its database came without a directory. */
   readonly dir: string | undefined;
@@ -17,6 +26,10 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
   readonly group: string;
   /** Whether a message has some. */
   hasFiles(): boolean;
+  /** What is still to be deleted. Call `done` once it is gone. */
+  erasures(): { readonly files: readonly Erasure[]; done(): void };
+  /** Whether only messages that were taken back have it. */
+  isTakenBack(attachment: Attachment): boolean;
   /** From now on there is something to close. */
   opened(): void;
 }
@@ -70,22 +83,28 @@ export class GroupFiles {
     if (attachment === undefined)
       throw new HearsayError('HEARSAY_BAD_DATA', { field: 'attachment', rule: 'to come from `attach`', value: data });
     const { file, size, type } = attachment;
+    const open = async (): Promise<Files> => {
+      const files = await this.#open();
+      // A member that has not updated may still have it.
+      if (!files.isWhole(file) && this.#port.isTakenBack(attachment)) throw takenBack(file);
+      return files;
+    };
     return {
       ...attachment,
-      progress$: defer(() => eventually(this.#open())).pipe(
+      progress$: defer(() => eventually(open())).pipe(
         switchMap((files) => files.progress(file)),
         distinctUntilChanged((a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from),
         catchError(() => EMPTY),
       ),
-      blob: async () => (await (await this.#open()).whole(file)).blob(file, type),
-      url: async () => (await this.#open()).url(file, type),
-      path: async () => (await (await this.#open()).whole(file)).pathOf(file) ?? notInPages(),
+      blob: async () => (await (await open()).whole(file)).blob(file, type),
+      url: async () => (await open()).url(file, type),
+      path: async () => (await (await open()).whole(file)).pathOf(file) ?? notInPages(),
       stream: ({ from = 0 } = {}) => {
         expect(Number.isSafeInteger(from) && from >= 0 && from <= size, 'from', `to be from 0 to ${size}`, from);
         let at = from;
         const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
           if (at === size) return controller.close();
-          const bytes = await (await this.#open()).read(file, at);
+          const bytes = await (await open()).read(file, at);
           at += bytes.length;
           controller.enqueue(bytes);
         };
@@ -104,6 +123,31 @@ export class GroupFiles {
         // The app hears of it when it asks for the file.
         () => undefined,
       );
+  }
+
+  /** Deletes the files of messages that were taken back. */
+  erase(): void {
+    if (this.#port.dir === undefined || this.#isClosed) return;
+    const erasures = this.#port.erasures();
+    if (erasures.files.length === 0) return erasures.done();
+    // Opening them erases, too.
+    const erased = this.#files?.then((files) => this.#erase(files)) ?? this.#open();
+    erased.catch((cause: unknown) => this.#warnNotErased(cause));
+  }
+
+  /** From this call on, nobody gets them. The disk follows. */
+  #erase(files: Files): void {
+    const erasures = this.#port.erasures();
+    const gone = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
+    Promise.all(gone.map(({ file }) => files.delete(file, takenBack(file)))).then(
+      () => erasures.done(),
+      (cause: unknown) => this.#warnNotErased(cause),
+    );
+  }
+
+  #warnNotErased(cause: unknown): void {
+    const reason = `a file that was taken back is still on this device, until the next start: ${(cause as Error).message}`;
+    this.#port.warn('not-saved', reason);
   }
 
   /** The content of a file that is here. */
@@ -156,9 +200,11 @@ export class GroupFiles {
       return Promise.reject(
         new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'dir', message: 'Files need a node with a `dir`.' }),
       );
-    const opening = loadCode().then(({ openFiles }) =>
-      openFiles(dir, group, { ...this.#port, keptBytes: () => this.#limits.keep }),
-    );
+    const opening = loadCode().then(async ({ openFiles }) => {
+      const files = await openFiles(dir, group, { ...this.#port, keptBytes: () => this.#limits.keep });
+      this.#erase(files);
+      return files;
+    });
     this.#files = opening;
     this.#isClosed = false;
     this.#port.opened();
@@ -169,6 +215,11 @@ export class GroupFiles {
     );
     return opening;
   }
+}
+
+function takenBack(file: string): HearsayError {
+  const message = 'The file was deleted, because its message was taken back.';
+  return new HearsayError('HEARSAY_CLOSED', { field: 'file', message, value: file });
 }
 
 function notInPages(): never {

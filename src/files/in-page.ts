@@ -11,6 +11,7 @@ import { sizeOf } from './attachment.ts';
 import { chunksOf, HASHES } from './chunks.ts';
 import { US } from './fair-room.ts';
 import type { StoredFile } from './fair-room.ts';
+import { FileLocks } from './file-locks.ts';
 import { chunksIn, HashList } from './reading.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 
@@ -60,6 +61,7 @@ class PageFiles implements FileStore {
   /** Chunks of small files that are not written yet, by file. The browser moves them from RAM to its disk. */
   readonly #fresh = new Map<string, Map<number, Blob>>();
   readonly #writing = new Map<string, Promise<unknown>[]>();
+  readonly #locks = new FileLocks();
 
   constructor(db: PageLevel, files: Map<string, StoredFile>) {
     this.#db = db;
@@ -80,21 +82,22 @@ class PageFiles implements FileStore {
       chunks.push(new Blob([...pieces] as BlobPart[]));
     }
     const { file, hashes } = await list.end();
-    const known = this.files.get(file);
-    if (known?.isWhole === true) await this.#note(file, { ...known, by: US });
-    else await this.#save(file, hashes, chunks);
+    await this.#locks.run(file, () => {
+      const known = this.files.get(file);
+      return known?.isWhole === true ? this.#note(file, { ...known, by: US }) : this.#save(file, hashes, chunks);
+    });
     return file;
   }
 
   async #save(file: string, hashes: Uint8Array, chunks: readonly Blob[]): Promise<void> {
     try {
-      await this.begin(file, US, hashes);
+      await this.#begin(file, US, hashes);
       for (const [chunk, blob] of chunks.entries())
         await this.#db.put(keyOf(file, chunk), new Uint8Array(await blob.arrayBuffer()));
-      await this.finish(file);
+      await this.#finish(file);
     } catch (error) {
       // Half a file would take up the room that was too small for all of it.
-      await this.remove(file).catch(() => undefined);
+      await this.#remove(file).catch(() => undefined);
       throw error;
     }
   }
@@ -107,7 +110,12 @@ class PageFiles implements FileStore {
     return { hashes, chunks: keys.map((key) => Number(textOf(key).slice(file.length + CHUNK.length))) };
   }
 
-  async begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
+  begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
+    return this.#locks.run(file, () => this.#begin(file, by, hashes));
+  }
+
+  async #begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
+    if (this.files.get(file)?.isWhole === true) return;
     await this.#db.put(bytesOf(file + LIST), hashes);
     await this.#note(file, { by, atMs: Date.now(), isWhole: false });
   }
@@ -129,15 +137,21 @@ class PageFiles implements FileStore {
     return found?.subarray(at, at + bytes);
   }
 
-  async finish(file: string): Promise<void> {
-    const before = this.files.get(file)!;
+  finish(file: string): Promise<void> {
+    const before = this.files.get(file);
     // It can be read from now on.
-    this.files.set(file, { ...before, isWhole: true });
+    if (before !== undefined) this.files.set(file, { ...before, isWhole: true });
+    return this.#locks.run(file, () => this.#finish(file));
+  }
+
+  async #finish(file: string): Promise<void> {
+    const before = this.files.get(file);
+    if (before === undefined) return;
     try {
       await Promise.all(this.#writing.get(file) ?? []);
-      await this.#note(file, { ...before, isWhole: true });
+      if (this.files.has(file)) await this.#note(file, { ...before, isWhole: true });
     } catch (error) {
-      this.files.set(file, before);
+      if (this.files.has(file)) this.files.set(file, { ...before, isWhole: false });
       throw error;
     } finally {
       this.#writing.delete(file);
@@ -166,14 +180,20 @@ class PageFiles implements FileStore {
 
   async remove(file?: string): Promise<void> {
     if (file === undefined) return this.#db.clear().finally(() => this.close());
+    this.files.delete(file);
+    await this.#locks.run(file, () => this.#remove(file));
+  }
+
+  async #remove(file: string): Promise<void> {
     for (const known of [this.files, this.#fresh, this.#writing]) known.delete(file);
     await this.#db.del(bytesOf(ABOUT + file));
     // Another file may only be larger, so that its name goes on.
     for (const kind of [LIST, CHUNK]) await this.#db.clear(from(file + kind));
   }
 
-  close(): Promise<void> {
-    return this.#db.close();
+  async close(): Promise<void> {
+    await this.#locks.settled();
+    await this.#db.close();
   }
 
   async #note(file: string, about: StoredFile): Promise<void> {

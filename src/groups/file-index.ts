@@ -17,6 +17,9 @@ export interface FileUse {
   readonly entry: Entry;
 }
 
+/** Copies of one message that count as such, as in the history. */
+const MAX_COPIES = 32;
+
 export class FileIndex {
   /** By device. */
   #people: ReadonlyMap<string, PeerId> = new Map();
@@ -29,6 +32,8 @@ export class FileIndex {
   readonly #byMessage = new Lists<FileUse>();
   /** Edits and take-backs, by the id of their message. */
   readonly #changes = new Lists<Entry>();
+  /** The ids of messages with files that are copies of each other, by their origin. */
+  readonly #copies = new Lists<string>();
 
   /** Whether any message has a file. */
   get hasFiles(): boolean {
@@ -46,7 +51,8 @@ export class FileIndex {
 
   /** Begins anew with everything that is stored. */
   restore(entries: readonly Entry[]): void {
-    for (const all of [this.#gone, this.#indexed, this.#byFile, this.#byMessage, this.#changes]) all.clear();
+    for (const all of [this.#gone, this.#indexed, this.#byFile, this.#byMessage, this.#changes, this.#copies])
+      all.clear();
     this.#unread = entries;
   }
 
@@ -81,6 +87,21 @@ export class FileIndex {
       .sort((a, b) => inOrder(a.entry, b.entry));
   }
 
+  /** The uses of a file in messages that were taken back. None while another message names it. */
+  lostUsesOf(file: string): readonly FileUse[] {
+    if (this.usesOf(file).length > 0) return [];
+    return this.#byFile.at(file).filter(({ entry, message }) => this.#counts(entry, message));
+  }
+
+  /** By the id of each message that had files and was taken back: those files, of all its versions. */
+  get takenBack(): ReadonlyMap<string, readonly string[]> {
+    this.#read();
+    const messages = [...this.#changes.keys()].filter((id) => this.#byMessage.has(id) && this.#isTakenBack(id));
+    const filesOf = (id: string): readonly string[] =>
+      this.#byMessage.at(id).flatMap(({ attachment, entry }) => (this.#counts(entry, id) ? attachment.file : []));
+    return new Map(messages.map((id) => [id, [...new Set(filesOf(id))]]));
+  }
+
   #read(): void {
     const entries = this.#unread;
     this.#unread = [];
@@ -102,6 +123,8 @@ export class FileIndex {
     const message = changes?.id ?? id;
     this.#indexed.set(id, message);
     if (changes !== undefined) this.#changes.add(message, entry);
+    else if (entry.origin !== undefined && this.#copies.at(entry.origin).length < MAX_COPIES)
+      this.#copies.add(entry.origin, id);
     for (const attachment of attachments) {
       const use = { attachment, message, entry };
       this.#byFile.add(attachment.file, use);
@@ -118,6 +141,7 @@ export class FileIndex {
     this.#indexed.delete(id);
     const isIt = ({ author, number }: Entry): boolean => author === entry.author && number === entry.number;
     this.#changes.remove(message, isIt);
+    this.#copies.remove(this.#originOf(message) ?? '', (copy) => copy === id);
     const files = new Set(this.#byMessage.at(message).map(({ attachment }) => attachment.file));
     for (const file of files) this.#byFile.remove(file, (use) => isIt(use.entry));
     this.#byMessage.remove(message, (use) => isIt(use.entry));
@@ -128,8 +152,15 @@ export class FileIndex {
     return this.#changesOf(message).some(({ changes }) => changes!.isTakenBack);
   }
 
+  /** A change of one copy of a message counts for all. */
   #changesOf(message: string): Entry[] {
-    return this.#changes.at(message).filter((entry) => this.#counts(entry, message));
+    const copies = this.#copies.at(this.#originOf(message) ?? '');
+    const ids = new Set([message, ...copies.filter((copy) => this.#authorOf(copy) === this.#authorOf(message))]);
+    return [...ids].flatMap((id) => this.#changes.at(id)).filter((entry) => this.#counts(entry, message));
+  }
+
+  #originOf(message: string): string | undefined {
+    return this.#byMessage.at(message).find(({ entry }) => entry.changes === undefined)?.entry.origin;
   }
 
   /** Only the person who wrote a message can change it. */

@@ -63,7 +63,7 @@ export interface SentFile {
 }
 
 export interface KeptFilesPort {
-  readonly links: Pick<KeeperLinks, 'close' | 'follow' | 'put' | 'read'>;
+  readonly links: Pick<KeeperLinks, 'close' | 'follow' | 'put' | 'read' | 'release'>;
   readonly clock: Clock;
   /** The id of the group's own shelf there. */
   shelfAt(keeper: PeerId): string | undefined;
@@ -71,6 +71,8 @@ export interface KeptFilesPort {
   sent(): readonly SentFile[];
   /** `undefined` if it is not all here. */
   content(file: string): Promise<Uint8Array | undefined>;
+  /** The files of one message that was taken back, which that keeper may still have. Call `done` once it does not. */
+  takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
   /** The keepers have changed, or what they have. */
   list(keepers: readonly Keeper[]): void;
 }
@@ -93,6 +95,8 @@ export class KeptFiles {
   #keepers: readonly Keeper[] = [];
   /** By keeper and by {@link Wanted.name}, for as long as both are there. */
   #verdicts = new Map<PeerId, Map<string, Verdict>>();
+  /** Keepers that refuse to delete files. We ask again when they next connect, since they may have updated. */
+  #refusing: readonly PeerId[] = [];
   #wanted: readonly Wanted[] | undefined;
   #listed = '[]';
   #isBringing = false;
@@ -105,6 +109,7 @@ export class KeptFiles {
 
   use(keepers: readonly Keeper[]): void {
     this.#keepers = keepers;
+    this.#refusing = this.#refusing.filter((keeper) => keepers.some(({ id }) => id === keeper));
     this.#verdicts = new Map(keepers.map(({ id }) => [id, this.#verdicts.get(id) ?? new Map<string, Verdict>()]));
     this.#goOn();
   }
@@ -175,7 +180,7 @@ export class KeptFiles {
       const isLacking = ({ name, isSentHere }: Wanted): boolean =>
         verdicts.get(name) === 'lacking' || (isSentHere && verdicts.get(name) === 'absent');
       const notKept = this.#files.filter((one) => isLacking(one) && this.#isRecent(one)).map((one) => one.attachment);
-      const hasAll = keeper.hasAll && this.#next(keeper.id) === undefined;
+      const hasAll = keeper.hasAll && this.#job(keeper.id) === undefined;
       return { ...keeper, hasAll, ...(notKept.length > 0 && { notKept }) };
     });
     const listed = JSON.stringify(keepers);
@@ -184,12 +189,31 @@ export class KeptFiles {
     this.#port.list(keepers);
   }
 
-  /** The next file to settle at a keeper. The second looks come after all uploads. */
-  #next(keeper: PeerId): Wanted | undefined {
-    const verdicts = this.#verdicts.get(keeper);
-    if (verdicts === undefined) return undefined;
+  /**
+   * The next thing to do at a keeper: deletions, then uploads, then second looks.
+   * @returns a function that resolves with whether it succeeded
+   */
+  #job(keeper: PeerId): (() => Promise<boolean>) | undefined {
+    const verdicts = this.#verdicts.get(keeper)!;
+    const takenBack = this.#refusing.includes(keeper) ? undefined : this.#port.takenBack(keeper);
+    if (takenBack !== undefined) return () => this.#release(keeper, takenBack);
     const files = this.#files;
-    return files.find(({ name }) => !verdicts.has(name)) ?? files.find(({ name }) => verdicts.get(name) === 'unsure');
+    const file =
+      files.find(({ name }) => !verdicts.has(name)) ?? files.find(({ name }) => verdicts.get(name) === 'unsure');
+    return file && (() => this.#settle(keeper, file));
+  }
+
+  async #release(keeper: PeerId, takenBack: NonNullable<ReturnType<KeptFilesPort['takenBack']>>): Promise<boolean> {
+    for (const attachment of takenBack.attachments.filter(({ size }) => size <= KEPT_BYTES)) {
+      const refused = await this.#poke((done) =>
+        this.#port.links.release(keeper, sealedFor(keeper, attachment).shelf, done),
+      );
+      if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
+      // `not-yours`: the device that put it there does the same.
+      if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
+    }
+    takenBack.done();
+    return true;
   }
 
   /** Settles one file after the other. A keeper at which that fails waits for the next round. */
@@ -198,9 +222,9 @@ export class KeptFiles {
     this.#isBringing = true;
     const failed = new Set<PeerId>();
     for (;;) {
-      const { id } = this.#keepers.find((one) => !failed.has(one.id) && this.#next(one.id) !== undefined) ?? {};
+      const { id } = this.#keepers.find((one) => !failed.has(one.id) && this.#job(one.id) !== undefined) ?? {};
       if (id === undefined) break;
-      if (!(await this.#settle(id, this.#next(id)!))) failed.add(id);
+      if (!(await this.#job(id)!())) failed.add(id);
       this.#list();
     }
     this.#isBringing = false;
@@ -240,13 +264,11 @@ export class KeptFiles {
     const beside = this.#port.shelfAt(keeper);
     let [part, after] = state.chains[FILE_CHAIN] ?? [0, ''];
     for (; part * PART_BYTES < content.length; part += 1) {
-      if (!this.#verdicts.has(keeper)) return undefined;
+      if (!this.#verdicts.has(keeper) || !this.#files.some((one) => one.attachment.file === attachment.file))
+        return undefined;
       const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
       const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
-      const refused = await this.#within<string | undefined>('late', (done) => {
-        this.#port.links.put(keeper, put, done);
-        return () => undefined;
-      });
+      const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
       // After `closed` or `behind`, the state of the shelf tells the rest.
       if (refused !== undefined) return undefined;
@@ -282,6 +304,14 @@ export class KeptFiles {
         refused: () => done(undefined),
       }),
     );
+  }
+
+  /** @returns why the keeper refused, if it did */
+  #poke(send: (done: (refused: string | undefined) => void) => void): Promise<string | undefined> {
+    return this.#within<string | undefined>('late', (done) => {
+      send(done);
+      return () => undefined;
+    });
   }
 
   /** Asks, and takes the first answer. @param begin returns what ends the question @param late stands for no answer */

@@ -14,7 +14,7 @@ import type { LetterLimits, WaitingLetter } from './letters.ts';
 import { Shelves } from './shelves.ts';
 import type { Change, Outcome, Saved, ShelfLimits } from './shelves.ts';
 import { tipOf } from './tip.ts';
-import { CLOSE, DROP, MAX_ITEM_BYTES, MAX_LETTER_BYTES, MAX_SUMMARY_BYTES, POST, PUT, TOOK } from './wire.ts';
+import { CLOSE, DROP, MAX_ITEM_BYTES, MAX_LETTER_BYTES, MAX_SUMMARY_BYTES, POST, PUT, RELEASE, TOOK } from './wire.ts';
 import type { Kept, Letter, Post, Put, ShelfState } from './wire.ts';
 
 /** Everything that is kept for others, apart from the node's own data. */
@@ -80,7 +80,7 @@ export function keeperAgent(port: KeeperPort): Agent {
   return {
     open:
       port.mayUse === undefined
-        ? { pokes: [PUT, CLOSE, POST, TOOK], paths: ['/shelf', '/letters'] }
+        ? { pokes: [PUT, CLOSE, POST, TOOK, RELEASE], paths: ['/shelf', '/letters'] }
         : { pokes: [PUT], paths: ['/shelf'] },
     onInit: start,
     onLoad: start,
@@ -142,6 +142,11 @@ class Keeper {
       case CLOSE: {
         const given = id.safeParse(data).data;
         return given === undefined ? refuse('bad-form') : this.#done(this.#shelves.close(given));
+      }
+      case RELEASE: {
+        const given = id.safeParse(data).data;
+        const changes = given === undefined ? 'bad-form' : this.#shelves.release(bowl.src, given);
+        return typeof changes === 'string' ? refuse(changes) : this.#done({ changes, news: [] });
       }
       case DROP:
         await this.#write(this.#shelves.drop(String(data)));

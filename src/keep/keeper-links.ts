@@ -9,7 +9,7 @@ import { dataIn, encodePayload } from '../marks/payload.ts';
 import type { RemoteAgents, RemoteWatch } from '../topic/port.ts';
 import { ShelfLinks } from './shelf-links.ts';
 import type { ShelfEvents } from './shelf-links.ts';
-import { isLetter, POST, TOOK } from './wire.ts';
+import { isLetter, POST, RELEASE, TOOK } from './wire.ts';
 import type { Post } from './wire.ts';
 
 /**
@@ -140,6 +140,11 @@ export class KeeperLinks extends ShelfLinks {
 
   post(keeper: PeerId, post: Post, done: (refused: string | undefined) => void): void {
     this.peers.poke(keeper, this.topic, POST, encodePayload(post), done);
+  }
+
+  /** Deletes the shelf of a file. Keepers of release 9ff840f refuse that as `forbidden`. */
+  release(keeper: PeerId, shelf: string, done: (refused: string | undefined) => void): void {
+    this.peers.poke(keeper, this.topic, RELEASE, encodePayload(shelf), done);
   }
 
   /** Letters for this device, also those that came before. @returns ends that */

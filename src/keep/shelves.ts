@@ -217,6 +217,15 @@ export class Shelves {
     return this.#changes;
   }
 
+  /** Deletes a file for the person who put it there. Others know its shelf too, also members who were removed since. */
+  release(src: PeerId, id: string): 'not-yours' | readonly Change[] {
+    const chains = [...(this.#shelves.get(id)?.chains.values() ?? [])];
+    const isTheirs = ({ name, by }: Chain): boolean =>
+      name === FILE_CHAIN && this.#personOf(by) === this.#personOf(src);
+    if (!chains.every(isTheirs)) return 'not-yours';
+    return chains.length === 0 ? [] : this.drop(id);
+  }
+
   /** @returns the numbers of the items after that one, or of all if we never had it */
   after(id: string, name: string, number: number): readonly number[] {
     const chain = this.#shelves.get(id)?.chains.get(name);

@@ -25,6 +25,8 @@ export const PUT = 'put';
 export const CLOSE = 'close';
 export const POST = 'post';
 export const TOOK = 'took';
+/** Deletes the shelf of a file, by its id. Only for the person who put the file there. */
+export const RELEASE = 'release';
 /** Deletes a shelf. Only for our own groups. */
 export const DROP = 'drop';
 

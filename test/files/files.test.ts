@@ -86,6 +86,8 @@ test('an app hears of progress only when there is some', async () => {
     dir: root,
     group: 'progress',
     hasFiles: () => false,
+    erasures: () => ({ files: [], done: () => undefined }),
+    isTakenBack: () => false,
     opened: () => undefined,
   });
   const film = files.file({ file: LARGE, size: 5_000_000, name: 'film', type: 'video/mp4', key: 'k'.repeat(43) });
@@ -223,7 +225,10 @@ test('of two files that end at the same time, one goes if there is no room for b
   for (const size of sizes) {
     const file = await place.add(new Uint8Array(size));
     // As if it had come from Ann, and a crash had been faster than `finish`.
-    await place.begin(file, ANN, (await place.read(file, HASHES, 0, lengthOf(file, HASHES)))!);
+    const hashes = (await place.read(file, HASHES, 0, lengthOf(file, HASHES)))!;
+    await place.remove(file);
+    await place.begin(file, ANN, hashes);
+    for (const chunk of [0, 1]) await place.write(file, chunk, [new Uint8Array(lengthOf(file, chunk))]);
     whole.push(file);
   }
   const removed: (string | undefined)[] = [];

@@ -20,6 +20,10 @@ class Uploads {
   readonly absent = new Set<string>();
   readonly kept: KeptFiles;
   keepers: readonly Keeper[] = [];
+  /** The keepers do not know the poke `release`. */
+  isOld = false;
+  releases = 0;
+  #takenBack: readonly SentFile[] = [];
   readonly #sent: SentFile[] = [];
 
   constructor(maxBytes: number = SHELF_LIMITS.maxBytes) {
@@ -36,6 +40,11 @@ class Uploads {
       },
       close: (_keeper, shelf) => void shelves.close(shelf),
       read: () => () => undefined,
+      release: (_keeper, shelf, done) => {
+        this.releases += 1;
+        const changes = this.isOld ? 'forbidden' : shelves.release(ANN, shelf);
+        done(typeof changes === 'string' ? changes : undefined);
+      },
     };
     this.kept = new KeptFiles({
       links,
@@ -43,6 +52,10 @@ class Uploads {
       shelfAt: () => undefined,
       sent: () => this.#sent,
       content: (file) => Promise.resolve(this.absent.has(file) ? undefined : new Uint8Array(Number(file.slice(65)))),
+      takenBack: () =>
+        this.#takenBack.length === 0
+          ? undefined
+          : { attachments: this.#takenBack.map(({ attachment }) => attachment), done: () => (this.#takenBack = []) },
       list: (keepers) => (this.keepers = keepers),
     });
     this.kept.use([{ id: CAT, hasAll: true }]);
@@ -54,6 +67,11 @@ class Uploads {
     this.#sent.push({ attachment, atMs: this.clock.now(), isSentHere: true });
     this.kept.changed();
     return file;
+  }
+
+  takeAllBack(): void {
+    this.#takenBack = this.#sent.splice(0);
+    this.kept.changed();
   }
 
   /** For each keeper, once nothing is under way: `false`, or the names of the files that it will not keep. */
@@ -116,4 +134,17 @@ test('a file that this device lacks is not kept, until it arrives here', async (
   uploads.absent.clear();
   uploads.kept.arrived(file);
   expect(await uploads.settled()).toEqual([[]]);
+});
+
+test('a keeper that refuses to delete a file is asked once, and again when it next connects', async () => {
+  const uploads = new Uploads();
+  uploads.isOld = true;
+  uploads.send('view.jpg', 9);
+  await uploads.settled();
+  uploads.takeAllBack();
+  uploads.send('other.jpg', 8);
+  expect([await uploads.settled(), uploads.releases, uploads.shelves.count]).toEqual([[[]], 1, 2]);
+  uploads.isOld = false;
+  for (const keepers of [[], [{ id: CAT, hasAll: true }]]) uploads.kept.use(keepers);
+  expect([await uploads.settled(), uploads.releases, uploads.shelves.count]).toEqual([[[]], 2, 1]);
 });

@@ -133,3 +133,16 @@ test('small files give up their shelves for those of groups, and groups for noth
   expect(keeper.left('1.jpg', '2.jpg', 'trip', 'home')).toEqual(['2.jpg', 'trip', 'home']);
   expect([keeper.put('Ann', 'club', 9), keeper.put('Ann', '3.jpg', 9)]).toEqual([undefined, 'full']);
 });
+
+test('only the person who put a file there can delete it, and nobody can delete the shelf of a group', () => {
+  const keeper = new Filling({});
+  for (const name of ['trip', 'a.jpg']) keeper.put('Ann', name, 9);
+  const release = (by: string, shelf: string): unknown => keeper.shelves.release(by as PeerId, shelf);
+  expect([release('Mal', 'a.jpg'), release('Ann', 'trip'), release('Mal', 'b.jpg')]).toEqual([
+    'not-yours',
+    'not-yours',
+    [],
+  ]);
+  expect(release('Ann', 'a.jpg')).toContainEqual({ key: `item/a.jpg/${FILE_CHAIN}/1`, value: undefined });
+  expect(keeper.left('trip', 'a.jpg')).toEqual(['trip']);
+});

@@ -1,0 +1,18 @@
+/** A mutex for each file: adding, beginning, finishing and removing it take steps that must not interleave. */
+export class FileLocks {
+  readonly #last = new Map<string, Promise<unknown>>();
+
+  /** Runs the work after all that was asked for that file before. */
+  run<T>(file: string, work: () => Promise<T>): Promise<T> {
+    const result = (this.#last.get(file) ?? Promise.resolve()).then(work);
+    const release = (): void => void (this.#last.get(file) === over && this.#last.delete(file));
+    const over = result.then(release, release);
+    this.#last.set(file, over);
+    return result;
+  }
+
+  /** Resolves once all that was asked for until now is over. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#last.values());
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Decides which files go with a message that was taken back: those that no other message and no document names. It
+ * follows from the stored messages, so it survives a crash. A saved note for each message says that its files are gone
+ * from this device, and from which keepers. Without it, each start would delete what our user has attached again.
+ */
+import type { Attachment } from '../files/attachment.ts';
+import type { Erasure } from '../files/group-files.ts';
+import type { PeerId } from '../ids.ts';
+import { isBytes } from '../is-bytes.ts';
+import type { FileIndex, FileUse } from './file-index.ts';
+
+/** The keys of the notes begin like this, and go on with the id of the message. */
+const ERASED = 'erased/';
+/** In a note, beside the ids of keepers. */
+const HERE = 'here';
+/** Places in one note: this device, and all keepers that a group can ask. */
+const MAX_PLACES = 32;
+
+export interface TakenBackPort {
+  readonly our: PeerId;
+  /** The values of the app and of its documents. */
+  saved(prefix: string): Readonly<Record<string, unknown>>;
+  save(values: Readonly<Record<string, unknown>>): void;
+}
+
+export class TakenBackFiles {
+  readonly #index: FileIndex;
+  readonly #port: TakenBackPort;
+  /** By message: the places where its files are gone. Read at the first use. */
+  #notes: Map<string, readonly string[]> | undefined;
+  #messages: FileIndex['takenBack'] | undefined;
+
+  constructor(index: FileIndex, port: TakenBackPort) {
+    this.#index = index;
+    this.#port = port;
+  }
+
+  /** The index has changed. */
+  changed(): void {
+    this.#messages = undefined;
+  }
+
+  /** Whether the attachment was in a message that was taken back, and nothing else names its file. */
+  has({ file, key }: Attachment): boolean {
+    return this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key);
+  }
+
+  /** The files that are still to be deleted on this device. Call `done` once they are. */
+  erasures(): { readonly files: readonly Erasure[]; done(): void } {
+    const messages = this.#lacking(HERE);
+    const files = new Map<string, Erasure>();
+    for (const use of this.#lostUsesOf(messages.flatMap(([, named]) => named))) {
+      const { file, key } = use.attachment;
+      const { keys = [], isOurs = false } = files.get(file) ?? {};
+      files.set(file, { file, keys: [...keys, key], isOurs: isOurs || this.#isOurs(use) });
+    }
+    const ids = messages.map(([id]) => id);
+    return { files: [...files.values()], done: () => this.#note(ids, HERE) };
+  }
+
+  /** The next files of our user to delete at a keeper. Call `done` once they are. */
+  nextAt(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined {
+    const messages = this.#lacking(keeper);
+    if (messages.length === 0) return undefined;
+    const ours = this.#lostUsesOf(messages.flatMap(([, named]) => named)).filter((use) => this.#isOurs(use));
+    const ids = messages.map(([id]) => id);
+    return { attachments: ours.map(({ attachment }) => attachment), done: () => this.#note(ids, keeper) };
+  }
+
+  get #takenBack(): FileIndex['takenBack'] {
+    return (this.#messages ??= this.#index.takenBack);
+  }
+
+  get #noted(): Map<string, readonly string[]> {
+    return (this.#notes ??= new Map(
+      Object.entries(this.#port.saved(ERASED)).map(([key, places]) => [key.slice(ERASED.length), places as string[]]),
+    ));
+  }
+
+  /** The messages whose files may still be at that place. */
+  #lacking(place: string): readonly (readonly [id: string, files: readonly string[]])[] {
+    return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(place) !== true);
+  }
+
+  /** Also drops the notes of messages that are no longer stored. */
+  #note(ids: readonly string[], place: string): void {
+    if (ids.length === 0) return;
+    const noted = this.#noted;
+    const gone = [...noted.keys()].filter((id) => !this.#takenBack.has(id));
+    for (const id of ids) {
+      const places = [...new Set(noted.get(id)).add(place)];
+      noted.set(
+        id,
+        places.length > MAX_PLACES ? [...new Set([...places.filter((one) => one === HERE), place])] : places,
+      );
+    }
+    for (const id of gone) noted.delete(id);
+    this.#port.save(Object.fromEntries([...ids, ...gone].map((id) => [ERASED + id, noted.get(id)])));
+  }
+
+  #lostUsesOf(files: readonly string[]): readonly FileUse[] {
+    const uses = [...new Set(files)].flatMap((file) => this.#index.lostUsesOf(file));
+    if (uses.length === 0) return uses;
+    const inDocuments = filesIn(Object.values(this.#port.saved('')));
+    return uses.filter(({ attachment }) => !inDocuments.has(attachment.file.slice(0, HASH_DIGITS)));
+  }
+
+  #isOurs({ entry }: FileUse): boolean {
+    return this.#index.personOf(entry.author) === this.#index.personOf(this.#port.our);
+  }
+}
+
+const HASH_DIGITS = 64;
+const DASH = '-'.charCodeAt(0);
+
+/**
+ * The hashes of the files that saved documents may name. Yjs writes the name of a file as it is, so a search for the
+ * dash between hash and size finds them all without opening a document. What it finds in excess does no harm.
+ */
+function filesIn(values: readonly unknown[]): ReadonlySet<string> {
+  const hashes = new Set<string>();
+  for (const bytes of values.filter(isBytes))
+    for (let at = bytes.indexOf(DASH, HASH_DIGITS); at >= 0; at = bytes.indexOf(DASH, at + 1)) {
+      const before = bytes.subarray(at - HASH_DIGITS, at);
+      if (before.every(isHexDigit)) hashes.add(String.fromCharCode(...before));
+    }
+  return hashes;
+}
+
+function isHexDigit(code: number): boolean {
+  return (code >= 0x30 && code <= 0x39) || (code >= 0x61 && code <= 0x66);
+}
