@@ -244,7 +244,7 @@ export class GroupKeepers {
     const told = isNeeded ? this.#findTold() : [];
     this.isAsking = ranked.length + told.length > 0;
     const helpers = sync.neighbours.filter(
-      (peer) => isNeeded && members.isIn(peer) && [...shared].some((name) => sync.lacks(peer, name)),
+      (peer) => isNeeded && members.mayRead(peer) && [...shared].some((name) => sync.lacks(peer, name)),
     );
     const asked = [
       ...(isNeeded ? [our] : []),

@@ -70,6 +70,8 @@ const REST_MS = 5_000;
 const CONTINUED = new Uint8Array(SECRET_BYTES);
 /** The most that a payload adds to a list of bytes, and to each of its items. */
 const HEAD_BYTES = 3;
+/** The removals that go with a secret (our choice: some twenty, in three letters). */
+const MAX_REMOVALS_BYTES = 12_000;
 
 export class KeyMail {
   readonly #port: KeyMailPort;
@@ -105,7 +107,9 @@ export class KeyMail {
   writeSecrets(to?: PeerId): void {
     const { ring, members } = this.#port;
     const secrets = ring.secrets(members.secrets);
-    if (secrets.length > 0) this.#write([...new Set([...members.keyPapers, ...members.ourPapers])], secrets, to);
+    if (secrets.length === 0) return;
+    const statements = [...newestOf(members.removalPapers), ...members.keyPapers, ...members.ourPapers];
+    this.#write([...new Set(statements)], secrets, to);
   }
 
   askForSecrets(): void {
@@ -120,7 +124,7 @@ export class KeyMail {
     const last = letter.findLast(({ length }) => length > SECRET_BYTES);
     if (last === undefined || given.includes(shortHash(CONTINUED))) return;
     const writer = authorOf(last);
-    if (!members.isIn(writer)) return;
+    if (!members.mayRead(writer)) return;
     if (given.length > 0) {
       const ours = members.secrets.filter((hash) => ring.has(hash));
       if (this.#answered.secrets !== ours.join()) this.#answered = { secrets: ours.join(), devices: new Set() };
@@ -190,7 +194,8 @@ export class KeyMail {
       const shelf = hasShelf ? ring.shelf(keeper)?.id : before;
       // Nobody has asked this friend to keep for the group.
       if (one.at.includes(keeper) || shelf === undefined) return one;
-      for (const [to, bytes] of one.letters ?? []) if (members.isIn(to)) this.#port.post(keeper, { to, bytes, shelf });
+      for (const [to, bytes] of one.letters ?? [])
+        if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf });
       for (const [to, key] of this.#receivers(one.to))
         for (const part of one.parts ?? []) {
           const bytes = sealLetter(key, part);
@@ -201,11 +206,11 @@ export class KeyMail {
     if (mail.some((one, i) => one !== this.#mail[i])) this.#save(mail);
   }
 
-  /** The other devices that are in the group, with their keys for letters. */
+  /** The other devices that may get secrets, with their keys for letters. */
   #receivers(only: PeerId | undefined): readonly (readonly [PeerId, Uint8Array])[] {
     const { our, members } = this.#port;
-    return [...members.members.values()].flatMap(({ device, isIn }) => {
-      const isFor = isIn && device !== our && (only === undefined || device === only);
+    return [...members.members.keys()].flatMap((device) => {
+      const isFor = device !== our && (only === undefined || device === only) && members.mayRead(device);
       const key = isFor ? members.letterKey(device) : undefined;
       return key === undefined ? [] : [[device, key] as const];
     });
@@ -223,14 +228,32 @@ export class KeyMail {
  * @returns `undefined` if a statement fits no letter
  */
 function partsOf(statements: readonly Uint8Array[], secrets: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
-  const fits = (list: readonly Uint8Array[]): boolean =>
-    list.reduce((sum, { length }) => sum + HEAD_BYTES + length, HEAD_BYTES + LETTER_OVERHEAD_BYTES) <= MAX_LETTER_BYTES;
   const lists = [[...secrets]];
   for (const statement of statements.toReversed()) {
     if (!fits([statement, ...lists[0]!])) lists.unshift([CONTINUED]);
     lists[0]!.unshift(statement);
   }
   return lists.every(fits) ? lists.map((list) => encodePayload(list)) : undefined;
+}
+
+function fits(letter: readonly Uint8Array[]): boolean {
+  const bytes = letter.reduce((sum, { length }) => sum + HEAD_BYTES + length, HEAD_BYTES + LETTER_OVERHEAD_BYTES);
+  return bytes <= MAX_LETTER_BYTES;
+}
+
+/**
+ * The newest removals, each with the statements that it depends on. A reader of release 9ff840f would otherwise hand
+ * the new secret to a removed member.
+ */
+function newestOf(removals: Membership['removalPapers']): readonly Uint8Array[] {
+  const found = new Set<Uint8Array>();
+  let room = MAX_REMOVALS_BYTES;
+  for (const papers of removals.filter((all) => all.every((one) => fits([one, CONTINUED])))) {
+    for (const one of papers) if (!found.has(one)) room -= one.length;
+    if (room < 0) break;
+    for (const one of papers) found.add(one);
+  }
+  return [...found];
 }
 
 function hashOf(parts: readonly Uint8Array[]): string {

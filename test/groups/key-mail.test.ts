@@ -21,7 +21,8 @@ function annsMail(statementBytes: number, saved: ReadonlyMap<string, unknown> = 
     secrets: [shortHash(SECRET)],
     keyPapers: [new Uint8Array(statementBytes)],
     ourPapers: [new Uint8Array(200)],
-    isIn: (device: PeerId) => device !== CAT,
+    removalPapers: [],
+    mayRead: (device: PeerId) => device !== CAT,
     letterKey: () => letterKeyOf(SECRET),
   } as unknown as Membership;
   const seen = { posts: [] as Post[], tooLarge: 0, nowMs: 0 };

@@ -35,6 +35,16 @@ test('after a removal, a letter brings the new secret to members who were away, 
   expect(bob.people.filter(({ isIn }) => isIn).map(({ name }) => name)).toEqual(['Ann', 'Bob']);
 });
 
+test('a letter with a secret also brings the removal behind it, and no letter goes to the removed one', () => {
+  const { cat, members } = apart('Ann', 'Bob', 'Mal');
+  const [ann, bob, mal] = members as [Member, Member, Member];
+  cat.visit(ann, (core) => core.remove([mal.identity.id]));
+  cat.visit(ann);
+  expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id]);
+  bob.act((core) => core.opens(cat.letters[0]!.bytes));
+  expect(bob.people.filter(({ isIn }) => isIn).map(({ name }) => name)).toEqual(['Ann', 'Bob']);
+});
+
 test('a letter that nobody of the group wrote changes nothing', () => {
   const circle = new LaterCircle('Ann', 'Bob');
   circle.pass(20_000);
