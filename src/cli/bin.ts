@@ -3,13 +3,16 @@
 import { isMainThread } from 'node:worker_threads';
 import { main, simulateInThread } from '#command';
 
-// A reader such as `head` closes the pipe when it has enough. That is no failure.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
+// A broken pipe must not end the process, or a node would not close. Commands that go on for long listen, too.
+// A reader such as `head` closes the pipe when it has enough, which is no failure.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') process.exitCode = 1;
+});
+process.stderr.on('error', () => undefined);
 
 // The simulator's thread begins with this file, too, if all of the command is one file.
-if (isMainThread)
-  process.exitCode = await main(
-    process.argv.slice(2),
-    { input: process.stdin, output: process.stdout, errors: process.stderr },
-    simulateInThread,
-  );
+if (isMainThread) {
+  const terminal = { input: process.stdin, output: process.stdout, errors: process.stderr };
+  const code = await main(process.argv.slice(2), terminal, simulateInThread);
+  if (code !== 0) process.exitCode = code;
+}

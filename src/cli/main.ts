@@ -11,6 +11,7 @@ import { addLink } from './commands/link.ts';
 import { addMe } from './commands/me.ts';
 import { addNode } from './commands/node.ts';
 import { addPals } from './commands/pals.ts';
+import { addService } from './commands/service.ts';
 import type { Simulator } from './commands/sim.ts';
 import { addStore } from './commands/store.ts';
 import { addUp } from './commands/up.ts';
@@ -45,6 +46,8 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
   } catch (error) {
     // Commander has printed the message. It also throws after `--help`, with exit code 0.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
+    // The reader of our output has had enough.
+    if ((error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE') return EXIT.ok;
     note(terminal, `hearsay: ${explain(error)}`, 'red');
     return error instanceof HearsayError && USAGE.has(error.code) ? EXIT.usage : EXIT.failed;
   }
@@ -91,6 +94,7 @@ function program(terminal: Terminal, failed: () => void): Command {
   addPals(hearsay, terminal);
   addConfig(hearsay, terminal);
   addStore(hearsay, terminal);
+  addService(hearsay, terminal);
   return hearsay;
 }
 

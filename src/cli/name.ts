@@ -4,7 +4,8 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 
 export async function nameIn(dir: string): Promise<string> {
-  return readFile(join(dir, 'name'), 'utf8').catch(userName);
+  // An editor may have saved the file, with a byte order mark and a final newline.
+  return readFile(join(dir, 'name'), 'utf8').then((text) => text.trim() || userName(), userName);
 }
 
 /** Call it once the node has started, so that it has checked the name. */

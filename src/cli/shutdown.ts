@@ -1,4 +1,6 @@
 /** Ends a command that runs until it is interrupted. */
+import { note } from './terminal.ts';
+import type { Terminal } from './terminal.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -13,8 +15,13 @@ export class Shutdown {
   };
   #isRequested = false;
 
-  constructor() {
+  /** @param terminal if its standard output breaks, the command ends, too */
+  constructor(terminal?: Terminal) {
     for (const signal of SIGNALS) process.on(signal, this.#onSignal);
+    terminal?.output.once('error', ({ code, message }: NodeJS.ErrnoException) => {
+      note(terminal, `Stopping, because standard output is closed (${code ?? message}).`);
+      this.request();
+    });
   }
 
   get isRequested(): boolean {

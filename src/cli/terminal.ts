@@ -2,6 +2,7 @@
 import type { Readable, Writable } from 'node:stream';
 import { styleText } from 'node:util';
 import { oneLine } from '../marks/names.ts';
+import { jsonOf } from '../payload-text.ts';
 
 /** The three streams of a process. Tests bring their own. */
 export interface Terminal {
@@ -46,7 +47,7 @@ export function plainJson(value: unknown, space?: number): string {
       { length: character.length },
       (_, i) => `\\u${character.charCodeAt(i).toString(16).padStart(4, '0')}`,
     ).join('');
-  return JSON.stringify(value, undefined, space).replace(/(?!\n)\p{C}/gu, escaped);
+  return jsonOf(value, space).replace(/(?!\n)\p{C}/gu, escaped);
 }
 
 /** Replaces control characters in a peer's text, which could move the cursor or worse. */

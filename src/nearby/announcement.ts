@@ -2,6 +2,7 @@
  * What a node announces in its network: a random name, a port, and perhaps a disguise for pals and a name for people.
  * docs/protocol/groups.md has the format. Pure.
  */
+import { isPersonName } from '../marks/names.ts';
 
 /** Topics that one announcement names (our choice: they fit into one text of it). */
 export const MAX_TAGS = 16;
@@ -49,7 +50,7 @@ export function readService({ name, port, text }: Service): Announcement | undef
     port,
     disguise: field(text, /^pal=([0-9a-f]{32})$/),
     members: field(text, /^in=([0-9a-f]{128})$/)?.match(/.{8}/g) ?? undefined,
-    name: field(text, /^name=(?=.*\S)(\P{C}{1,64})$/u),
+    name: text.flatMap((item) => (item.startsWith('name=') ? item.slice('name='.length) : [])).find(isPersonName),
   };
 }
 

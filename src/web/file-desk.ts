@@ -1,7 +1,8 @@
 /** Gives a page the files of groups, and takes in those that the user sends. */
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { attachmentOf } from '../files/attachment.ts';
+import { HearsayError } from '../errors.ts';
+import { attachmentOf, MAX_FILE_BYTES } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import { serveFile } from '../files/serve-file.ts';
 import { HEADERS } from './files.ts';
@@ -33,15 +34,21 @@ export class FileDesk {
     const { name, type } = attachment;
     // What the page does not show is saved, and never opened here.
     const isShown = /^(image|audio|video)\//.test(type);
-    const saves = { 'Content-Disposition': `attachment; filename*=UTF-8''${encodeURIComponent(name)}` };
+    // RFC 8187 allows fewer characters than a URL does.
+    const encoded = encodeURIComponent(name).replace(/['()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
     await serveFile(await this.#source.file(group, attachment), request, response, {
       ...HEADERS,
-      ...(!isShown && saves),
+      'Content-Disposition': `${isShown ? 'inline' : 'attachment'}; filename*=UTF-8''${encoded}`,
     });
   }
 
   /** @param url with the group, the name and the type */
-  take(url: string, request: IncomingMessage): Promise<Attachment> {
+  async take(url: string, request: IncomingMessage): Promise<Attachment> {
+    if (Number(request.headers['content-length']) > MAX_FILE_BYTES)
+      throw new HearsayError('HEARSAY_TOO_LARGE', {
+        field: 'file',
+        message: `That file is too large. You can send up to ${MAX_FILE_BYTES / 2 ** 30} GiB.`,
+      });
     const { group = '', name = '', type = '' } = fieldsOf(url);
     return this.#source.attach(group, request, { name, type });
   }

@@ -7,12 +7,16 @@ import type { Group, Message as Said, Person as Member } from '../groups/group.t
 import { offlineText } from '../groups/offline-text.ts';
 import type { Fate, GroupView, Message } from './lines.ts';
 import type { Picture } from './picture.ts';
-import { textOf } from './text-of.ts';
+import { isEditable, textOf } from './text-of.ts';
 
 /** The latest messages of a group that a page gets. */
 const MAX_STORED = 100;
+/** The files of one message that a page gets (our choice: five times what it sends at once). */
+const MAX_FILES = 100;
 /** How often a page hears of a file that is coming, in ms. */
 const PROGRESS_MS = 250;
+
+type Content = Pick<Message, 'text' | 'files' | 'moreFiles' | 'isFixed'>;
 
 export class FollowedGroup {
   readonly #group: Group;
@@ -21,7 +25,10 @@ export class FollowedGroup {
   /** What the picture has, the oldest first. */
   #shown: readonly Said[] = [];
   readonly #orders = new Map<string, number>();
-  readonly #files = new Set<string>();
+  /** Each change of a member's status shows all messages again. That must not read 100 MiB of payloads each time. */
+  readonly #contents = new WeakMap<Said, Content>();
+  /** The subscriptions to the progress of the files that the picture's messages have. */
+  readonly #files = new Map<string, Subscription>();
 
   constructor(group: Group, picture: Picture) {
     [this.#group, this.#picture] = [group, picture];
@@ -63,6 +70,7 @@ export class FollowedGroup {
     for (const { id } of lost)
       if (first === undefined || this.#orders.get(id)! > this.#orders.get(first.id)!) this.#picture.takenBack(id);
     for (const { id } of lost) this.#orders.delete(id);
+    if (lost.length > 0) this.#forgetFiles();
   }
 
   /** Numbers messages as their group has them, though some come late: clocks differ, so a time says less. */
@@ -76,13 +84,30 @@ export class FollowedGroup {
     }
   }
 
-  #say({ id, from, data, at, kept, edited, reached = [] }: Said): void {
-    const files = attachmentsIn(data);
+  #contentOf(said: Said): Content {
+    const content = this.#contents.get(said) ?? contentOf(said.data);
+    this.#contents.set(said, content);
+    return content;
+  }
+
+  /** Stops following files whose messages have gone. */
+  #forgetFiles(): void {
+    const shown = new Set(this.#shown.flatMap((said) => this.#contentOf(said).files ?? []).map(({ file }) => file));
+    for (const [file, subscription] of this.#files) {
+      if (shown.has(file)) continue;
+      subscription.unsubscribe();
+      this.#files.delete(file);
+    }
+  }
+
+  #say(said: Said): void {
+    const { id, from, at, kept, edited, reached = [] } = said;
+    const content = this.#contentOf(said);
     const order = this.#orders.get(id) ?? this.#orders.get(this.#shown.at(-1)?.id ?? '');
     const message: Message = {
       id,
       at,
-      text: textOf('', data),
+      ...content,
       mine: from.me,
       from: from.id,
       group: this.#group.name,
@@ -90,24 +115,34 @@ export class FollowedGroup {
       fates: fatesOf(from.id, this.#group.people, reached),
       ...(order !== undefined && { order: kept ? order : order + 0.5 }),
       ...(edited === true && { edited }),
-      ...(files.length > 0 && { files }),
     };
     this.#picture.message(message);
-    for (const file of files) this.#follow(file);
+    for (const file of content.files ?? []) this.#follow(file);
   }
 
   /** How much of it is here, also if it takes another try. */
   #follow(attachment: Attachment): void {
     const { file, size } = attachment;
     if (this.#files.has(file)) return;
-    this.#files.add(file);
     const progress$ = this.#group.file(attachment).progress$.pipe(
       repeat({ delay: PROGRESS_MS }),
       takeWhile(({ loadedBytes }) => loadedBytes < size, true),
       auditTime(PROGRESS_MS),
     );
-    this.#subscription.add(progress$.subscribe((progress) => this.#picture.file({ file, ...progress })));
+    const subscription = progress$.subscribe((progress) => this.#picture.file({ file, ...progress }));
+    this.#files.set(file, subscription);
+    this.#subscription.add(subscription);
   }
+}
+
+function contentOf(data: unknown): Content {
+  const files = attachmentsIn(data);
+  return {
+    text: textOf('', data),
+    ...(files.length > 0 && { files: files.slice(0, MAX_FILES) }),
+    ...(files.length > MAX_FILES && { moreFiles: files.length - MAX_FILES }),
+    ...(!isEditable(data) && { isFixed: true }),
+  };
 }
 
 /** @param reached the people who said that they have it */

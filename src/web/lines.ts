@@ -62,7 +62,11 @@ export interface Message {
   readonly hops: number;
   readonly fates: readonly Fate[];
   readonly files?: readonly Attachment[];
+  /** How many more files it has than `files` lists. */
+  readonly moreFiles?: number;
   readonly edited?: true;
+  /** `text` is cut, or stands for data of an app, so the page cannot change the message. */
+  readonly isFixed?: true;
 }
 
 /** A message went along a link. A node only knows its own links; pretend friends tell of all. */

@@ -6,6 +6,7 @@ import { Buffer } from '#platform';
 import type { Subscription } from 'rxjs';
 import { fact, forget, refuse, save, watch } from '../agent.ts';
 import type { Agent } from '../agent.ts';
+import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import type { App } from '../node/app.ts';
@@ -77,7 +78,8 @@ export class Names {
   async call(peer: PeerId, name: string): Promise<void> {
     const { pals } = this.#node;
     const friend = pals.people().find(({ devices }) => devices.includes(peer));
-    if (friend === undefined) return;
+    if (friend === undefined)
+      throw new HearsayError('HEARSAY_REFUSED', { field: 'peer', message: 'You can only give a name to a friend.' });
     const label = LABEL + oneLine(name);
     const before = friend.lists.filter((list) => list.startsWith(LABEL) && list !== label);
     await pals.meet(peer, [label]);

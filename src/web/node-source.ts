@@ -25,6 +25,7 @@ import { peopleOf, personsOf } from './people.ts';
 import { Picture } from './picture.ts';
 import type { Frame } from './picture.ts';
 import { newTalk } from './talk.ts';
+import { isEditable } from './text-of.ts';
 
 /** How often figures and groups are read again, in ms. */
 const LOOK_MS = 2_000;
@@ -221,6 +222,11 @@ export class NodeSource implements Source {
   async #edit({ group: name, id, text }: Extract<Command, { readonly do: 'edit' }>): Promise<void> {
     const group = await this.#group(name);
     const { data } = group.history.find((one) => one.id === id) ?? {};
+    if (data !== undefined && !isEditable(data))
+      throw new HearsayError('HEARSAY_REFUSED', {
+        field: 'id',
+        message: 'The page shows only a part of this message, so it cannot change it.',
+      });
     await group.edit(id, typeof data === 'object' && data !== null ? { ...data, text } : text);
   }
 

@@ -91,6 +91,12 @@ export async function serve(
       return json(response, 413, { ok: false, code: 'HEARSAY_TOO_LARGE', message: 'That is too long.' });
     await reply(response, async () => {
       const read = command.safeParse(parsed(text));
+      const [issue] = read.error?.issues ?? [];
+      if (issue?.code === 'too_big' && issue.origin !== 'number')
+        throw new HearsayError('HEARSAY_TOO_LARGE', {
+          field: String(issue.path[0]),
+          message: `That is too much. The page takes up to ${issue.maximum} ${issue.origin === 'array' ? 'files' : 'characters'} here.`,
+        });
       if (!read.success)
         throw new HearsayError('HEARSAY_BAD_DATA', {
           field: 'command',

@@ -37,6 +37,7 @@ describe('every command', () => {
       'config',
       'store',
       'seen',
+      'service',
       'sim',
     ].map((name) => [name]),
     ...['meet', 'part', 'list'].map((name) => ['pals', name]),
@@ -94,6 +95,7 @@ describe('every command', () => {
       'config',
       'store',
       'seen',
+      'service',
       'sim',
       'help',
     ]);

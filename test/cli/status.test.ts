@@ -54,6 +54,9 @@ test('status says why a friend who left is not connected, and when the node trie
   const trip = await ann.group('trip');
   await bob.accept(await trip.invite());
   expect((await run(['status', '-d', dir])).output.filter((line) => line.startsWith('pal '))).toEqual([]);
+  expect((await run(['status', '-d', dir])).output).toEqual(
+    expect.arrayContaining([expect.stringMatching(/^link +Bob \(/), expect.stringMatching(/^group +trip: /)]),
+  );
   const failed = next(ann.events$, ({ type }) => type === 'dial-failed');
   await bob.close();
   await failed;

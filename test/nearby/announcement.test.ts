@@ -11,6 +11,7 @@ const good: Service = { name: `${id}._hearsay._tcp.local`, port: 7_700, text: []
 test.each<Announcement>([
   { id, port: 1, disguise: undefined, name: undefined },
   { id, port: 65_535, disguise: disguiseOf(ANN, id).shown, name: 'Ann & Bob 🎈' },
+  { id, port: 3, disguise: undefined, name: 'Ann \u{1F469}\u200d\u{1F4BB}' },
   { id, port: 2, disguise: undefined, name: undefined, members: Array<string>(16).fill('0123abcd') },
 ])('an announcement comes back as it was: $port', (announcement) => {
   expect(readService(serviceOf(announcement))).toEqual(announcement);

@@ -130,3 +130,25 @@ test('a group that the user leaves while the page opens another one does not com
   picture.read((line) => void (line.is === 'all' && expect(line.happenings).toEqual([])));
   expect(groups).toEqual(['trip']);
 });
+
+test('a change of the people does not read the payloads again', async () => {
+  const { group, add, ready } = follows('trip', [BOB]);
+  await ready;
+  let reads = 0;
+  const data = Object.defineProperty({}, 'large', { enumerable: true, get: () => (reads += 1) });
+  add(said('one', 1, { data }), 0);
+  const before = reads;
+  group.people$.next([{ ...BOB, status: 'typing' }]);
+  expect([before > 0, reads]).toEqual([true, before]);
+});
+
+test('a long message says that it is cut, and neither it nor data of an app can be changed', async () => {
+  const { picture, put, ready } = follows('trip', [BOB]);
+  await ready;
+  put(0, 0, said('long', 1, { data: 'a'.repeat(2_007) }), said('app', 2, { data: { n: 1 } }), said('short', 3));
+  expect([...picture.messages.values()].map(({ text, isFixed }) => [text.slice(-22), isFixed])).toEqual([
+    [' … (7 more characters)', true],
+    ['{"n":1}', true],
+    ['short', undefined],
+  ]);
+});

@@ -16,6 +16,7 @@ import { keepName, nameIn } from '../name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print, printable, styled } from '../terminal.ts';
 import type { Style, Terminal } from '../terminal.ts';
+import { encodingWarning, expectWholeLine } from '../text-file.ts';
 import { ReceivedFiles, textOf } from './files.ts';
 import { Screen } from './screen.ts';
 import { whenOf } from './when.ts';
@@ -39,6 +40,8 @@ const ACTIVE = /["$`\\]/;
 const GAP_MS: number = 60 * 60 * 1_000;
 /** How long the first line of a pipe waits for a friend to come online. The same as in `hearsay up --stdin`. */
 const FIRST_FRIEND_MS = 10_000;
+/** How long the end of a pipe waits until friends who are online have its lines (our choice). */
+const RECEIPTS_MS = 10_000;
 /** How long the command waits for its own node (our choice). */
 const PATIENCE_MS = 5_000;
 
@@ -87,6 +90,7 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
     invite: (people) => ask(dir, { do: 'let-in', group, people }) as Promise<string>,
     sendFile: (path) => ask(dir, { do: 'send-file', group, path }),
     find: (attachment) => ask(dir, { do: 'find-file', group, attachment }) as Promise<string>,
+    has: (attachment) => ask(dir, { do: 'has-file', group, attachment }) as Promise<boolean>,
   };
 }
 
@@ -99,7 +103,7 @@ class Talk {
   readonly #json: true | undefined;
   readonly #terminal: Terminal;
   readonly #files: ReceivedFiles;
-  readonly #shutdown = new Shutdown();
+  readonly #shutdown: Shutdown;
   readonly #people$ = new BehaviorSubject<readonly Person[]>([]);
   /** Lines that were sent and have not come back yet. */
   readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
@@ -107,6 +111,7 @@ class Talk {
   /** When the last message on the screen was written. */
   #lastMs = Infinity;
   #isFine = true;
+  #hasSent = false;
 
   /** @param patienceMs how long the first line of a pipe waits for a friend to come online */
   constructor(
@@ -123,6 +128,7 @@ class Talk {
     this.#dir = dir;
     this.#json = json;
     this.#terminal = terminal;
+    this.#shutdown = new Shutdown(terminal);
   }
 
   async run(): Promise<boolean> {
@@ -140,6 +146,7 @@ class Talk {
     await this.#sayInput(screen);
     await invited;
     await this.#until(this.#sent$, (sent) => sent.length === 0);
+    if (!screen.isTerminal && this.#hasSent) await this.#awaitReceipts();
     if (!screen.isTerminal && this.#patienceMs > 0 && this.#people$.value.length === 1)
       this.#note(
         `Nobody else is in "${this.#room.name}" yet, and the invite ended with this command. What you said is saved. Run it without a pipe, and stay until a friend has come.`,
@@ -150,6 +157,20 @@ class Talk {
     // An open standard input would keep the process running.
     this.#terminal.input.destroy();
     return this.#isFine;
+  }
+
+  /** Our node ends with the pipe, and friends who are online would get the rest only at its next start. */
+  async #awaitReceipts(): Promise<void> {
+    const { lacking$ } = this.#room;
+    if (lacking$ === undefined) return;
+    await this.#until(lacking$, (names) => names.length === 0, RECEIPTS_MS);
+    const names = await firstValueFrom(lacking$, { defaultValue: [] });
+    if (names.length === 0 || this.#shutdown.isRequested) return;
+    this.#isFine = false;
+    this.#note(
+      `Not confirmed by ${names.join(', ')}. What you said is saved, and goes out the next time you are here.`,
+      'yellow',
+    );
   }
 
   /** Waits, but not for ever. */
@@ -178,7 +199,8 @@ class Talk {
         ));
       if (this.#shutdown.isRequested) return;
       const [isInvite, people] = INVITE.exec(text) ?? [];
-      if (isInvite !== undefined) await this.#invite(people === undefined ? undefined : Number(people));
+      if (isInvite !== undefined)
+        await this.#invite(people === undefined ? undefined : Number(people), !screen.isTerminal);
       else if (screen.isTerminal && COMMAND.test(text)) void this.#obey(text);
       else if (text !== '') await this.#say(screen.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
       screen.prompt();
@@ -188,7 +210,11 @@ class Talk {
   async #say(text: string): Promise<void> {
     this.#sent$.next([...this.#sent$.value, text]);
     try {
+      expectWholeLine(text);
       await this.#room.send(text);
+      this.#hasSent = true;
+      const warning = encodingWarning(text);
+      if (warning !== undefined) this.#note(warning, 'yellow');
     } catch (error) {
       this.#sent$.next(this.#sent$.value.slice(0, -1));
       this.#isFine = false;
@@ -201,7 +227,8 @@ class Talk {
     const [, command, about = ''] = COMMAND.exec(text)!;
     try {
       if (command === 'file' && about !== '') await this.#sendFile(resolve(unquoted(about)));
-      else if (command === 'save') await this.#saveFiles();
+      else if (command === 'save')
+        await this.#files.save('.', (line, isTrouble) => this.#note(line, isTrouble === true ? 'yellow' : undefined));
       else
         this.#note(
           'There are only /invite, /file PATH and /save, and Ctrl-C ends the chat. To say it anyway, begin with a space.',
@@ -211,22 +238,13 @@ class Talk {
     }
   }
 
-  async #saveFiles(): Promise<void> {
-    let count = 0;
-    for await (const place of this.#files.save('.')) {
-      count += 1;
-      this.#note(`Saved ${place}`);
-    }
-    if (count === 0) this.#note('There is no new file.');
-  }
-
   async #sendFile(path: string): Promise<void> {
     const found = await stat(path).catch(() => undefined);
     if (found?.isFile() === true) return void (await this.#room.sendFile(path));
     this.#note(found === undefined ? `There is no file ${path}` : `${path} is not a file.`, 'yellow');
   }
 
-  async #invite(people = 1): Promise<void> {
+  async #invite(people = 1, isAsked = false): Promise<void> {
     try {
       const link = await this.#room.invite(people === 1 ? undefined : people);
       const [whom, often] = people === 1 ? ['a friend', 'once, '] : [`up to ${people} friends`, ''];
@@ -238,6 +256,8 @@ class Talk {
       this.#note(`${where}, they can open this in a browser instead:`);
       this.#note(page);
     } catch (error) {
+      // A script that asked for an invite has to learn that it got none.
+      this.#isFine &&= !isAsked;
       this.#note((error as Error).message, 'yellow');
     }
   }

@@ -1,20 +1,25 @@
 /** Files of a chat at a terminal: shown by name, and saved when the user wants them. */
 import { constants, copyFile } from 'node:fs/promises';
 import { join, parse } from 'node:path';
+import { from, lastValueFrom, mergeMap } from 'rxjs';
 import { attachmentsIn } from '../../files/attachment.ts';
 import type { Attachment } from '../../files/attachment.ts';
 import type { Room } from '../../node/control/room.ts';
-import { plainJson } from '../terminal.ts';
+import { payloadText } from '../../payload-text.ts';
 
 /** Files that `/save` still knows, and names that it tries for each (our choice). */
 const MAX_FILES = 100;
 const MAX_NAMES = 1_000;
+/** Files that `/save` waits for at a time. Each takes one of the control socket's 16 connections. */
+const MAX_AT_ONCE = 6;
+/** The longest name that common file systems take, less room for ` (1000)`. */
+const MAX_NAME_BYTES = 248;
 
 /** What a message says, with the names of its files. */
 export function textOf(data: unknown): string {
-  const { text } = (typeof data === 'object' && data !== null ? data : {}) as { readonly text?: unknown };
-  const said = typeof data === 'string' ? data : typeof text === 'string' ? text : plainJson(data);
-  const names = attachmentsIn(data).map(({ name }) => name);
+  const said = payloadText(data);
+  const all = attachmentsIn(data).map(({ name }) => name);
+  const names = all.length > MAX_FILES ? [...all.slice(0, MAX_FILES), `${all.length - MAX_FILES} more`] : all;
   if (names.length === 0) return said;
   return said === names.join(', ') ? `[${said}]` : `${said} [${names.join(', ')}]`;
 }
@@ -22,6 +27,8 @@ export function textOf(data: unknown): string {
 export class ReceivedFiles {
   readonly #room: Room;
   #unsaved: readonly Attachment[] = [];
+  /** Files that a `/save` is waiting for. */
+  readonly #awaited = new Set<Attachment>();
 
   constructor(room: Room) {
     this.#room = room;
@@ -35,25 +42,49 @@ export class ReceivedFiles {
   }
 
   /**
-   * Copies the new ones into a folder, and replaces nothing there. Waits for those that are still coming.
-   * @throws the first error, after all others. What failed can be saved the next time
+   * Copies the new ones into a folder, and replaces nothing there: first those that are here, then the others as they
+   * come. What failed can be saved the next time.
+   * @param tell gets a line for the user about each file
    */
-  async *save(folder: string): AsyncGenerator<string> {
+  async save(folder: string, tell: (text: string, isTrouble?: boolean) => void): Promise<void> {
     const files = this.#unsaved;
     this.#unsaved = [];
-    const errors: unknown[] = [];
-    for (const file of files)
+    if (files.length + this.#awaited.size === 0) return tell('There is no new file.');
+    const save = async (file: Attachment): Promise<void> => {
       try {
-        yield await copyTo(folder, file.name, await this.#room.find(file));
+        tell(`Saved ${await copyTo(folder, file.name, await this.#room.find(file))}`);
       } catch (error) {
         this.#unsaved = [...this.#unsaved, file];
-        errors.push(error);
+        tell(`Not saved: ${file.name}: ${(error as Error).message}`, true);
       }
-    if (errors.length > 0) throw errors[0];
+      this.#awaited.delete(file);
+    };
+    const missing: Attachment[] = [];
+    await each(files, async (file) => {
+      // A node of an earlier release does not know the question.
+      if (await this.#room.has(file).catch(() => false)) await save(file);
+      else missing.push(file);
+    });
+    for (const file of missing) this.#awaited.add(file);
+    const names = [...this.#awaited].map(({ name }) => name);
+    if (names.length > 0) tell(`Waiting for ${names.join(', ')}. That takes somebody who has it, and is here.`);
+    await each(missing, save);
   }
 }
 
-async function copyTo(folder: string, wanted: string, source: string): Promise<string> {
+async function each(files: readonly Attachment[], work: (file: Attachment) => Promise<void>): Promise<void> {
+  await lastValueFrom(from(files).pipe(mergeMap(work, MAX_AT_ONCE)), { defaultValue: undefined });
+}
+
+/** Keeps the end, which has the extension. */
+function fitted(name: string): string {
+  const characters = [...name];
+  while (Buffer.byteLength(characters.join('')) > MAX_NAME_BYTES) characters.shift();
+  return characters.join('').replace(/^[.\s]+/, '_');
+}
+
+async function copyTo(folder: string, given: string, source: string): Promise<string> {
+  const wanted = fitted(given);
   const { name, ext } = parse(wanted);
   for (let number = 1; ; number += 1) {
     const place = join(folder, number === 1 ? wanted : `${name} (${number})${ext}`);

@@ -55,7 +55,7 @@ async function join(link: string, { dir }: LinkOptions, terminal: Terminal): Pro
 }
 
 async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Terminal): Promise<void> {
-  const shutdown = new Shutdown();
+  const shutdown = new Shutdown(terminal);
   const lines = createInterface({ input: textStream(terminal.input) });
   const asks = (linking: Linkable): Promise<boolean> => {
     const answered$ = linking.open().pipe(concatMap((news) => hear(news as LinkNews, linking, lines, json, terminal)));

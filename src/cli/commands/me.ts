@@ -1,5 +1,5 @@
 /** `hearsay backup`, `restore` and `name`: what a person needs to stay the same one on another device. */
-import { readFile } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -21,6 +21,10 @@ import { idOf } from './node.ts';
 
 /** Words of a backup. */
 const WORDS = 6;
+/** Characters after which we stop waiting for them (our choice). */
+const MAX_TYPED = 1_000;
+/** Backups of all versions begin so. */
+const START = 'hearsay-backup-';
 
 export function addMe(program: Command, terminal: Terminal): void {
   program
@@ -42,15 +46,7 @@ export function addMe(program: Command, terminal: Terminal): void {
     .argument('<file>', 'the backup')
     .addOption(homeDirOption())
     .action(async (file: string, { dir }: CommonOptions) => {
-      const data = await readFile(file).catch((cause: unknown) => {
-        throw new HearsayError('HEARSAY_BAD_CONFIG', {
-          field: 'file',
-          rule: 'to be a readable file',
-          value: file,
-          cause,
-        });
-      });
-      checkBackup(data);
+      const data = await readBackup(file);
       note(terminal, 'Type the six words of this backup.');
       const backup = { data, words: await typedWords(terminal) };
       await using node = await createNode({ dir, listen: false, backup });
@@ -87,12 +83,30 @@ async function backupOf(dir: string): Promise<Backup> {
   return await node.me.backup();
 }
 
+/** Looks at the start first, so that a film that was given by mistake is not read whole. */
+async function readBackup(path: string): Promise<Uint8Array> {
+  const unreadable = (cause: unknown): never => {
+    throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'file', rule: 'to be a readable file', value: path, cause });
+  };
+  const file = await open(path).catch(unreadable);
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(START.length), 0, START.length, null).catch(unreadable);
+    const start = buffer.subarray(0, bytesRead);
+    const data = start.toString() === START ? Buffer.concat([start, await file.readFile().catch(unreadable)]) : start;
+    checkBackup(data);
+    return data;
+  } finally {
+    await file.close();
+  }
+}
+
 /** People paste them in several lines. */
 async function typedWords({ input }: Terminal): Promise<string> {
   let typed = '';
   for await (const text of createInterface({ input: textStream(input) })) {
     typed += `${text} `;
-    if ((typed.match(/\p{L}+/gu) ?? []).length >= WORDS) break;
+    // A label such as `Words:` is none of them.
+    if (typed.length > MAX_TYPED || (typed.replace(/^[^:]*:/, '').match(/\p{L}+/gu) ?? []).length >= WORDS) break;
   }
   // An open standard input would keep the process running.
   input.destroy();

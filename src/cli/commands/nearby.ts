@@ -8,6 +8,7 @@ import type { CommonOptions } from '../arguments.ts';
 import { ask } from '../client.ts';
 import { line, note, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
+import { textStream } from '../text-file.ts';
 
 const POLL_MS = 1_000;
 
@@ -20,11 +21,13 @@ export function addNearby(pals: Command, terminal: Terminal): void {
     .description('find somebody in your network who runs this command, too, and become pals')
     .addOption(homeDirOption())
     .action(async ({ dir }: CommonOptions) => {
-      const input = createInterface({ input: terminal.input });
+      const input = createInterface({ input: textStream(terminal.input) });
       try {
         await befriend(dir, terminal, input[Symbol.asyncIterator]());
       } finally {
         input.close();
+        // An open standard input would keep the process running.
+        terminal.input.destroy();
       }
     });
 }

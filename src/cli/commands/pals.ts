@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask } from '../client.ts';
+import { isMeantAsLink } from '../../node/control/place.ts';
 import type { PalRow } from '../../node/control/request-handler.ts';
 import { wordFor } from '../relation.ts';
 import { note, print, printable } from '../terminal.ts';
@@ -18,7 +19,7 @@ export function addPals(program: Command, terminal: Terminal): void {
     .argument('[lists...]', 'your own labels for the peer')
     .addOption(homeDirOption())
     .action(async (peer: string, lists: readonly string[], { dir }: CommonOptions) => {
-      if (!peer.startsWith('hearsay:')) return void (await ask(dir, { do: 'meet', peer, lists }));
+      if (!isMeantAsLink(peer)) return void (await ask(dir, { do: 'meet', peer, lists }));
       const inviter = (await ask(dir, { do: 'redeem', link: peer })) as string;
       if (lists.length > 0) await ask(dir, { do: 'meet', peer: inviter, lists });
       note(terminal, `You and ${inviter} are now pals.`);

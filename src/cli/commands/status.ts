@@ -11,6 +11,9 @@ const LONG_SECONDS = 60 * 60;
 /** After this time a pal may have gone for good (our choice: as long as its node hears that we added it). */
 const GONE_SECONDS = 30 * 24 * 60 * 60;
 
+/** Puts a peer's name, if there is one, before its id or the start of that. */
+type Caller = (peer: string, id: string) => string;
+
 export function statusLines({
   id,
   dir,
@@ -21,11 +24,13 @@ export function statusLines({
   upSeconds,
   pals,
   outlook,
+  names = {},
   kept,
   links,
   metrics,
   topics,
 }: NodeStatus): readonly string[] {
+  const called: Caller = (peer, id) => (names[peer] === undefined ? id : `${printable(names[peer])} (${id})`);
   const rows: [string, string][] = [
     ['id', id],
     ['directory', dir],
@@ -34,25 +39,30 @@ export function statusLines({
     ...(offline === undefined ? [] : [['offline', offline] as [string, string]]),
     ['process', `${pid}, up ${upSeconds} s`],
     ['peers', `${links.length} connected`],
-    ...links.map((link): [string, string] => ['link', linkText(link)]),
+    ...links.map((link): [string, string] => ['link', linkText(link, called)]),
     ['traffic', `${bytes(metrics.sentBytes)} sent, ${bytes(metrics.receivedBytes)} received`],
     ['pals', `mutuals ${pals.mutuals}, targets ${pals.targets}, leeches ${pals.leeches}`],
     ...palLines(outlook).map((text): [string, string] => ['pal', text]),
     ...(kept === undefined || kept.bytes === 0 ? [] : [['keeps', keptText(kept)] as [string, string]]),
     ['seen', `${metrics.seen} messages`],
-    ...topics.map(({ name, config }): [string, string] => {
+    ...topics.map(({ name, config, group }): [string, string] => {
+      const counts = countsText(
+        metrics.apps.find((app) => app.name === name),
+        called,
+      );
+      if (group !== undefined) return ['group', `${printable(group)}: ${counts}`];
       const settings = Object.entries(config).map(([field, value]) => `${field} ${String(value)}`);
-      return ['topic', `${name}: ${countsText(metrics.apps.find((app) => app.name === name))}; ${settings.join(', ')}`];
+      return ['topic', `${name}: ${counts}; ${settings.join(', ')}`];
     }),
   ];
   return rows.map(([name, value]) => `${name.padEnd('directory'.length)}  ${value}`);
 }
 
-function linkText({ peer, isCarried, via, address, sentBytes, receivedBytes, rttMs }: Link): string {
-  const way = isCarried ? `through ${via ?? 'a friend'}` : 'direct';
+function linkText({ peer, isCarried, via, address, sentBytes, receivedBytes, rttMs }: Link, called: Caller): string {
+  const way = isCarried ? `through ${via === undefined ? 'a friend' : called(via, via)}` : 'direct';
   const trip = rttMs === undefined ? [] : [`${rttMs.toFixed(rttMs < 10 ? 1 : 0)} ms`];
   return [
-    peer,
+    called(peer, peer),
     way,
     ...trip,
     `${bytes(sentBytes)} sent, ${bytes(receivedBytes)} received`,
@@ -65,11 +75,11 @@ export function keptText(kept: NonNullable<NodeStatus['kept']>): string {
   return `${bytes(kept.bytes)} of sealed messages for the groups of ${kept.friends} ${kept.friends === 1 ? 'friend' : 'friends'}`;
 }
 
-function countsText(app: AppMetrics | undefined): string {
+function countsText(app: AppMetrics | undefined, called: Caller): string {
   if (app === undefined) return 'not running';
   const waiting = app.peers
     .filter((peer) => peer.waiting > 0)
-    .map((peer) => `, ${peer.waiting} waiting for ${peer.peer.slice(0, 8)}`);
+    .map((peer) => `, ${peer.waiting} waiting for ${called(peer.peer, peer.peer.slice(0, 8))}`);
   return `${app.published} published, ${app.received} received, ${app.relayed} relayed${waiting.join('')}`;
 }
 

@@ -9,7 +9,7 @@ import { homeDirOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { line, plainJson } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-file.ts';
+import { expectWholeLine, textStream } from '../text-file.ts';
 
 interface SeenOptions extends CommonOptions {
   readonly topic: string;
@@ -56,5 +56,8 @@ async function* withNewlines(entries: AsyncIterable<string>): AsyncGenerator<str
 
 /** Creates the reader only when it is iterated: readline loses lines that it reads before. */
 async function* linesOf({ input }: Terminal): AsyncGenerator<string> {
-  yield* createInterface({ input: textStream(input) });
+  for await (const text of createInterface({ input: textStream(input) })) {
+    expectWholeLine(text);
+    yield text;
+  }
 }

@@ -59,6 +59,10 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
       parseNumber,
     )
     .option('--name <name>', 'what friends call you from now on (default: your user name with --web)')
+    .option(
+      '--daemon',
+      'run unattended, for friends: listen on all networks, send no test messages, log no messages, and go on if the log breaks (see `hearsay service`)',
+    )
     .option('--stdin', 'send each line of standard input, and stop when it ends')
     .option(
       '--hops <count>',
@@ -81,15 +85,8 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
       '--pass <how>',
       'whether other peers publish your messages for you, which hides their author: false, true or stem (default: false, or the saved value)',
       parsePass,
-    )
-    .option('--tls-cert <file>', 'PEM certificate: use wss://, and trust peers with the same certificate')
-    .option('--tls-key <file>', 'PEM key of the certificate')
-    .option('--tls-ca <file>', 'PEM certificate of another authority to trust')
-    .option('--origin <url...>', 'web pages that may connect, such as https://notes.example, or * for all')
-    .option('--password-file <file>', 'file with the network password; peers without it are refused')
-    .option('--admin <id...>', 'peers that may change the config of this node')
-    .option('-v, --verbose', 'log events to standard error')
-    .addOption(jsonOption());
+    );
+  addSecurity(command).option('-v, --verbose', 'log events to standard error').addOption(jsonOption());
   for (const flags of ['--connect-to <address...>', '--make-connection <address...>'])
     command.addOption(new Option(flags).hideHelp());
   for (const flags of ['--message-interval <seconds>', '--message-period <seconds>'])
@@ -98,6 +95,16 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
     const { up } = await import('../up/up.ts');
     if (!(await up(withoutAliases(parsed), terminal))) failed();
   });
+}
+
+function addSecurity(command: Command): Command {
+  return command
+    .option('--tls-cert <file>', 'PEM certificate: use wss://, and trust peers with the same certificate')
+    .option('--tls-key <file>', 'PEM key of the certificate')
+    .option('--tls-ca <file>', 'PEM certificate of another authority to trust')
+    .option('--origin <url...>', 'web pages that may connect, such as https://notes.example, or * for all')
+    .option('--password-file <file>', 'file with the network password; peers without it are refused')
+    .option('--admin <id...>', 'peers that may change the config of this node');
 }
 
 function withoutAliases({

@@ -30,6 +30,8 @@ export interface UpOptions {
   readonly dir?: string;
   readonly topic: string;
   readonly stdin?: true;
+  /** Runs unattended: no test messages, no messages in the log, and a broken log does not end it. */
+  readonly daemon?: true;
   readonly hops?: number;
   readonly hear?: GossipConfig['hear'];
   readonly tell?: GossipConfig['tell'];
@@ -55,6 +57,7 @@ const SAFE_PASSWORD_LENGTH = 12;
 export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOptions> {
   const { port, hostAlias, tlsCert, passwordFile, admin, carry } = given;
   expectNumbers(given);
+  expect(given.daemon !== true || given.dir !== undefined, '--dir', 'to be given with --daemon', given.dir);
   const scheme = tlsCert === undefined ? 'ws' : 'wss';
   const text = await readText('--password-file', passwordFile);
   const password = text === undefined ? undefined : passwordOf(text);
@@ -65,11 +68,7 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
   return {
     dir,
     ...(called !== undefined && { name: called }),
-    ...(await listenOptions(
-      hostAlias ?? (given.web === undefined && given.nearby !== true ? LOCAL : undefined),
-      scheme,
-      port,
-    )),
+    ...(await listenOptions(hostAlias ?? (isLocal(given) ? LOCAL : undefined), scheme, port)),
     bootstrap: await Promise.all(given.connect.map((address) => addressOf(address, scheme))),
     carry: carry === 'nobody' ? false : carry,
     nearby: given.nearby === true && 'pals',
@@ -78,6 +77,10 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
     ...(password !== undefined && { password }),
     ...(ws && { transports: [wsTransport(ws), rtcTransport()] }),
   };
+}
+
+function isLocal({ web, nearby, daemon }: UpOptions): boolean {
+  return web === undefined && nearby !== true && daemon !== true;
 }
 
 function expectNumbers({ period, web }: UpOptions): void {
@@ -159,11 +162,14 @@ export function configs(given: UpOptions): {
   readonly first: Partial<GossipConfig>;
   readonly chosen: Partial<GossipConfig>;
 } {
-  const { hops, hear, tell, pass, web } = given;
+  const { hops, hear, tell, pass, web, daemon } = given;
   const chosen = Object.fromEntries(
     Object.entries({ hops, hear, tell, pass }).filter(([, value]) => value !== undefined),
   );
-  const first = web === undefined ? ({ hops: FIRST_HOPS, hear: 'anybody', tell: 'anybody' } as const) : TALK.config;
+  const first =
+    web === undefined && daemon !== true
+      ? ({ hops: FIRST_HOPS, hear: 'anybody', tell: 'anybody' } as const)
+      : TALK.config;
   return { first: { ...first, ...chosen }, chosen };
 }
 

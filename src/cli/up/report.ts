@@ -8,6 +8,8 @@ import type { Terminal } from '../terminal.ts';
 const MAX_WARNINGS = 1_000;
 
 export class UpReport {
+  /** Set once the node runs. */
+  nameOf: (peer: string) => string | undefined = () => undefined;
   readonly #terminal: Terminal;
   readonly #json: true | undefined;
   /** The addresses of `--connect`, as the node writes them. */
@@ -54,6 +56,12 @@ export class UpReport {
     this.#print({ type: 'heard', text, peer, hops }, `» ${printable(text)} ${source}`);
   }
 
+  undelivered(peer: string, count: number): void {
+    this.warn(
+      `Not delivered: ${this.#called(peer)} has not acknowledged ${count} ${count === 1 ? 'message' : 'messages'}.`,
+    );
+  }
+
   warn(text: string): void {
     this.#write(() => note(this.#terminal, text, 'yellow'));
   }
@@ -63,12 +71,12 @@ export class UpReport {
       case 'link-up':
         return this.#note(
           { type: 'connected', peer: event.peer, via: event.via },
-          `+ ${short(event.peer)} connected${event.via === 'carried' ? ' through a friend' : ''}`,
+          `+ ${this.#called(event.peer)} connected${event.via === 'carried' ? ' through a friend' : ''}`,
         );
       case 'link-down':
         return this.#note(
           { type: 'disconnected', peer: event.peer, reason: event.reason },
-          `- ${short(event.peer)} disconnected (${event.reason})`,
+          `- ${this.#called(event.peer)} disconnected (${event.reason})`,
         );
       case 'addresses':
         return this.#note(
@@ -86,6 +94,8 @@ export class UpReport {
       case 'address-part-ignored':
         return this.#warnOnce(`Ignored ${event.part}: hearsay has its own peer ids.`);
       case 'no-commands':
+      case 'stopped':
+      case 'nearby-failed':
         return this.#warnOnce(event.error.message);
       case 'damaged':
         return this.#warnOnce(
@@ -96,6 +106,11 @@ export class UpReport {
       default:
         return undefined;
     }
+  }
+
+  #called(peer: string): string {
+    const name = this.nameOf(peer);
+    return name === undefined ? short(peer) : `${name} (${short(peer)})`;
   }
 
   /** On standard error, unless it is JSON. */

@@ -8,6 +8,7 @@ import { HearsayError } from '../../errors.ts';
 import type { GossipApp } from '../../node/app.ts';
 import { controlPath } from '../../node/control/place.ts';
 import type { PageAddress } from '../../node/control/port.ts';
+import { CONNECT_LIST, friendName } from '../../node/control/friend-name.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { gossiper, textOf } from '../../topics/gossiper.ts';
@@ -17,7 +18,7 @@ import { keepName } from '../name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-file.ts';
+import { encodingWarning, expectWholeLine, textStream } from '../text-file.ts';
 import { openInBrowser } from './browser.ts';
 import { logLines } from './log-lines.ts';
 import { configs, nodeOptions, passwordWarnings } from './options.ts';
@@ -27,8 +28,6 @@ import { UpReport } from './report.ts';
 
 /** The same as in p2pgossip. */
 const DEFAULT_PERIOD_S = 5;
-/** The label of the peers of `--connect`. */
-const CONNECT_LIST = 'connect';
 /**
  * How long the first line of standard input waits for a listener. Our choice: enough for a dial, a redial and a
  * handshake.
@@ -42,7 +41,7 @@ const FIRST_LISTENER_MS = 10_000;
  * @throws HearsayError as `createNode` does
  */
 export async function up(given: UpOptions, terminal: Terminal): Promise<boolean> {
-  const shutdown = new Shutdown();
+  const shutdown = new Shutdown(given.daemon === true ? undefined : terminal);
   const dir = given.dir === undefined ? await mkdtemp(join(tmpdir(), 'hearsay-')) : resolve(given.dir);
   try {
     const options = await nodeOptions(given, dir);
@@ -104,6 +103,7 @@ class UpSession {
 
   async run(): Promise<boolean> {
     const node = this.#node;
+    this.#report.nameOf = (peer) => friendName(node.pals, peer);
     node.events$.subscribe((event) => {
       this.#report.event(event);
       // Pals hear each other, whichever neighbours the topic gives them.
@@ -126,6 +126,8 @@ class UpSession {
     } finally {
       await (await page)?.close();
     }
+    // Closing waits for the acknowledgements of connected peers, and reports what is left.
+    await node.close();
     return this.#sentAll;
   }
 
@@ -137,15 +139,27 @@ class UpSession {
     );
     // The saved config applies, except for options given now.
     if (Object.keys(chosen).length > 0) await app.poke('gossip-config', chosen);
-    app.received$.subscribe((heard) => {
-      const text = textOf(heard);
-      if (text !== undefined) this.#report.heard(text, heard.src, heard.hops);
+    app.events$.subscribe(({ name, peer = '', count = 0 }) => {
+      if (name !== 'undelivered') return;
+      this.#sentAll &&= this.#given.stdin !== true;
+      this.#report.undelivered(peer, count);
     });
+    // The log of a server is no place for messages.
+    if (this.#given.daemon !== true)
+      app.received$.subscribe((heard) => {
+        const text = textOf(heard);
+        if (text !== undefined) this.#report.heard(text, heard.src, heard.hops);
+      });
     return app;
   }
 
   async #talk(app: GossipApp<TopicMarks>): Promise<void> {
-    const { stdin, web, period = stdin === true || web !== undefined ? 0 : DEFAULT_PERIOD_S } = this.#given;
+    const {
+      stdin,
+      web,
+      daemon,
+      period = stdin === true || web !== undefined || daemon === true ? 0 : DEFAULT_PERIOD_S,
+    } = this.#given;
     const talking = period > 0 ? setInterval(() => void this.#say(app, randomMessage()), period * 1_000) : undefined;
     if (stdin === true) void this.#sayInput(app).then(() => this.#shutdown.request());
     await this.#shutdown.requested;
@@ -166,8 +180,11 @@ class UpSession {
 
   async #say(app: GossipApp<TopicMarks>, text: string): Promise<void> {
     try {
+      expectWholeLine(text);
       await app.poke('say', text);
       this.#report.said(text);
+      const warning = encodingWarning(text);
+      if (warning !== undefined) this.#report.warn(warning);
     } catch (error) {
       this.#sentAll = false;
       this.#report.warn(`Not sent: ${reasonOf(error)}`);

@@ -21,3 +21,8 @@ export function controlPath(dir: string): string {
   expect(Buffer.byteLength(shortest) <= MAX_PATH_BYTES, '--dir', rule, dir);
   return shortest;
 }
+
+/** Whether an argument is meant as a link, even as a wrong one, and not as the name of a group or a peer id. */
+export function isMeantAsLink(text: string): boolean {
+  return /hearsay(:|%3a)|:\/\//i.test(text);
+}

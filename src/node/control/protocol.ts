@@ -49,8 +49,8 @@ export type ControlRequest =
   | { readonly do: 'say'; readonly group: string; readonly text: string }
   /** Sends a file of this computer, by its whole path. */
   | { readonly do: 'send-file'; readonly group: string; readonly path: string }
-  /** Where a file of the group is on this computer. Answers once all of it is there. */
-  | { readonly do: 'find-file'; readonly group: string; readonly attachment: Attachment }
+  /** Where a file of the group is on this computer, once all of it is there; or whether all of it is there now. */
+  | { readonly do: 'find-file' | 'has-file'; readonly group: string; readonly attachment: Attachment }
   /** The config, after the change if there is one. */
   | ({ readonly do: 'config-get' } & ConfigTarget)
   | ({ readonly do: 'config-set'; readonly change: Readonly<Record<string, unknown>> } & ConfigTarget);
@@ -83,7 +83,7 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
   z.strictObject({ do: z.literal('say'), group: text, text: z.string() }),
   z.strictObject({ do: z.literal('send-file'), group: text, path: z.string() }),
   z.strictObject({
-    do: z.literal('find-file'),
+    do: z.enum(['find-file', 'has-file']),
     group: text,
     attachment: z.custom<Attachment>((given) => attachmentOf(given) !== undefined),
   }),

@@ -3,14 +3,17 @@ import { pid } from 'node:process';
 import { catchError, isObservable, map, of } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../errors.ts';
+import { topicOf } from '../../groups/credentials.ts';
 import { peerId } from '../../ids.ts';
 import type { PeerId } from '../../ids.ts';
 import type { Kept } from '../../keep/wire.ts';
 import type { Link, NodeMetrics } from '../../metrics.ts';
+import { jsonOf } from '../../payload-text.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { CONFIG_PEEK } from '../../wrapper/saved/wires.ts';
 import type { App } from '../app.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
+import { friendName } from './friend-name.ts';
 import { Linking } from './linking.ts';
 import type { LinkAnswer } from './linking.ts';
 import { PeopleSearch } from './people-search.ts';
@@ -19,7 +22,7 @@ import type { ControlPort, PalOutlook } from './port.ts';
 import { controlRequest, toControlError } from './protocol.ts';
 import type { ConfigTarget, ControlReply, ControlRequest } from './protocol.ts';
 import { remoteConfig } from './remote-config.ts';
-import { enter, newsOf, sendFile } from './room.ts';
+import { enter, isHere, newsOf, sendFile } from './room.ts';
 
 export interface NodeStatus {
   readonly id: PeerId;
@@ -34,12 +37,14 @@ export interface NodeStatus {
   readonly peers: number;
   readonly pals: { readonly targets: number; readonly leeches: number; readonly mutuals: number };
   readonly outlook: readonly PalOutlook[];
+  /** The names of connected friends, by peer id. A node of an earlier release sends none. */
+  readonly names?: Readonly<Record<string, string>>;
   /** What the node keeps for groups of its user's friends. */
   readonly kept?: Kept;
   readonly links: readonly Link[];
   readonly metrics: NodeMetrics;
-  /** The config of each app that gossips. */
-  readonly topics: readonly { readonly name: string; readonly config: GossipConfig }[];
+  /** The config of each app that gossips. `group`: the user's name for it, if it is a group. */
+  readonly topics: readonly { readonly name: string; readonly config: GossipConfig; readonly group?: string }[];
 }
 
 export type Relation = 'mutual' | 'target' | 'leeche' | 'stranger';
@@ -47,6 +52,7 @@ export type Relation = 'mutual' | 'target' | 'leeche' | 'stranger';
 export interface PeerRow {
   readonly id: PeerId;
   readonly relation: Relation;
+  readonly name?: string;
 }
 
 /** A row of `pals list`: one person. */
@@ -77,13 +83,16 @@ export class RequestHandler {
     this.#startedMs = startedMs;
   }
 
-  /** @param line a request as JSON @returns the reply as JSON, or all replies */
-  async answer(line: string): Promise<string | Observable<string>> {
+  /**
+   * @param line a request as JSON
+   * @returns the reply as JSON, or all replies. Each of those becomes JSON when the client has room for it
+   */
+  async answer(line: string): Promise<string | Observable<() => string>> {
     const reply = await this.#reply(readRequest(line));
-    if (!reply.ok || !isObservable(reply.result)) return JSON.stringify(reply);
+    if (!reply.ok || !isObservable(reply.result)) return jsonOf(reply);
     return reply.result.pipe(
-      map((result) => JSON.stringify({ ok: true, result })),
-      catchError((error: unknown) => of(JSON.stringify({ ok: false, error: toControlError(error) }))),
+      map((result) => () => jsonOf({ ok: true, result })),
+      catchError((error: unknown) => of(() => jsonOf({ ok: false, error: toControlError(error) }))),
     );
   }
 
@@ -160,6 +169,8 @@ export class RequestHandler {
         return newsOf(group);
       case 'send-file':
         return sendFile(group, request.path);
+      case 'has-file':
+        return isHere(group, request.attachment);
       case 'find-file':
         return group.file(request.attachment).path();
       case 'let-in':
@@ -172,6 +183,7 @@ export class RequestHandler {
   #status(): NodeStatus {
     const { id, addresses, reach, pals, peers } = this.#node;
     const kept = this.#port.kept();
+    const groups = new Map([...this.#port.groups()].map(([group, saved]) => [topicOf(saved), { group }]));
     return {
       id,
       dir: this.#port.dir,
@@ -182,17 +194,23 @@ export class RequestHandler {
       upSeconds: Math.round((performance.now() - this.#startedMs) / 1_000),
       peers: peers.length,
       pals: { targets: pals.targets().length, leeches: pals.leeches().length, mutuals: pals.mutuals().length },
-      outlook: this.#port.outlook(),
+      outlook: this.#port.outlook().map((each) => ({ ...each, ...this.#named(each.peer) })),
+      names: Object.fromEntries(peers.flatMap((peer) => Object.values(this.#named(peer)).map((name) => [peer, name]))),
       ...(kept !== undefined && { kept }),
       links: this.#node.links(),
       metrics: this.#node.metrics(),
-      topics: [...this.#port.apps()].map(([name, app]) => ({ name, config: configOf(app) })),
+      topics: [...this.#port.apps()].map(([name, app]) => ({ name, config: configOf(app), ...groups.get(name) })),
     };
   }
 
   #peers(): readonly PeerRow[] {
     const relation = this.#relations();
-    return this.#node.peers.map((id) => ({ id, relation: relation(id) }));
+    return this.#node.peers.map((id) => ({ id, relation: relation(id), ...this.#named(id) }));
+  }
+
+  #named(peer: PeerId): { readonly name?: string } {
+    const name = friendName(this.#node.pals, peer);
+    return name === undefined ? {} : { name };
   }
 
   #pals(list: string | null): readonly PalRow[] {

@@ -2,14 +2,20 @@
  * A group as `hearsay chat` uses it: in the command's own process, or through the control socket of a node that is
  * running already.
  */
-import { concatMap, defer, map, merge, pairwise, skip } from 'rxjs';
+import { combineLatest, concatMap, defer, firstValueFrom, map, merge, pairwise, skip, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
+import { insideOf } from '../../face.ts';
 import type { Attachment } from '../../files/attachment.ts';
+import type { GroupHandle } from '../../groups/group-handle.ts';
 import type { Group, Message, Person } from '../../groups/group.ts';
+import { MAX_TELLERS } from '../../groups/receipts.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
+import { isMeantAsLink } from './place.ts';
 
 /** Stored messages that come first (our choice: a screen). */
 const LATEST = 20;
+/** A file that nobody has asked for reports no progress. One that is here does so within this time (our choice). */
+const PROGRESS_MS = 1_000;
 
 export interface Room {
   readonly name: string;
@@ -24,6 +30,13 @@ export interface Room {
   sendFile(path: string): Promise<unknown>;
   /** Where a file of the group is on this computer, once all of it is there. */
   find(attachment: Attachment): Promise<string>;
+  /** Whether {@link find} would answer without waiting for anybody. */
+  has(attachment: Attachment): Promise<boolean>;
+  /**
+   * Emits the names of those who are online and lack the user's last message. Only where the node ends with the
+   * command, and only in groups that have receipts.
+   */
+  readonly lacking$?: Observable<readonly string[]>;
 }
 
 /** `taken-back` and `changed` are about one of the latest messages. */
@@ -37,8 +50,7 @@ export type RoomNews =
  * @throws HearsayError as `node.group` and `node.accept` do
  */
 export async function enter(node: HearsayNode, place: string, as?: string): Promise<Room> {
-  // An address is meant as a link, even if it is a wrong one.
-  const isLink = /hearsay:|:\/\//.test(place);
+  const isLink = isMeantAsLink(place);
   const entered = isLink ? 'invited' : node.groups.includes(place) ? 'again' : 'new';
   const group = isLink ? await node.accept(place, as === undefined ? {} : { as }) : await node.group(place);
   return {
@@ -50,7 +62,24 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
     invite: (people) => group.invite({ people }),
     sendFile: (path) => sendFile(group, path),
     find: (attachment) => group.file(attachment).path(),
+    has: (attachment) => isHere(group, attachment),
+    lacking$: combineLatest([group.history$, group.people$]).pipe(map(() => lackingIn(group))),
   };
+}
+
+function lackingIn(group: Group): readonly string[] {
+  const { history, people } = group;
+  const hasReceipts =
+    (insideOf(group) as GroupHandle).rules > 1 && people.flatMap(({ devices }) => devices).length <= MAX_TELLERS;
+  const { reached } = history.findLast(({ from }) => from.me) ?? {};
+  if (!hasReceipts || reached === undefined) return [];
+  return people.filter(({ id, me, online }) => online && !me && !reached.includes(id)).map(({ name }) => name);
+}
+
+export async function isHere(group: Pick<Group, 'file'>, attachment: Attachment): Promise<boolean> {
+  const { progress$, size } = group.file(attachment);
+  const progress = await firstValueFrom(progress$.pipe(takeUntil(timer(PROGRESS_MS))), { defaultValue: undefined });
+  return progress?.loadedBytes === size;
 }
 
 /** Whoever cannot see the file reads its name. */

@@ -11,6 +11,7 @@ import { HearsayError } from '../../errors.ts';
 import { lazily } from '../../lazily.ts';
 import { controlPath, MAX_REQUEST_BYTES } from './place.ts';
 import type { ControlPort, ControlServer } from './port.ts';
+import type { ControlReply } from './protocol.ts';
 
 export { folderId } from './folder-id.ts';
 
@@ -18,8 +19,10 @@ export { folderId } from './folder-id.ts';
 const MAX_CONNECTIONS = 16;
 /** Our choice: client and node are on one machine. */
 const REQUEST_TIMEOUT_MS = 5_000;
-/** Our choice: the same as for a page. */
+/** Beyond this, replies wait until the client has read (our choice: the same as for a page). */
 const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
+/** Replies that may wait so (our choice: as many as a reader of a topic may leave unread). */
+const MAX_WAITING = 1_000;
 
 /**
  * Opens the control socket of a directory. The caller must hold the directory's lock, because an existing socket is
@@ -38,7 +41,7 @@ export async function openControl(dir: string, port: ControlPort): Promise<Contr
     const { RequestHandler } = await import('./request-handler.ts');
     return new RequestHandler(port, startedMs);
   });
-  const answer = async (line: string): Promise<string | Observable<string>> => {
+  const answer = async (line: string): Promise<string | Observable<() => string>> => {
     await port.started;
     return (await handler()).answer(line);
   };
@@ -76,7 +79,7 @@ async function listen(server: Server, path: string): Promise<void> {
   await chmod(path, 0o600).catch(() => undefined);
 }
 
-function serve(socket: Socket, answer: (line: string) => Promise<string | Observable<string>>): void {
+function serve(socket: Socket, answer: (line: string) => Promise<string | Observable<() => string>>): void {
   let received = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
     received = Buffer.concat([received, chunk]);
@@ -93,14 +96,33 @@ function serve(socket: Socket, answer: (line: string) => Promise<string | Observ
 }
 
 /** Writes until the client leaves, or reads too slowly. */
-function tell(socket: Socket, replies: Observable<string>): void {
+function tell(socket: Socket, replies: Observable<() => string>): void {
+  const waiting: (() => string)[] = [];
+  let isOver = false;
+  const write = (): void => {
+    while (waiting.length > 0 && socket.writableLength <= MAX_UNREAD_BYTES) socket.write(`${waiting.shift()!()}\n`);
+    if (isOver && waiting.length === 0) socket.end();
+  };
+  const end = (): void => {
+    isOver = true;
+    write();
+  };
+  socket.on('drain', write);
   const telling = replies.subscribe({
     next: (reply) => {
-      if (socket.writableLength > MAX_UNREAD_BYTES) socket.destroy();
-      else socket.write(`${reply}\n`);
+      if (isOver) return;
+      isOver = waiting.length === MAX_WAITING;
+      waiting.push(isOver ? tooSlow : reply);
+      write();
     },
-    complete: () => socket.end(),
+    complete: end,
   });
   if (socket.destroyed) telling.unsubscribe();
   else socket.once('close', () => telling.unsubscribe());
+}
+
+function tooSlow(): string {
+  const message = `The command fell more than ${MAX_WAITING} messages behind its node. Start it again.`;
+  const reply: ControlReply = { ok: false, error: { code: 'HEARSAY_OVERLOADED', field: 'command', message } };
+  return JSON.stringify(reply);
 }

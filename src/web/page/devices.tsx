@@ -5,7 +5,7 @@ import type { VNode } from 'preact';
 import type { Device, StillThere } from '../../me/me.ts';
 import type { Invitation } from '../lines.ts';
 import { QrCode } from './qr-code.tsx';
-import { ask, me } from './state.ts';
+import { ask, attempt as tryTo, me } from './state.ts';
 
 const link = signal<Invitation | undefined>(undefined);
 /** The device that the user is about to remove. */
@@ -113,7 +113,7 @@ export function Newcomer(): VNode {
   }, [newcomer?.code]);
   const answer = (isOurs: boolean) => () => {
     link.value = undefined;
-    if (newcomer !== undefined) void ask({ do: 'confirm', code: newcomer.code, isOurs }).catch(() => undefined);
+    if (newcomer !== undefined) void tryTo({ do: 'confirm', code: newcomer.code, isOurs });
   };
   return (
     <dialog ref={dialog} class="newcomer" aria-labelledby="newcomer" onCancel={answer(false)}>

@@ -9,13 +9,14 @@ import { bytes } from './words.ts';
 /** As with files that load by themselves. */
 const MAX_PICTURE_BYTES: number = 16 * 2 ** 20;
 
-export function Files({ message: { files = [], group = '' } }: { readonly message: Message }): VNode | null {
+export function Files({ message: { files = [], moreFiles, group = '' } }: { readonly message: Message }): VNode | null {
   if (files.length === 0) return null;
   return (
     <div class="files">
       {files.map((attachment) => (
         <Shown key={attachment.file} of={attachment} group={group} />
       ))}
+      {moreFiles !== undefined && <p class="quiet">And {moreFiles} more, which this page does not show.</p>}
     </div>
   );
 }
@@ -28,21 +29,32 @@ function Shown({ of, group }: { readonly of: Attachment; readonly group: string 
   const [isWanted, want] = useState(kind === 'image' && size <= MAX_PICTURE_BYTES);
   const isHere = loadedBytes === size;
   const address = useAddress(group, of, isHere || isWanted);
-  if (address !== undefined && kind === 'image')
+  // Browsers differ in the formats that they show.
+  const [hasFailed, fail] = useState(false);
+  const onError = (): void => fail(true);
+  const link = (
+    <a class="file" href={address!} download={name}>
+      {name} <span>{bytes(size)}</span>
+    </a>
+  );
+  if (address !== undefined && !hasFailed && kind === 'image')
     return (
       <a href={address} target="_blank" rel="noreferrer">
-        <img src={address} alt={name} />
+        <img src={address} alt={name} onError={onError} />
       </a>
     );
-  if (address !== undefined && kind === 'video')
-    return <video src={address} controls autoplay={!isHere} aria-label={name} />;
-  if (address !== undefined && kind === 'audio') return <audio src={address} controls aria-label={name} />;
-  if (address !== undefined)
+  if (address !== undefined && !hasFailed && (kind === 'video' || kind === 'audio'))
     return (
-      <a class="file" href={address} download={name}>
-        {name} <span>{bytes(size)}</span>
-      </a>
+      <>
+        {kind === 'video' ? (
+          <video src={address} controls autoplay={!isHere} aria-label={name} onError={onError} />
+        ) : (
+          <audio src={address} controls aria-label={name} onError={onError} />
+        )}
+        {link}
+      </>
     );
+  if (address !== undefined) return link;
   return (
     <div class="file">
       {name} <span>{stateOf(size, loadedBytes, from, isWanted)}</span>

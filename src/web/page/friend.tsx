@@ -115,7 +115,7 @@ function Restore(): VNode {
         <label for="file">The file</label>
         <input id="file" name="file" type="file" required />
         <label for="words">Its six words</label>
-        <input id="words" name="words" required autocomplete="off" />
+        <input id="words" name="words" required autocomplete="off" autocapitalize="none" spellcheck={false} />
         <button>Bring everything back</button>
       </form>
     </details>

@@ -63,7 +63,7 @@ export function Neighbourhood(): VNode {
         width={width}
         height={height}
         role="group"
-        aria-label={`You and ${crowd.length} people. The table below says the same.`}
+        aria-label={`You and ${crowd.length} ${crowd.length === 1 ? 'person' : 'people'}. The table below says the same.`}
       >
         <Waves where={where} />
         {crowd.length > most && (

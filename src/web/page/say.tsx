@@ -28,7 +28,9 @@ function clear(group: string): void {
 }
 
 /** Puts a message of ours into the line, to say it anew. */
-export function change({ id, text, group = '' }: Message): void {
+export function change({ id, text, group = '', isFixed }: Message): void {
+  if (isFixed === true)
+    return void (problem.value = 'The page shows only a part of this message, so it cannot change it.');
   drafts.value = { ...drafts.value, [group]: { text, files: [], changes: id } };
   document.getElementById('say')?.focus();
 }
@@ -88,7 +90,9 @@ export function Say(): VNode {
       change(last);
     }
     if (event.key === 'Escape' && changes !== undefined) clear(place.value);
-    if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return;
+    // Safari ends the composition before the Enter that confirms it, and marks that key only with this code.
+    const isComposing = event.isComposing || (event as { readonly keyCode: number }).keyCode === 229;
+    if (event.key !== 'Enter' || event.shiftKey || isComposing) return;
     event.preventDefault();
     void say();
   };

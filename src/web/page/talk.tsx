@@ -82,7 +82,7 @@ function Said({ message, before }: { readonly message: Message; readonly before:
       {isNewDay && <p class="day">{day(at)}</p>}
       <button aria-current={id === shown.value} onClick={choose}>
         <b class={isRun ? 'hidden' : ''}>{mine ? 'You' : speaker(message)}</b>
-        <span class="text">{text === files?.map(({ name }) => name).join(', ') ? '' : text}</span>
+        <span class="text">{text === files?.map(({ name }) => name).join(', ') ? aboutFiles(files) : text}</span>
         <time>
           {edited === true && 'changed, '}
           {time(at)}
@@ -94,6 +94,12 @@ function Said({ message, before }: { readonly message: Message; readonly before:
       <Links text={text} />
     </li>
   );
+}
+
+/** Stands in the row of a message that has files and no words. */
+function aboutFiles(files: NonNullable<Message['files']>): string {
+  const kind = files.every(({ type }) => type.startsWith('image/')) ? 'photo' : 'file';
+  return files.length === 1 ? `A ${kind}` : `${files.length} ${kind}s`;
 }
 
 /** Below the message, since that is a button. */

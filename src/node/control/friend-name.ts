@@ -1,0 +1,18 @@
+/** What the command calls a friend, in logs and in the status. */
+import type { HearsayNode } from '../hearsay-node.ts';
+
+/** A label that the page gives to a friend begins so. */
+const NAME_LABEL = /^name: /;
+
+/**
+ * The user's name for the friend, or the friend's name in a group, or else the user's labels. A keeper is in no group
+ * of its friends, so it only has the labels.
+ */
+export function friendName(pals: Pick<HearsayNode['pals'], 'people'>, peer: string): string | undefined {
+  const { name, lists = [] } = pals.people().find(({ devices }) => devices.some((device) => device === peer)) ?? {};
+  const called = lists.find((list) => NAME_LABEL.test(list))?.replace(NAME_LABEL, '');
+  return called ?? name ?? (lists.filter((list) => list !== CONNECT_LIST).join(', ') || undefined);
+}
+
+/** The label of the peers of `hearsay up --connect`. */
+export const CONNECT_LIST = 'connect';
