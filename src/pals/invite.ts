@@ -19,6 +19,7 @@ import { isAddress, isDialable, parseAddress } from '../transport/address/addres
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
 import { TOKEN_BYTES } from './messages.ts';
+import { findLink } from './pasted-link.ts';
 
 /** The same as in an address record. */
 const MAX_INVITE_ADDRESSES = 8;
@@ -29,10 +30,7 @@ export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 const PURPOSES = ['group', 'device'] as const;
 export type Purpose = (typeof PURPOSES)[number];
 const VERSION = 2;
-const LINK = /(?:^|[<#"'])hearsay:invite\?v=(\d{1,4})&i=([\w-]+)(?:$|[>"'])/;
 const SIGNATURE_BYTES = 64;
-/** Longest link, in characters. Fits eight of the longest addresses. */
-const MAX_LINK_LENGTH = 6_000;
 /** The latest time that a `Date` can hold, in ms since 1970 (ECMA-262). */
 const MAX_DATE_MS = 8.64e15;
 
@@ -101,8 +99,7 @@ function domainOf(version: number, signed: Uint8Array): Uint8Array {
 }
 
 /**
- * Reads a pasted link, also in angle brackets, behind the `#` of a page, or in quotes in the line of a command. Ignores
- * white space.
+ * Reads the first link in a pasted text, such as a mail, a chat message or the address of a page.
  * @param wanted to read a link for a device of our own. By default, it is for friends
  * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`
  */
@@ -127,11 +124,23 @@ export function parseInvite(link: string, nowMs: number, wanted?: 'device'): Inv
 
 function readSigned(link: unknown): z.infer<typeof body> {
   if (link instanceof Promise) throw bad('`link` is a promise. Did you forget `await`?');
-  const [, version, text] = LINK.exec(plain(link)) ?? [];
-  if (version === undefined || text === undefined)
-    throw bad('This is not an invite. Invites start with `hearsay:invite?`.');
-  if (Number(version) > VERSION)
+  const found = findLink(link);
+  if (found === undefined) throw bad('This is not an invite. Invites start with `hearsay:invite?`.');
+  const { version, candidates } = found;
+  if (version > VERSION)
     throw bad(`This invite has version ${version}, but this node reads version ${VERSION}. Update hearsay.`);
+  for (const text of candidates) {
+    const read = verified(version, text);
+    if (read === undefined) continue;
+    if (version > 1 && !PURPOSES.some((purpose) => purpose === read.for))
+      throw bad('This invite is for something that your version does not know. Update hearsay.');
+    return read;
+  }
+  throw bad('This invite is incomplete or was changed. Copy the whole link again.');
+}
+
+/** @returns `undefined` unless the text is exactly a signature and the body that it signs */
+function verified(version: number, text: string): z.infer<typeof body> | undefined {
   const bytes = Buffer.from(text, 'base64'); // Reads base64url, too.
   const signed = bytes.subarray(SIGNATURE_BYTES);
   const decoded = decodePayload(signed);
@@ -140,21 +149,13 @@ function readSigned(link: unknown): z.infer<typeof body> {
   const isIntact =
     read.success &&
     base64url(bytes) === text &&
-    verify(peerIdOf(read.data.inviter), domainOf(Number(version), signed), bytes.subarray(0, SIGNATURE_BYTES));
-  if (!isIntact) throw bad('This invite is incomplete or was changed. Copy the whole link again.');
-  if (Number(version) > 1 && !PURPOSES.some((purpose) => purpose === read.data.for))
-    throw bad('This invite is for something that your version does not know. Update hearsay.');
-  return read.data;
+    verify(peerIdOf(read.data.inviter), domainOf(version, signed), bytes.subarray(0, SIGNATURE_BYTES));
+  return isIntact ? read.data : undefined;
 }
 
 /** Browsers' Buffer does not write it. */
 function base64url(bytes: Buffer): string {
   return bytes.toString('base64').replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-}
-
-function plain(link: unknown): string {
-  if (typeof link !== 'string' || link.length > MAX_LINK_LENGTH) return '';
-  return link.replace(/\s+/g, '');
 }
 
 /** Never shows the link, which may still be valid. */

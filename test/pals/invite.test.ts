@@ -55,6 +55,17 @@ describe('invites', () => {
     ['the line that `hearsay chat` prints', `npx --offline hearsay chat "${link}" --dir ./bob`],
     ['what a browser opens', `http://192.0.2.1:7700/#${link}`],
     ['line breaks inside', link.replace(/.{70}/g, '$&\r\n ')],
+    ['a line break in its beginning', link.replace('invite', 'inv\nite')],
+    ['a full stop', `${link}.`],
+    ['brackets and curly quotes', `(\u201c${link}\u201d)`],
+    ['the words that the guides print', `For one friend: ${link}`],
+    ['a name below', `${link}\n\nAnn`],
+    ['the marks of a quoted reply', `> Look:\n> > ${link.replace(/.{70}/g, '$&\n> > ')}\n> See you`],
+    ['a capital letter', `H${link.slice(1)}`],
+    ['the escapes of HTML', link.replace('&', '&amp;')],
+    ['the escapes of a URL', `http://192.0.2.1:7700/#${encodeURIComponent(link)}`],
+    ['invisible characters', `\u200e${link.replace(/.{70}/g, '$&\u200b')}`],
+    ['a long mail around', `${'Dear Bob, '.repeat(1_000)}${link} ${'and so on '.repeat(1_000)}`],
   ])('an invite can be pasted with %s', (_name, text) => expect(parseInvite(text, NOW)).toEqual(parsed));
 
   test('an invite has at most eight addresses, in normal form, without peer ids, and all of them can be dialled', () => {
@@ -115,6 +126,10 @@ describe('invites', () => {
     expect(fault(() => parseInvite(link.replace('v=1', 'v=3'), NOW)).message).toContain(
       'has version 3, but this node reads version 2',
     ));
+
+  test.each([18, 22, 100])('a link that breaks off after %i characters is called incomplete', (length) =>
+    expect(fault(() => parseInvite(`See ${link.slice(0, length)} today`, NOW)).message).toContain('incomplete'),
+  );
 
   test('an error does not show the link', () =>
     expect(fault(() => parseInvite(`${link}x`, NOW)).message).not.toContain(link.slice(21, 60)));

@@ -1,0 +1,53 @@
+/**
+ * Finds an invite in text as mails and messengers hand it over: among other words, wrapped, quoted or escaped.
+ * A line break inside a link looks like the space behind it, so only the signature can tell where the link ends.
+ */
+
+/** Longest link, in characters. Fits eight of the longest addresses. */
+const MAX_LINK_LENGTH = 6_000;
+/** Longest text that is searched (our choice: a long mail). */
+const MAX_TEXT_LENGTH = 100_000;
+
+/** A line may break anywhere, also inside the beginning of a link. */
+const spaced = (text: string): string => [...text].map((character) => `[${character}]\\s*`).join('');
+const LINK = /* @__PURE__ */ new RegExp(
+  `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}([\\w\\s-]*)(&?))?`,
+  'gi',
+);
+
+export interface FoundLink {
+  /** 0 if the link breaks off before its version. */
+  readonly version: number;
+  /** The texts that may be the value of `i`, shortest first. */
+  readonly candidates: Iterable<string>;
+}
+
+/** @returns `undefined` if nothing in it begins like an invite */
+export function findLink(pasted: unknown): FoundLink | undefined {
+  if (typeof pasted !== 'string' || pasted.length > MAX_TEXT_LENGTH) return undefined;
+  const matches = [...unescaped(pasted).matchAll(LINK)];
+  if (matches.length === 0) return undefined;
+  const [, version = '0', text = '', parameter] = matches.find((match) => match[1] !== undefined) ?? [];
+  const words = text.split(/\s+/);
+  // A link with one more parameter is not a link that we can read.
+  if (parameter === '&') words.pop();
+  return { version: Number(version.replace(/\s/g, '')), candidates: joined(words) };
+}
+
+/** Takes out invisible characters and the marks of a quoted reply, and undoes the escapes of HTML and of URLs. */
+function unescaped(text: string): string {
+  return text
+    .replace(/\p{Cf}/gu, '')
+    .replace(/^[> \t]+/gm, '')
+    .replace(/%(?:3a|3f|3d|26|20)/gi, (escape) => decodeURIComponent(escape))
+    .replace(/&amp;/gi, '&');
+}
+
+function* joined(words: readonly string[]): Generator<string> {
+  let text = '';
+  for (const word of words) {
+    text += word;
+    if (text.length > MAX_LINK_LENGTH) return;
+    yield text;
+  }
+}
