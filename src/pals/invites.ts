@@ -198,6 +198,8 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
 
 /** @param more what else it may mean */
 export function refusalError(reason: string, more: typeof REFUSALS = {}): HearsayError {
-  const [code, message] = { ...REFUSALS, ...more }[reason] ?? ['HEARSAY_REFUSED', `The inviter refused: ${reason}.`];
+  // A Map, because an inviter's reason may be `constructor`.
+  const known = new Map(Object.entries({ ...REFUSALS, ...more }));
+  const [code, message] = known.get(reason) ?? ['HEARSAY_REFUSED', `The inviter refused: ${reason}.`];
   return new HearsayError(code, { field: 'link', message, value: reason });
 }

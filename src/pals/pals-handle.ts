@@ -69,6 +69,7 @@ export class PalsHandle {
   /**
    * Adds a peer, and puts it on these lists. Resolves once that is saved. The peer learns of it when the two nodes
    * connect. If your node does not know the peer's address yet, use an {@link invite} instead.
+   * Our own id changes nothing.
    * @param lists Private labels, such as `work`. They are added to those that the peer has.
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_BAD_DATA` for a label that is not 1 to 64 bytes long,
    *   `HEARSAY_OVERLOADED` past
@@ -231,11 +232,11 @@ export class PalsHandle {
 }
 
 function checkedLists(lists: readonly string[]): readonly string[] {
-  const bad = badList(lists);
+  const bad = Array.isArray(lists) ? badList(lists as readonly string[]) : lists;
   if (bad === undefined) return lists;
   throw new HearsayError('HEARSAY_BAD_DATA', {
     field: 'lists',
-    rule: `to be names of 1 to ${MAX_NAME_BYTES} bytes`,
+    rule: `to be a list of names of 1 to ${MAX_NAME_BYTES} bytes`,
     value: bad,
   });
 }

@@ -98,8 +98,7 @@ export class GossipRun {
       return input === undefined ? refuse(REJECTED) : this.#step(input, bowl);
     }
     if (command.mark === GOSSIP_CONFIG_MARK) return this.#configure(command.data, bowl);
-    if (command.mark === GOSSIP_PUBLISH_MARK)
-      return bowl.src === bowl.our ? this.#pass(command.data as Effect, bowl) : refuse('forbidden');
+    if (command.mark === GOSSIP_PUBLISH_MARK) return this.#publish(command.data as Effect, bowl);
     return this.#inner.onPoke === undefined
       ? refuse('not-open')
       : this.#pass(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
@@ -233,6 +232,12 @@ export class GossipRun {
     else if (input.type !== 'RumorHeard') [this.#since, this.#published] = [{}, []];
     const effects = this.#core.step(input, bowl.now);
     return effects.length === 0 ? NO_EFFECTS : effects.map((effect) => hostEffect(effect, bowl));
+  }
+
+  /** Unlike a handler, `app.publish` has no other work to finish, so it fails if the message would go nowhere. */
+  #publish(message: Effect, bowl: Bowl): Effects {
+    if (bowl.src !== bowl.our) return refuse('forbidden');
+    return this.config.hops === 0 ? refuse('silent, since `hops` is 0') : this.#pass(message, bowl);
   }
 
   #configure(given: unknown, bowl: Bowl): Effects {

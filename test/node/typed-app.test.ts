@@ -29,6 +29,8 @@ describe('`app.publish` and `app.configure`', () => {
     await expect(app.publish('at', {} as never)).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
     await expect(app.publish('at', { x: 1 }, 16)).rejects.toMatchObject({ code: 'HEARSAY_BAD_EFFECT' });
     await expect(app.configure({ hops: 16 })).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG' });
+    await app.configure({ hops: 0 });
+    await expect(app.publish('at', { x: 1 })).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
     await app.close();
     await expect(app.publish('at', { x: 1 })).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
   });

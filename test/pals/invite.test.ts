@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { HearsayError } from '../../src/errors.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { createInvite, parseInvite } from '../../src/pals/invite.ts';
+import { refusalError } from '../../src/pals/invites.ts';
 import { identityFromSeed } from '../../src/transport/identity.ts';
 import { DAY, NOW } from './friends.ts';
 
@@ -166,3 +167,6 @@ describe('invites', () => {
     );
   });
 });
+
+test('a refusal that names a member of every object is a refusal like any other', () =>
+  expect(refusalError('constructor')).toMatchObject({ code: 'HEARSAY_REFUSED', value: 'constructor' }));

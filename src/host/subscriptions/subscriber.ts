@@ -91,6 +91,11 @@ export class Subscriber {
     this.#end(kickReason === undefined ? 'left' : 'kicked', kickReason);
   }
 
+  /** The agent refuses it after it had accepted it: the other side gets a kick, and the agent its `onLeave`. */
+  refuseLate(reason: string): void {
+    this.#end('left', reason);
+  }
+
   /** The agent refused it, so `onLeave` is not called. */
   refuse(): void {
     this.#end('kicked');
