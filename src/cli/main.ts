@@ -89,7 +89,7 @@ function program(terminal: Terminal, failed: () => void): Command {
   addChat(hearsay, terminal, failed);
   addNode(hearsay, terminal);
   addLink(hearsay, terminal);
-  addMe(hearsay, terminal);
+  addMe(hearsay, terminal, failed);
   addInvites(hearsay, terminal);
   addPals(hearsay, terminal);
   addConfig(hearsay, terminal);

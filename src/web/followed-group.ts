@@ -3,10 +3,12 @@ import { auditTime, combineLatest, filter, map, repeat, Subscription, takeWhile 
 import type { Observer } from 'rxjs';
 import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
-import type { Group, Message as Said, Person as Member } from '../groups/group.ts';
+import type { Group, GroupEvent, Message as Said, Person as Member } from '../groups/group.ts';
 import { offlineText } from '../groups/offline-text.ts';
+import { eventText } from './group-words.ts';
 import type { Fate, GroupView, Message } from './lines.ts';
 import type { Picture } from './picture.ts';
+import { talkSince } from './talk.ts';
 import { isEditable, textOf } from './text-of.ts';
 
 /** The latest messages of a group that a page gets. */
@@ -36,24 +38,30 @@ export class FollowedGroup {
 
   /** @param view gets everything about the group but its messages */
   follow(view: Pick<Observer<GroupView>, 'next' | 'complete'>): Subscription {
-    const { name, people$, keepers$, history$, messages$, events$ } = this.#group;
+    const { people$, keepers$, history$, messages$, events$ } = this.#group;
     const views$ = combineLatest([people$, keepers$]).pipe(map(([people]) => this.#view(people)));
     this.#subscription.add(views$.subscribe(view));
     this.#subscription.add(people$.subscribe(() => this.#shown.forEach((message) => this.#say(message))));
     this.#subscription.add(history$.subscribe((history) => this.#show(history)));
     const passing$ = messages$.pipe(filter(({ kept }) => !kept));
     this.#subscription.add(passing$.subscribe((message) => this.#say(message)));
-    this.#subscription.add(
-      events$.subscribe(({ person, reason }) => this.#picture.happened(`${reason} (in ${name})`, person, true)),
-    );
+    this.#subscription.add(events$.subscribe((event) => this.#warn(event)));
     return this.#subscription;
+  }
+
+  #warn(event: GroupEvent): void {
+    const { name, people } = this.#group;
+    const text = eventText(event, people);
+    // Without a person, it stands wherever the user is.
+    if (text === undefined) this.#picture.happened(`${event.reason} (in ${name})`, event.person, true);
+    else this.#picture.happened(talkSince(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);
   }
 
   #view(people: readonly Member[]): GroupView {
     const offline = offlineText(this.#group);
     return {
       name: this.#group.name,
-      people: people.map(({ id, name, me, online }) => ({ id, name, me, online })),
+      people: people.map(({ id, name, me, online, muted }) => ({ id, name, me, online, ...(muted && { muted }) })),
       ...(offline !== undefined && { offline }),
     };
   }

@@ -6,7 +6,7 @@ import type { PeerExplanation } from '../explanation.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { FileProgress, GroupFile } from '../files/port.ts';
 import type { FileSource } from '../files/file-store.ts';
-import type { Device, Newcomer } from '../me/me.ts';
+import type { Device, Me as User, Newcomer } from '../me/me.ts';
 import type { GossipConfig } from '../wrapper/config.ts';
 
 /**
@@ -95,6 +95,7 @@ export interface GroupView {
     readonly name: string;
     readonly me: boolean;
     readonly online: boolean;
+    readonly muted?: true;
   }[];
   /** Whether the others get our messages while we are offline, in a sentence. */
   readonly offline?: string;
@@ -112,6 +113,8 @@ export interface Me {
   /** When somebody last saved a backup, in ms since 1970. */
   readonly backedUpMs?: number;
   readonly devices: readonly Device[];
+  /** The backups that still work, if there are any. */
+  readonly backups?: User['backups'];
   /** It used the link for another device, and waits for the user's word. */
   readonly newcomer?: Newcomer;
 }
@@ -171,8 +174,19 @@ export type Command =
   /** Uses a friend's link. */
   | { readonly do: 'accept'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string }
-  /** Removes somebody from a group, for good, or answers whether the user may do that. */
-  | { readonly do: 'remove' | 'may-remove'; readonly group: string; readonly peer: string }
+  /**
+   * Removes somebody from a group, for good. With `now: false`, not while members are away: it answers with their
+   * names, and with an empty list after a removal.
+   */
+  | { readonly do: 'remove'; readonly group: string; readonly peer: string; readonly now?: boolean | undefined }
+  /** Answers whether the user may remove somebody. */
+  | { readonly do: 'may-remove'; readonly group: string; readonly peer: string }
+  /** Hides somebody's messages on all of the user's devices, or shows them again. */
+  | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
+  /** Leaves a group with all of the user's devices. */
+  | { readonly do: 'leave'; readonly group: string }
+  /** Ends a backup. Answers with the groups in which it still works. */
+  | { readonly do: 'revoke'; readonly id: string }
   /** What the user wants to be called. */
   | { readonly do: 'rename'; readonly name: string }
   /** Answers with a {@link SavedBackup}. */

@@ -11,6 +11,7 @@ import type { Group } from '../groups/group.ts';
 import type { FileSource } from '../files/file-store.ts';
 import type { PeerId } from '../ids.ts';
 import type { Newcomer } from '../me/me.ts';
+import { removeMember } from '../node/control/removal.ts';
 import type { HearsayNode } from '../node/hearsay-node.ts';
 import { parseInvite } from '../pals/invite.ts';
 import type { Friend } from '../pals/pals-handle.ts';
@@ -115,13 +116,14 @@ export class NodeSource implements Source {
 
   get #me(): Me {
     const { node, name = node.name } = this.#given;
-    const { backedUpMs, devices } = node.me;
+    const { backedUpMs, devices, backups } = node.me;
     const [newcomer] = this.#newcomers;
     return {
       id: node.id,
       name,
       devices,
       ...(backedUpMs !== undefined && { backedUpMs }),
+      ...(backups.length > 0 && { backups }),
       ...(newcomer !== undefined && { newcomer }),
     };
   }
@@ -142,10 +144,6 @@ export class NodeSource implements Source {
     switch (command.do) {
       case 'say':
         return this.#say(command);
-      case 'edit':
-        return this.#edit(command);
-      case 'take-back':
-        return (await this.#group(command.group)).takeBack(command.id);
       case 'invite':
         return this.#invite(command.group, command.people);
       case 'accept':
@@ -155,14 +153,12 @@ export class NodeSource implements Source {
       case 'part':
         this.#parted = node.pals.people().find(({ id }) => id === command.peer);
         return node.pals.part(command.peer as PeerId);
-      case 'remove':
-        return (await this.#group(command.group)).remove(command.peer as PeerId);
-      case 'may-remove':
-        return this.#mayRemove(command.group, command.peer);
       case 'rename':
         await node.rename(command.name);
         await names.renamed();
         return this.lookSoon();
+      case 'revoke':
+        return node.me.revoke(command.id).finally(() => this.lookSoon());
       case 'backup':
         return this.#backup();
       case 'link':
@@ -183,6 +179,26 @@ export class NodeSource implements Source {
           field: 'practise',
           message: 'There are no pretend friends here.',
         });
+      default:
+        return this.#inGroup(command);
+    }
+  }
+
+  async #inGroup(command: Extract<Command, { readonly group: string }>): Promise<unknown> {
+    const group = await this.#group(command.group);
+    switch (command.do) {
+      case 'edit':
+        return this.#edit(command);
+      case 'take-back':
+        return group.takeBack(command.id);
+      case 'remove':
+        return removeMember(group, command.peer as PeerId, command.now ?? true);
+      case 'may-remove':
+        return this.#mayRemove(command.group, command.peer);
+      case 'mute':
+        return group.mute(command.peer as PeerId, command.on, { everywhere: true });
+      case 'leave':
+        return group.leave({ everywhere: true });
     }
   }
 

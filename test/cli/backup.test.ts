@@ -101,3 +101,16 @@ if (existsSync('/usr/bin/script')) {
     expect(await desk.ended).toEqual({ code: 0, signal: null });
   });
 }
+
+test.each(['runs', 'does not run'])('the backups of a node that %s are listed, and one is revoked', async (how) => {
+  const dir = newDir();
+  await using ann = await start(dir, 'Ann');
+  await ann.group('notes');
+  await ann.me.backup();
+  const { id } = ann.me.backups[0]!;
+  if (how !== 'runs') await ann.close();
+  expect((await run(['backup', '--list', '-d', dir])).output).toEqual([expect.stringContaining(`${id}  `)]);
+  expect(await run(['backup', '--revoke', 'none', '-d', dir])).toMatchObject({ code: 1 });
+  expect(await run(['backup', '--revoke', id, '-d', dir])).toMatchObject({ code: 0, output: [] });
+  expect(await run(['backup', '--list', '-d', dir])).toMatchObject({ code: 0, output: [] });
+});

@@ -3,7 +3,7 @@ import { defineMarks, peerId, withGossip } from '../../src/index.ts';
 import type { HearsayNode } from '../../src/index.ts';
 import type { Invitation, Me } from '../../src/web/lines.ts';
 import { NodeSource } from '../../src/web/node-source.ts';
-import { Friends } from '../groups/friends.ts';
+import { Friends, people } from '../groups/friends.ts';
 
 async function sourceOf(node: HearsayNode): Promise<NodeSource> {
   const app = await node.run('chat', withGossip({}, { marks: defineMarks({}) }));
@@ -84,4 +84,20 @@ test('the page may remove those whom its user let in, and nobody else', async ()
     return answer;
   };
   expect([await may(ann, bob.id), await may(bob, ann.id)]).toEqual([true, false]);
+});
+
+test('the page learns who is away before a removal, and mutes, leaves and revokes', async () => {
+  const [[ann, trip], [bob], [cat]] = await new Friends().group('Ann', 'Bob', 'Cat');
+  await Promise.all([bob.close(), cat.close()]);
+  await people(trip, (all) => all.filter(({ online }) => online).length === 1);
+  const source = await sourceOf(ann);
+  const remove = (now: boolean): Promise<unknown> => source.perform({ do: 'remove', group: 'trip', peer: bob.id, now });
+  expect([await remove(false), trip.people.length, await remove(true)]).toEqual([['Cat'], 3, []]);
+  await source.perform({ do: 'mute', group: 'trip', peer: cat.id, on: true });
+  expect(trip.people.filter(({ muted }) => muted).map(({ name }) => name)).toEqual(['Cat']);
+  await source.perform({ do: 'backup' });
+  expect([await source.perform({ do: 'revoke', id: ann.me.backups[0]!.id }), ann.me.backups]).toEqual([[], []]);
+  await source.perform({ do: 'leave', group: 'trip' });
+  source.close();
+  expect(ann.groups).toEqual([]);
 });

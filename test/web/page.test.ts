@@ -464,6 +464,8 @@ const inBrowser = (): void => {
     await sees(phone, '.explain', 'Only those who let Ann in can remove Ann from trip.');
     await ann.run(() => document.querySelector('.who[role=button]').focus());
     await ann.press('Enter');
+    await clicks(ann, 'Hide what Cat says here, on all your devices');
+    await clicks(ann, 'Show what Cat says again');
     await clicks(ann, 'Remove Cat from trip');
     await sees(ann, '.explain', 'Cat keeps what is there, and reads nothing new.');
     await expectAccessible(ann);

@@ -3,11 +3,12 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { BehaviorSubject, filter, firstValueFrom, merge, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
-import type { Message, Person } from '../../groups/group.ts';
+import type { GroupEvent, Message, Person } from '../../groups/group.ts';
 import { enter } from '../../node/control/room.ts';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
 import type { Room, RoomNews } from '../../node/control/room.ts';
 import { createNode } from '../../node/create-node.ts';
+import { eventText } from '../../web/group-words.ts';
 import { HOME } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask, follow, isRunning } from '../client.ts';
@@ -18,6 +19,7 @@ import { note, print, printable, styled } from '../terminal.ts';
 import type { Style, Terminal } from '../terminal.ts';
 import { encodingWarning, expectWholeLine } from '../text-file.ts';
 import { ReceivedFiles, textOf } from './files.ts';
+import { MemberCommands } from './members.ts';
 import { Screen } from './screen.ts';
 import { whenOf } from './when.ts';
 
@@ -88,6 +90,7 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
     news$: follow(dir, { do: 'listen', group }) as Observable<RoomNews>,
     send: (text) => ask(dir, { do: 'say', group, text }),
     invite: (people) => ask(dir, { do: 'let-in', group, people }) as Promise<string>,
+    change: (change) => ask(dir, { do: 'change-group', group, change }) as Promise<readonly string[]>,
     sendFile: (path) => ask(dir, { do: 'send-file', group, path }),
     find: (attachment) => ask(dir, { do: 'find-file', group, attachment }) as Promise<string>,
     has: (attachment) => ask(dir, { do: 'has-file', group, attachment }) as Promise<boolean>,
@@ -103,6 +106,7 @@ class Talk {
   readonly #json: true | undefined;
   readonly #terminal: Terminal;
   readonly #files: ReceivedFiles;
+  readonly #members: MemberCommands;
   readonly #shutdown: Shutdown;
   readonly #people$ = new BehaviorSubject<readonly Person[]>([]);
   /** Lines that were sent and have not come back yet. */
@@ -124,6 +128,7 @@ class Talk {
     this.#room = room;
     this.#addresses = addresses;
     this.#files = new ReceivedFiles(room);
+    this.#members = new MemberCommands(room);
     this.#patienceMs = patienceMs;
     this.#dir = dir;
     this.#json = json;
@@ -208,6 +213,7 @@ class Talk {
   }
 
   async #say(text: string): Promise<void> {
+    this.#members.forgetQuestion();
     this.#sent$.next([...this.#sent$.value, text]);
     try {
       expectWholeLine(text);
@@ -224,15 +230,18 @@ class Talk {
 
   /** Somebody may go on typing, since a file can take long. */
   async #obey(text: string): Promise<void> {
-    const [, command, about = ''] = COMMAND.exec(text)!;
+    const [, command = '', about = ''] = COMMAND.exec(text)!;
     try {
-      if (command === 'file' && about !== '') await this.#sendFile(resolve(unquoted(about)));
+      const answer = await this.#members.obey(command, about, this.#people$.value);
+      if (answer !== undefined) this.#note(answer);
+      else if (command === 'file' && about !== '') await this.#sendFile(resolve(unquoted(about)));
       else if (command === 'save')
         await this.#files.save('.', (line, isTrouble) => this.#note(line, isTrouble === true ? 'yellow' : undefined));
       else
         this.#note(
-          'There are only /invite, /file PATH and /save, and Ctrl-C ends the chat. To say it anyway, begin with a space.',
+          'There are only /invite, /file PATH, /save, /mute NAME, /unmute NAME, /remove NAME and /leave, and Ctrl-C ends the chat. To say it anyway, begin with a space.',
         );
+      if (command === 'leave' && this.#members.isLeaving) this.#shutdown.request();
     } catch (error) {
       this.#note((error as Error).message, 'yellow');
     }
@@ -264,6 +273,7 @@ class Talk {
 
   #hear(news: RoomNews): void {
     if (news.type === 'people') return this.#notice(news.people);
+    if (news.type === 'event') return this.#warn(news.event);
     const { from, data } = news;
     if (news.type !== 'message') return this.#correct(news);
     const [sent, ...others] = this.#sent$.value;
@@ -275,6 +285,13 @@ class Talk {
     if (!isSent || this.#screen?.isTerminal !== true)
       this.#print(news, `${styled(this.#terminal.output, 'bold', printable(from.name))}: ${printable(textOf(data))}`);
     if (hasFiles && this.#screen?.isTerminal === true) this.#note('Type /save to get it into this folder.');
+  }
+
+  #warn(event: GroupEvent): void {
+    // These two also mean that something is missing here.
+    const isLoss = event.name === 'not-saved' || event.name === 'stopped';
+    const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
+    if (text !== undefined && !this.#members.isLeaving) this.#note(text, 'yellow');
   }
 
   /** What stands on the screen stays there. */
@@ -305,6 +322,7 @@ class Talk {
 
   /** The node has ended. */
   #fail({ message }: Error): void {
+    if (this.#members.isLeaving) return;
     this.#isFine = false;
     this.#note(message, 'yellow');
     this.#shutdown.request();

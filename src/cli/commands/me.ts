@@ -3,18 +3,22 @@ import { open } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { HearsayError } from '../../errors.ts';
+import { expect, HearsayError } from '../../errors.ts';
 import { checkBackup } from '../../me/backup-file.ts';
 import type { Backup } from '../../me/backup.ts';
+import type { Me } from '../../me/me.ts';
+import type { ControlRequest } from '../../node/control/protocol.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { expectPersonName } from '../../node/options.ts';
+import { stillThereText } from '../../web/group-words.ts';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
+import { whenOf } from '../chat/when.ts';
 import { ask, isRunning, startOf } from '../client.ts';
 import { keepName, nameIn } from '../name.ts';
 import { writeNewFile } from '../new-file.ts';
-import { line, note, print } from '../terminal.ts';
+import { line, note, print, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 import { textStream } from '../text-file.ts';
 import { idOf } from './node.ts';
@@ -26,15 +30,26 @@ const MAX_TYPED = 1_000;
 /** Backups of all versions begin so. */
 const START = 'hearsay-backup-';
 
-export function addMe(program: Command, terminal: Terminal): void {
+interface BackupOptions extends CommonOptions {
+  readonly list?: true;
+  readonly revoke?: string;
+}
+
+export function addMe(program: Command, terminal: Terminal, failed: () => void): void {
   program
     .command('backup')
     .description('save your groups, messages and friends in a file, and print the six words that open it')
     .argument('[file]', 'its name (default: hearsay- and the date)')
+    .option('--list', 'list the backups that still work, instead of making one')
+    .option('--revoke <id>', 'end the backup with this id, so that it gets nothing new')
     .addOption(homeDirOption())
     .addOption(jsonOption())
-    .action(async (path: string | undefined, { dir, json }: CommonOptions) => {
+    .action(async (path: string | undefined, { dir, json, list, revoke }: BackupOptions) => {
+      const jobs = [path, list, revoke].filter((each) => each !== undefined);
+      expect(jobs.length <= 1, 'backup', 'to get only one of a file, --list and --revoke', jobs);
       await idOf(dir);
+      if (list === true) return listBackups(dir, json, terminal);
+      if (revoke !== undefined) return (await revokeBackup(dir, revoke, json, terminal)) ? undefined : failed();
       const file = resolve(path ?? `hearsay-${new Date().toISOString().slice(0, 10)}.backup`);
       const { words } = await writeNewFile(file, () => backupOf(dir));
       note(terminal, `Saved in ${file}. These words open it. Write them down, and keep them apart from the file:`);
@@ -71,6 +86,32 @@ export function addMe(program: Command, terminal: Terminal): void {
 /** Says what a new device has, and how to go on. */
 export function whatIsHere({ name, groups, pals }: HearsayNode, dir: string): string {
   return `You are ${name} here, too, with ${count(groups.length, 'group')} and ${count(pals.people().length, 'friend')}. Run \`${startOf(dir)}\` to go on.`;
+}
+
+async function listBackups(dir: string, json: true | undefined, terminal: Terminal): Promise<void> {
+  const backups = await askMe(dir, { do: 'backups' }, (me) => me.backups);
+  if (backups.length === 0) note(terminal, 'You have no backup that works.');
+  for (const backup of backups) {
+    const { id, atMs, device = 'another device' } = backup;
+    const when = atMs === undefined ? 'at an unknown time' : whenOf(atMs, Date.now());
+    print(terminal, json, backup, [`${id}  ${when}, on ${printable(device)}`]);
+  }
+}
+
+/** @returns whether it has ended in all groups */
+async function revokeBackup(dir: string, id: string, json: true | undefined, terminal: Terminal): Promise<boolean> {
+  const still = await askMe(dir, { do: 'backups', revoke: id }, (me) => me.revoke(id));
+  for (const one of still) print(terminal, json, one, [printable(stillThereText('That backup', one))]);
+  if (still.length === 0) note(terminal, 'That backup gets nothing new from friends who have heard of this.');
+  if (!(await isRunning(dir))) note(terminal, `They hear of it from your node. Run \`${startOf(dir)}\` now.`, 'yellow');
+  return still.length === 0;
+}
+
+/** Asks the node that runs there, or one that starts for this. */
+async function askMe<T>(dir: string, request: ControlRequest, own: (me: Me) => T | Promise<T>): Promise<T> {
+  if (await isRunning(dir)) return (await ask(dir, request)) as T;
+  await using node = await createNode({ dir, listen: false, name: await nameIn(dir) });
+  return await own(node.me);
 }
 
 /** Of the node that runs there, or of one that starts for this. */

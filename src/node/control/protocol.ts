@@ -9,6 +9,7 @@ import type { ErrorCode } from '../../errors.ts';
 import { attachmentOf } from '../../files/attachment.ts';
 import type { Attachment } from '../../files/attachment.ts';
 import type { LinkAnswer } from './linking.ts';
+import type { RoomChange } from './room.ts';
 
 /** A peer id, a topic or a label. The node checks the rest. */
 const text = z.string().max(512);
@@ -47,6 +48,10 @@ export type ControlRequest =
   | { readonly do: 'let-in'; readonly group: string; readonly people?: number | undefined }
   /** Answers once the message is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
+  /** After `remove`: the names of the members who are away, if that prevented it. Otherwise an empty list. */
+  | { readonly do: 'change-group'; readonly group: string; readonly change: RoomChange }
+  /** Without `revoke`: all `SavedBackup`s. With it: each `StillThere`. */
+  | { readonly do: 'backups'; readonly revoke?: string | undefined }
   /** Sends a file of this computer, by its whole path. */
   | { readonly do: 'send-file'; readonly group: string; readonly path: string }
   /** Where a file of the group is on this computer, once all of it is there; or whether all of it is there now. */
@@ -81,6 +86,15 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
   z.strictObject({ do: z.literal('listen'), group: text }),
   z.strictObject({ do: z.literal('let-in'), group: text, people }),
   z.strictObject({ do: z.literal('say'), group: text, text: z.string() }),
+  z.strictObject({
+    do: z.literal('change-group'),
+    group: text,
+    change: z.union([
+      z.strictObject({ type: z.enum(['mute', 'unmute', 'remove', 'remove-now']), person: text }),
+      z.strictObject({ type: z.literal('leave') }),
+    ]),
+  }),
+  z.strictObject({ do: z.literal('backups'), revoke: text.optional() }),
   z.strictObject({ do: z.literal('send-file'), group: text, path: z.string() }),
   z.strictObject({
     do: z.enum(['find-file', 'has-file']),

@@ -22,7 +22,7 @@ import type { ControlPort, PalOutlook } from './port.ts';
 import { controlRequest, toControlError } from './protocol.ts';
 import type { ConfigTarget, ControlReply, ControlRequest } from './protocol.ts';
 import { remoteConfig } from './remote-config.ts';
-import { enter, isHere, newsOf, sendFile } from './room.ts';
+import { changeGroup, enter, isHere, newsOf, sendFile } from './room.ts';
 
 export interface NodeStatus {
   readonly id: PeerId;
@@ -125,6 +125,8 @@ export class RequestHandler {
         const { data, words } = await this.#node.me.backup();
         return { data: Buffer.from(data).toString('base64'), words };
       }
+      case 'backups':
+        return this.#backups(request.revoke);
       case 'rename':
         return this.#node.rename(request.name);
       case 'link':
@@ -149,13 +151,14 @@ export class RequestHandler {
         const { name, me, entered } = await enter(this.#node, request.place, request.as ?? undefined);
         return { name, me, entered };
       }
-      case 'config-get':
-        return this.#config(request);
-      case 'config-set':
-        return this.#config(request, request.change);
       default:
-        return this.#inGroup(request);
+        if ('group' in request) return this.#inGroup(request);
+        return this.#config(request, request.do === 'config-set' ? request.change : undefined);
     }
+  }
+
+  #backups(revoke: string | undefined): unknown {
+    return revoke === undefined ? this.#node.me.backups : this.#node.me.revoke(revoke);
   }
 
   #link(answer: LinkAnswer | undefined): unknown {
@@ -163,12 +166,15 @@ export class RequestHandler {
   }
 
   async #inGroup(request: Extract<ControlRequest, { readonly group: string }>): Promise<unknown> {
-    const group = await this.#node.group(request.group);
+    // A chat that is still open must not make anew a group that the user has left.
+    const group = await this.#node.group(request.group, { create: false });
     switch (request.do) {
       case 'listen':
         return newsOf(group);
       case 'send-file':
         return sendFile(group, request.path);
+      case 'change-group':
+        return changeGroup(group, request.change);
       case 'has-file':
         return isHere(group, request.attachment);
       case 'find-file':

@@ -7,10 +7,12 @@ import type { Observable } from 'rxjs';
 import { insideOf } from '../../face.ts';
 import type { Attachment } from '../../files/attachment.ts';
 import type { GroupHandle } from '../../groups/group-handle.ts';
-import type { Group, Message, Person } from '../../groups/group.ts';
+import type { Group, GroupEvent, Message, Person } from '../../groups/group.ts';
 import { MAX_TELLERS } from '../../groups/receipts.ts';
+import { peerId } from '../../ids.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { isMeantAsLink } from './place.ts';
+import { removeMember } from './removal.ts';
 
 /** Stored messages that come first (our choice: a screen). */
 const LATEST = 20;
@@ -27,6 +29,8 @@ export interface Room {
   readonly news$: Observable<RoomNews>;
   send(text: string): Promise<unknown>;
   invite(people?: number): Promise<string>;
+  /** See {@link changeGroup}. */
+  change(change: RoomChange): Promise<readonly string[]>;
   sendFile(path: string): Promise<unknown>;
   /** Where a file of the group is on this computer, once all of it is there. */
   find(attachment: Attachment): Promise<string>;
@@ -39,9 +43,14 @@ export interface Room {
   readonly lacking$?: Observable<readonly string[]>;
 }
 
+/** Muting and leaving hold for all of the user's devices. `remove` refuses while members are away. */
+export type RoomChange =
+  { readonly type: 'mute' | 'unmute' | 'remove' | 'remove-now'; readonly person: string } | { readonly type: 'leave' };
+
 /** `taken-back` and `changed` are about one of the latest messages. */
 export type RoomNews =
   | { readonly type: 'people'; readonly people: readonly Person[] }
+  | { readonly type: 'event'; readonly event: GroupEvent }
   | ({ readonly type: 'message' | 'changed' | 'taken-back' } & Message);
 
 /**
@@ -60,11 +69,21 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
     news$: defer(() => newsOf(group)),
     send: (text) => group.send(text),
     invite: (people) => group.invite({ people }),
+    change: (change) => changeGroup(group, change),
     sendFile: (path) => sendFile(group, path),
     find: (attachment) => group.file(attachment).path(),
     has: (attachment) => isHere(group, attachment),
     lacking$: combineLatest([group.history$, group.people$]).pipe(map(() => lackingIn(group))),
   };
+}
+
+/** @returns the names of the members who are away, if that prevented a removal. Empty: it is done */
+export async function changeGroup(group: Group, change: RoomChange): Promise<readonly string[]> {
+  if (change.type === 'leave') await group.leave({ everywhere: true });
+  else if (change.type === 'mute' || change.type === 'unmute')
+    await group.mute(peerId(change.person), change.type === 'mute', { everywhere: true });
+  else return removeMember(group, peerId(change.person), change.type === 'remove-now');
+  return [];
 }
 
 function lackingIn(group: Group): readonly string[] {
@@ -93,7 +112,8 @@ export function newsOf({
   messages$,
   history,
   history$,
-}: Pick<Group, 'people$' | 'messages$' | 'history' | 'history$'>): Observable<RoomNews> {
+  events$,
+}: Pick<Group, 'events$' | 'people$' | 'messages$' | 'history' | 'history$'>): Observable<RoomNews> {
   const listed = people$.pipe(map((people): RoomNews => ({ type: 'people', people })));
   const said = messages$.pipe(
     skip(Math.max(0, history.length - LATEST)),
@@ -103,7 +123,7 @@ export function newsOf({
     pairwise(),
     concatMap(([before, now]) => changesIn(before.slice(-LATEST), now)),
   );
-  return merge(said, listed, changed);
+  return merge(said, listed, changed, events$.pipe(map((event): RoomNews => ({ type: 'event', event }))));
 }
 
 function changesIn(latest: readonly Message[], history: readonly Message[]): readonly RoomNews[] {

@@ -1,10 +1,11 @@
 /** Somebody's details, and first of all: did they hear the message? */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
+import { unheardText } from '../group-words.ts';
 import type { Person } from '../lines.ts';
 import { talkSince } from '../talk.ts';
 import { reasonOf } from './reasons.ts';
-import { all, ask, attempt, beyond, groups, isUp, look, message, nameOf, place } from './state.ts';
+import { all, ask, attempt, beyond, groups, isUp, look, message, nameOf, place, problem } from './state.ts';
 import { remove } from './undo.tsx';
 import { WhyNot } from './why-not.tsx';
 import { heat, times } from './words.ts';
@@ -77,14 +78,31 @@ export function AboutPerson({ of }: { readonly of: Person }): VNode {
       ) : (
         <button onClick={() => void attempt({ do: 'meet', peer: id })}>Let {name} hear you</button>
       )}
+      <Mute of={of} />
       <Membership key={`${place.value} ${id}`} of={of} />
     </section>
+  );
+}
+
+function Mute({ of: { devices, name } }: { readonly of: Person }): VNode | null {
+  const group = groups.value.find((one) => one.name === place.value);
+  const member = group?.people.find(({ id }) => devices.includes(id));
+  if (group === undefined || member === undefined) return null;
+  const on = member.muted !== true;
+  return (
+    <p>
+      <button class="text" onClick={() => void attempt({ do: 'mute', group: group.name, peer: member.id, on })}>
+        {on ? `Hide what ${name} says here, on all your devices` : `Show what ${name} says again`}
+      </button>
+    </p>
   );
 }
 
 /** Being friends and being in a group are two things. Asks first, since there is no way back without an invite. */
 function Membership({ of: { devices, name } }: { readonly of: Person }): VNode | null {
   const [isSure, beSure] = useState(false);
+  const [unheard, warn] = useState<readonly string[]>([]);
+  const [isBusy, beBusy] = useState(false);
   const [isAllowed, allow] = useState<unknown>();
   const group = groups.value.find((one) => one.name === place.value);
   const member = group?.people.find(({ id }) => devices.includes(id));
@@ -108,17 +126,31 @@ function Membership({ of: { devices, name } }: { readonly of: Person }): VNode |
         </button>
       </p>
     );
+  const isWarned = unheard.length > 0;
+  const removeMember = async (): Promise<void> => {
+    beBusy(true);
+    try {
+      const away = (await ask({ do: 'remove', group: group.name, peer: member.id, now: isWarned })) as string[];
+      if (away.length === 0) look('');
+      else warn(away);
+    } catch (error) {
+      problem.value = (error as Error).message;
+    }
+    beBusy(false);
+  };
   return (
     <div role="group" aria-label={`Remove ${name} from ${title}`}>
       <p>
         {name} keeps what is there, and reads nothing new. To come back, {name} needs an invite.
       </p>
-      <button
-        onClick={() =>
-          void attempt({ do: 'remove', group: group.name, peer: member.id }).then((isDone) => isDone && look(''))
-        }
-      >
+      {isWarned && (
+        <p class="problem" role="alert">
+          {unheardText(name, unheard)}
+        </p>
+      )}
+      <button disabled={isBusy} onClick={() => void removeMember()}>
         Remove {name}
+        {isWarned && ' anyway'}
       </button>{' '}
       <button class="text" onClick={() => beSure(false)}>
         Keep {name}

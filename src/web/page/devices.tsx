@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Device, StillThere } from '../../me/me.ts';
+import { stillThereText } from '../group-words.ts';
 import type { Invitation } from '../lines.ts';
 import { QrCode } from './qr-code.tsx';
 import { ask, attempt as tryTo, me } from './state.ts';
@@ -83,8 +84,7 @@ function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readon
   const remove = (now: boolean) => async (): Promise<void> => {
     const still = (await ask({ do: 'lose', device: id, now })) as readonly StillThere[];
     lost.value = undefined;
-    const left = still.map(({ group, friends }) => `${group}, from ${friends.join(' and ')}`).join('; ');
-    told.value = left === '' ? `${name} gets nothing new.` : `${name} still gets messages in older groups: ${left}.`;
+    told.value = still.map((one) => stillThereText(name, one)).join(' ') || `${name} gets nothing new.`;
   };
   return (
     <div role="group" aria-label={`Remove ${name}`}>

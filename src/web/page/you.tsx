@@ -1,16 +1,21 @@
 /** What belongs to the user: the name, and a backup. */
 import { signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
+import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
+import type { StillThere } from '../../me/me.ts';
+import { stillThereText } from '../group-words.ts';
 import type { SavedBackup } from '../lines.ts';
 import { Devices } from './devices.tsx';
 import { Dialog } from './dialog.tsx';
-import { ask, me } from './state.ts';
-import { day } from './words.ts';
+import { titleOf } from './places.ts';
+import { ask, me, place } from './state.ts';
+import { day, time } from './words.ts';
 
 export const isYouOpen: Signal<boolean> = signal(false);
 const problem = signal('');
 const words = signal('');
+const revoked = signal('');
 const isBusy = signal(false);
 const MAX_NAME = 40;
 
@@ -27,6 +32,7 @@ export function You(): VNode {
       <Name />
       <Devices attempt={attempt} isBusy={isBusy.value} />
       <Backup />
+      <Leave />
       {problem.value !== '' && (
         <p class="problem" role="alert">
           {problem.value}
@@ -77,6 +83,67 @@ function Backup(): VNode {
       <button disabled={isBusy.value} onClick={() => void attempt(save)}>
         {isBusy.value ? 'One moment …' : 'Save a backup'}
       </button>
+      <Backups />
     </section>
+  );
+}
+
+/** Whoever has a file and its words is the user, until the user ends it. */
+function Backups(): VNode {
+  const { backups = [] } = me.value ?? {};
+  const revoke = (id: string) => async (): Promise<void> => {
+    const still = (await ask({ do: 'revoke', id })) as readonly StillThere[];
+    revoked.value = still.map((one) => stillThereText('That backup', one)).join(' ') || 'That backup gets nothing new.';
+  };
+  return (
+    <>
+      {backups.length > 0 && <p>These backups work. End one if somebody else may have its file and its words.</p>}
+      <ul>
+        {backups.map(({ id, device = 'another device', atMs }) => (
+          <li key={id}>
+            {atMs === undefined ? 'Made' : `${day(atMs)}, ${time(atMs)},`} on {device}{' '}
+            <Sure question="End it" answer="Yes, end it for good" work={revoke(id)} />
+          </li>
+        ))}
+      </ul>
+      {revoked.value !== '' && <p role="status">{revoked.value}</p>}
+    </>
+  );
+}
+
+function Leave(): VNode | null {
+  const group = place.value;
+  if (group === '') return null;
+  return (
+    <section class="part">
+      <h3>{titleOf(group)}</h3>
+      <p>If you leave this conversation, it is gone from all your devices. To come back, you need an invite.</p>
+      <Sure key={group} question="Leave it" answer="Yes, leave for good" work={() => ask({ do: 'leave', group })} />
+    </section>
+  );
+}
+
+/** A button that asks first, for what cannot be undone. */
+function Sure({
+  question,
+  answer,
+  work,
+}: {
+  readonly question: string;
+  readonly answer: string;
+  readonly work: () => Promise<unknown>;
+}): VNode {
+  const [isAsked, setAsked] = useState(false);
+  return (
+    <>
+      <button class="text no" disabled={isBusy.value} onClick={() => (isAsked ? void attempt(work) : setAsked(true))}>
+        {isAsked ? answer : question}
+      </button>{' '}
+      {isAsked && (
+        <button class="text" onClick={() => setAsked(false)}>
+          No
+        </button>
+      )}
+    </>
   );
 }

@@ -1,0 +1,76 @@
+/** The commands of a chat about its members: `/mute`, `/unmute`, `/remove` and `/leave`. */
+import type { Person } from '../../groups/group.ts';
+import type { Room } from '../../node/control/room.ts';
+import { unheardText } from '../../web/group-words.ts';
+
+/** Digits of an id that tell people of one name apart. */
+const ID_DIGITS = 8;
+
+export class MemberCommands {
+  /** True from the moment at which the user has confirmed `/leave`. */
+  isLeaving = false;
+  readonly #room: Pick<Room, 'name' | 'change'>;
+  /** The question that the user was asked last. The same command again means yes. */
+  #asked: { readonly about: string; readonly isWarned: boolean } | undefined;
+
+  constructor(room: Pick<Room, 'name' | 'change'>) {
+    this.#room = room;
+  }
+
+  /** The user has typed something else, so the question is void. */
+  forgetQuestion(): void {
+    this.#asked = undefined;
+  }
+
+  /** @returns what to tell the user; `undefined` if it is another command */
+  async obey(command: string, about: string, people: readonly Person[]): Promise<string | undefined> {
+    const asked = this.#asked;
+    this.#asked = undefined;
+    if (command === 'leave') return this.#leave(asked?.about === 'leave');
+    if (command !== 'mute' && command !== 'unmute' && command !== 'remove') return undefined;
+    const person = personIn(people, about.trim());
+    if (typeof person === 'string') return person;
+    const { id, name } = person;
+    if (command === 'remove') return this.#remove(person, asked?.about === id ? asked.isWarned : undefined);
+    await this.#room.change({ type: command, person: id });
+    return command === 'mute' ? `What ${name} says is hidden on all your devices.` : `You see again what ${name} says.`;
+  }
+
+  /** @param isWarned whether the user knows that members are away; `undefined` before the first question */
+  async #remove({ id, name }: Person, isWarned: boolean | undefined): Promise<string> {
+    if (isWarned === undefined) {
+      this.#asked = { about: id, isWarned: false };
+      return `${name} keeps what is there, reads nothing new, and needs an invite to come back. To go ahead, type the same again.`;
+    }
+    const away = await this.#room.change({ type: isWarned ? 'remove-now' : 'remove', person: id });
+    if (away.length === 0) return `${name} is out.`;
+    this.#asked = { about: id, isWarned: true };
+    return `${unheardText(name, away)} To do it anyway, type the same again.`;
+  }
+
+  async #leave(isSure: boolean): Promise<string> {
+    if (!isSure) {
+      this.#asked = { about: 'leave', isWarned: false };
+      return `All your devices would lose "${this.#room.name}" for good. To go ahead, type /leave again. Ctrl-C only ends this chat.`;
+    }
+    this.isLeaving = true;
+    await this.#room.change({ type: 'leave' }).catch((error: unknown) => {
+      this.isLeaving = false;
+      throw error;
+    });
+    return `You have left "${this.#room.name}".`;
+  }
+}
+
+/** @param typed a name, or the start of an id @returns the person, or what to tell the user */
+function personIn(people: readonly Person[], typed: string): Person | string {
+  const plain = (name: string): string => name.normalize('NFKC').trim().toLowerCase();
+  const others = people.filter(({ me }) => !me);
+  // Ids first, since a member can take the id of another as a name.
+  const byId = others.filter(({ id }) => typed.length >= ID_DIGITS && id.startsWith(typed));
+  const found = byId.length > 0 ? byId : others.filter(({ name }) => plain(name) === plain(typed));
+  if (found.length === 1) return found[0]!;
+  const choice = (found.length > 0 ? found : others).map(({ id, name }) => `${name} (${id.slice(0, ID_DIGITS)})`);
+  if (choice.length === 0) return 'Nobody else is in this group.';
+  return `Who do you mean? Add a name, or what stands in the brackets: ${choice.join(', ')}`;
+}

@@ -1,0 +1,40 @@
+/** What the page and the chat say about removals, in everyday words. */
+import type { GroupEvent, Person } from '../groups/group.ts';
+import type { StillThere } from '../me/me.ts';
+
+/** A sentence for an event that the user should see at once. `undefined` for those that belong in a log. */
+export function eventText({ name, person }: GroupEvent, people: readonly Person[]): string | undefined {
+  const who = people.find(({ devices }) => person !== undefined && devices.includes(person))?.name ?? 'somebody';
+  switch (name) {
+    case 'removed':
+      return 'Somebody removed you. You keep what is here, and get nothing new.';
+    case 'unheard':
+      return `Some members were away when you removed ${who}. What only they had seen of that person is gone.`;
+    case 'revoked':
+      return `A removal also took away messages or a device of ${who}, which the remover had not seen. Anybody who is out by mistake needs a new invite.`;
+    case 'removal-undone':
+      return `The member who removed ${who} was removed first, so that person is listed again for now, and gets nothing new.`;
+    case 'lost-device':
+      return `A device that ${who} has lost can still read along. Ask the member who let it in to remove it.`;
+    default:
+      return undefined;
+  }
+}
+
+/** The warning before a removal. @param unheard the names of the members who are away */
+export function unheardText(name: string, unheard: readonly string[]): string {
+  return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If you remove ${name} now, what only they have seen of ${name} is lost: messages, and friends whom ${name} let in.`;
+}
+
+const REMEDIES: Readonly<Record<StillThere['reason'], string>> = {
+  'old-rules': 'An early version of hearsay made that group. Make a new one with the same friends.',
+  'not-in-group': 'This device may not change that. Ask the friend who invited you.',
+  limit: 'This device cannot end it there. Try another one of yours, or ask the friend who invited you.',
+  failed: 'Saving failed. hearsay tries again when it next starts.',
+};
+
+/** @param what the device or the backup that is still in a group */
+export function stillThereText(what: string, { group, friends, reason }: StillThere): string {
+  const from = friends.length === 0 ? '' : `, from ${friends.join(' and ')}`;
+  return `${what} still gets the messages of ${group}${from}. ${REMEDIES[reason]}`;
+}
