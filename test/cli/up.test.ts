@@ -169,6 +169,13 @@ describe('config', () => {
     await end(ann, bob, cat);
   });
 
+  test('a label as an audience is set and shown as `label:` and its name', async () => {
+    const ann = await up();
+    expect((await run(['config', 'set', 'tell', 'label:family', '-d', ann.dir])).output).toEqual(['tell label:family']);
+    expect((await run(['status', '-d', ann.dir])).output.at(-1)).toContain('tell label:family');
+    await end(ann);
+  });
+
   test('a changed config survives a restart, and an option changes it again', async () => {
     const first = await Promise.all([up('-d', newDir(), '--hops', '2'), up('-d', newDir())]);
     const [ann, bob] = first;

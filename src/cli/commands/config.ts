@@ -11,10 +11,17 @@ import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask } from '../client.ts';
 import type { ConfigTarget } from '../../node/control/protocol.ts';
-import { print } from '../terminal.ts';
+import { print, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
+
+const LABEL = 'label:';
+
+/** A value of the config, as `hearsay config set` takes it. */
+export function settingText(value: GossipConfig[keyof GossipConfig]): string {
+  return typeof value === 'object' ? printable(`${LABEL}${value.label}`) : String(value);
+}
 
 interface ConfigOptions extends CommonOptions {
   readonly topic?: string;
@@ -35,7 +42,7 @@ export function addConfig(program: Command, terminal: Terminal): void {
       terminal,
       asJson,
       Object.fromEntries(fields),
-      fields.map(([name, value]) => `${name} ${String(value)}`),
+      fields.map(([name, value]) => `${name} ${settingText(value)}`),
     );
   };
   withOptions(
@@ -48,7 +55,7 @@ export function addConfig(program: Command, terminal: Terminal): void {
       .command('set')
       .description('change a field, immediately and permanently')
       .addArgument(fieldArgument('<field>'))
-      .argument('<value>', 'its new value'),
+      .argument('<value>', `its new value; for hear and tell also ${LABEL}<name>`),
   ).action(async (name: keyof GossipConfig, value: string, options: ConfigOptions) => {
     show(
       await ask(options.dir, { do: 'config-set', ...targetOf(options), change: { [name]: valueOf(name, value) } }),
@@ -71,7 +78,8 @@ function targetOf({ topic, peer }: ConfigOptions): ConfigTarget {
 }
 
 /** Gives the value its type. The agent checks whether it is allowed. */
-function valueOf(field: keyof GossipConfig, text: string): string | number | boolean {
+function valueOf(field: keyof GossipConfig, text: string): unknown {
+  if (text.startsWith(LABEL)) return { label: text.slice(LABEL.length) };
   if (field === 'hops') {
     const value = text.trim() === '' ? NaN : Number(text);
     if (Number.isInteger(value)) return value;

@@ -3,6 +3,7 @@ import type { AppMetrics, Link } from '../../metrics.ts';
 import type { PalOutlook } from '../../node/control/port.ts';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
 import { printable } from '../terminal.ts';
+import { settingText } from './config.ts';
 
 /** Pals that we show, those for whom something comes next first (our choice: a screen). */
 const MAX_PALS = 20;
@@ -51,7 +52,7 @@ export function statusLines({
         called,
       );
       if (group !== undefined) return ['group', `${printable(group)}: ${counts}`];
-      const settings = Object.entries(config).map(([field, value]) => `${field} ${String(value)}`);
+      const settings = Object.entries(config).map(([field, value]) => `${field} ${settingText(value as never)}`);
       return ['topic', `${name}: ${counts}; ${settings.join(', ')}`];
     }),
   ];

@@ -43,6 +43,11 @@ const REASONS: Readonly<Record<Why, Reason>> = {
     remedy: 'add',
   },
   'not-mutual': { one: 'has not added you yet', several: 'have not added you yet' },
+  'no-label': {
+    one: 'is not on the list of those who may hear you',
+    several: 'are not on the list of those who may hear you',
+  },
+  blocked: { one: 'is blocked by you', several: 'are blocked by you' },
   'not-listening': {
     one: 'does not listen: the app does not run there, or they chose not to hear you',
     several: 'do not listen: the app does not run there, or they chose not to hear you',
