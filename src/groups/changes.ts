@@ -1,5 +1,4 @@
 /** Messages that say an earlier one of the same person anew, or take it back. Pure. */
-import type { PeerId } from '../ids.ts';
 import type { Entry } from './log.ts';
 
 export class Changes {
@@ -29,14 +28,14 @@ export class Changes {
   /**
    * The change of a message that counts: a take-back is final, and of edits the last one wins.
    * @param ids of the message and its copies
-   * @param mayChange whether that device is one of its author's
+   * @param mayChange whether the change is by a device of the message's author
    */
-  latest(ids: string | readonly string[], mayChange: (device: PeerId) => boolean): Entry | undefined {
+  latest(ids: string | readonly string[], mayChange: (change: Entry) => boolean): Entry | undefined {
     if (this.#all.size === 0) return undefined;
     return [ids]
       .flat()
       .flatMap((id) => this.#all.get(id) ?? [])
-      .filter(({ author }) => mayChange(author))
+      .filter(mayChange)
       .reduce<Entry | undefined>((last, one) => (last === undefined || isAfter(one, last) ? one : last), undefined);
   }
 }

@@ -54,7 +54,7 @@ export class Departures {
   async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean): Promise<void> {
     const group = this.#group;
     const devicesNow = (): readonly PeerId[] => (isPerson ? this.devicesWith(shown) : shown);
-    await group.command((core) => core.expectRemovable(devicesNow()));
+    await group.command((core) => core.membership.expectRemovable(devicesNow()));
     const unheard = await this.unheard(shown, isUrgent);
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
     if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
@@ -98,7 +98,7 @@ export class Departures {
       return isEverywhere || isLast ? all : [our];
     };
     // A refused call must not hide the group on our other devices.
-    if (isIn()) await group.command((core) => core.expectRemovable(devicesNow()));
+    if (isIn()) await group.command((core) => core.membership.expectRemovable(devicesNow()));
     if (devicesNow().length > 1) await this.unheard(devicesNow(), true);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => isIn() && core.remove(devicesNow()));

@@ -4,12 +4,13 @@
  */
 import type { AgentLimits } from '../agent.ts';
 import { concat } from '../concat.ts';
-import { readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
+import { Broadcasts } from './broadcasts.ts';
 import { contextsOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import { FirstMembers } from './first-members.ts';
+import { FORK, Forks } from './forks.ts';
 import { Goodbye } from './goodbye.ts';
 import { GroupKeepers } from './group-keepers.ts';
 import { GroupMap, MAP } from './group-map.ts';
@@ -20,7 +21,7 @@ import type { ReceiptsPort } from './group-receipts.ts';
 import { KeptMessages } from './kept-messages.ts';
 import type { Keep } from './kept-messages.ts';
 import { LaterMembers } from './later-members.ts';
-import { bodyOf, MessageLog } from './log.ts';
+import { MessageLog } from './log.ts';
 import type { Entry, Said } from './log.ts';
 import type { Membership, Profile } from './membership.ts';
 import type { News, SyncState } from './news.ts';
@@ -36,11 +37,11 @@ import type { Plan } from './presence.ts';
 import { logReplica, rollReplicas, secretsReplica } from './replicas.ts';
 import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
 import type { SavedValues } from './saved-group.ts';
-import { preverify, isGenuine, Keyring, linkTo, shortHash, signed } from './seal.ts';
+import { isGenuine, Keyring, shortHash, signed } from './seal.ts';
 import { Sync } from './sync.ts';
 import type { Replica, SyncMessage } from './sync.ts';
 import { TOLD, ToldKeepers } from './told-keepers.ts';
-import { entriesIn, entryOf, listOf, syncMessagesOf } from './wire.ts';
+import { entriesIn, entryOf, listOf, signedEntry, syncMessagesOf } from './wire.ts';
 
 /** What a core has to know about its device. */
 export interface OwnDevice {
@@ -84,12 +85,12 @@ export class GroupCore {
   readonly map: GroupMap;
   readonly membership: GroupMembers;
   readonly #goodbye: Goodbye;
+  readonly #forks: Forks;
   readonly #kept: KeptMessages;
   readonly #now: Now;
   readonly #shared = new Set<string>();
   #lookedAtMs = 0;
-  /** Something came that we could not read yet. Neighbours may give it again. */
-  #isBehind = false;
+  readonly broadcasts: Broadcasts;
   /** We know other members, or another key, than before. */
   #canReadMore = false;
   /** The neighbours who were in, if the members have changed in this event. */
@@ -158,9 +159,23 @@ export class GroupCore {
       'secrets',
       secretsReplica(this.#members, this.#ring, () => this.membership.useSecrets()),
     );
-    this.#messages = logReplica(this.#log, this.#contexts, rules, (entry) => this.#kept.take(entry, this.nowMs));
+    this.#messages = logReplica(this.#log, this.#contexts, rules, (entry) => {
+      const isNew = this.#kept.take(entry, this.nowMs);
+      if (isNew) this.#forks.returned(entry);
+      return isNew;
+    });
     if (keep.isFull !== true) this.#sync.add('log', this.#messages);
     this.#sync.add('more', more);
+    this.#forks = this.#makeForks();
+    this.broadcasts = new Broadcasts({
+      contexts: this.#contexts,
+      rules,
+      ring: this.#ring,
+      members: this.#members,
+      take: (entry) => this.#kept.take(entry, this.nowMs),
+      ephemeral: (bytes) => this.#now.heard(bytes, this.nowMs),
+    });
+    if (rules > 1) this.#sync.add(FORK, this.#forks);
     this.keepers.add('roll', roll);
     this.keepers.add('more', more);
     if (keep.isFull !== true) this.keepers.add('log', this.#messages);
@@ -202,12 +217,6 @@ export class GroupCore {
     };
   }
 
-  /** Whether every member has spoken with the rules of today, and can get letters. */
-  get hasEverybody(): boolean {
-    const inside = [...this.#members.members.values()].filter(({ isIn }) => isIn);
-    return inside.every(({ device }) => this.#members.letterKey(device) !== undefined);
-  }
-
   /** Everything that this group had on disk before it moved here. */
   adopt(saved: ReadonlyMap<string, unknown>): void {
     for (const [key, value] of saved) if (!key.startsWith(KEEPERS)) this.#save(key, value);
@@ -235,6 +244,7 @@ export class GroupCore {
     this.nowMs = nowMs;
     this.#outcome = { refused: undefined, saves: [], news: [], published: [], told: [], wishes: [] };
     run();
+    if (this.#isIn) this.#forks.act();
     if (this.#wereIn !== undefined) this.#turn(this.#wereIn);
     this.#wereIn = undefined;
     // Nothing of a refused event leaves.
@@ -304,6 +314,7 @@ export class GroupCore {
     const heard = this.#outsiders.hear(from, message);
     if (heard !== undefined) this.#sync.received(from, heard, this.nowMs);
     if (this.#canReadMore) this.#catchUp();
+    if (message.type === 'hello') this.#forks.compare(message.tips);
   }
 
   #makeSync(): Sync {
@@ -318,6 +329,7 @@ export class GroupCore {
           if (name === ROLL) this.#goodbye.sending(peer);
           return name === ROLL || this.#members.mayRead(peer);
         },
+        tipsFor: (peer) => (this.#rules > 1 && this.#members.mayRead(peer) ? this.#forks.tipsOf(peer) : []),
         learned: (peer, summaries) => this.#learned(peer, summaries),
         reviewed: () => void (this.#hasOthers = true),
         tooLarge: (name) =>
@@ -332,6 +344,22 @@ export class GroupCore {
       // What was said before the group moved comes ahead of what builds on it.
       this.#rules === 1 ? FIRST : ['more', ...FIRST],
     );
+  }
+
+  #makeForks(): Forks {
+    return new Forks({
+      our: this.#our,
+      log: this.#log,
+      saved: this.#saved,
+      read: (list) => (this.#isIn ? entriesIn(list, this.#contexts, this.#rules) : []),
+      forked: () => {
+        this.restored();
+        const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
+        this.#tell({ type: 'event', event: { name: 'restored', reason } });
+      },
+      say: (said) => this.say(said),
+      ask: () => this.#sync.missed([FORK], this.nowMs),
+    });
   }
 
   #makeOutsiders(): Outsiders {
@@ -359,8 +387,8 @@ export class GroupCore {
 
   /** Asks for messages that came before we could read them, or that got lost. */
   #catchUp(isMissing: boolean = false): void {
-    if (isMissing || this.#isBehind) this.#sync.missed(['log'], this.nowMs);
-    this.#isBehind = false;
+    if (isMissing || this.broadcasts.isBehind) this.#sync.missed(['log'], this.nowMs);
+    this.broadcasts.isBehind = false;
   }
 
   /** Call it after a restore from a backup. Our next message gets a number that no lost one can have. */
@@ -396,11 +424,9 @@ export class GroupCore {
     const isFirst = this.#rules === 1;
     if (isFirst && said.changes !== undefined) return this.#refuse('old-rules');
     this.membership.rotateIfStale();
-    const { number, order, before } = this.#own.next(this.#isTimed ? this.nowMs : 0);
-    const at = isFirst ? order : this.nowMs;
-    const link = linkTo(before?.signed);
-    const bytes = this.#sign(bodyOf(number, at, said, link, ...(isFirst ? [] : [order])));
-    const entry = { ...said, author: this.#our, number, at, order, link: readHex(link, 0, link.length), signed: bytes };
+    const next = this.#own.next(this.#isTimed ? this.nowMs : 0);
+    const entry = signedEntry({ ...next, author: this.#our, at: isFirst ? undefined : this.nowMs }, said, this.#sign);
+    const { signed: bytes } = entry;
     this.#kept.take(entry, this.nowMs);
     if (this.keepers.isAsking) this.keepers.run((keeping) => keeping.hurry(this.nowMs, 'log'));
     const sealed = bytes.length < this.#maxRumorBytes ? this.#ring.seal('said', bytes) : undefined;
@@ -440,12 +466,6 @@ export class GroupCore {
   /** See {@link GroupMembers.letIn}. */
   letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[] = []): void {
     this.membership.letIn(device, isOwn, name, before);
-  }
-
-  /** Refuses the current event unless this device can remove these. */
-  expectRemovable(devices: readonly PeerId[]): void {
-    const refusal = this.membership.refusalToRemove(devices);
-    if (refusal !== undefined) this.#refuse(refusal);
   }
 
   readonly mayRemove = (devices: readonly PeerId[]): boolean => this.membership.refusalToRemove(devices) === undefined;
@@ -536,44 +556,9 @@ export class GroupCore {
     if (name !== undefined) this.keepers.run((keeping) => keeping.changed(SHARED + name));
   }
 
-  /** Pre-verifies the signature of a broadcast that {@link heard} gets next. Changes no state. */
-  async preverify(mark: GossipMark, sealed: Uint8Array): Promise<void> {
-    const bytes = this.#ring.open(mark, sealed);
-    if (bytes !== undefined) await preverify(this.#contexts[0]!, bytes);
-  }
-
-  /** What somebody published. @returns whether it may travel on */
+  /** See {@link Broadcasts.heard}. */
   heard(mark: GossipMark, sealed: Uint8Array): boolean {
-    const bytes = this.#ring.open(mark, sealed);
-    // Perhaps there is a new key, and we will get it soon.
-    this.#isBehind ||= bytes === undefined;
-    return bytes !== undefined && (mark === 'said' ? this.#heardSaid(bytes) : this.#now.heard(bytes, this.nowMs));
-  }
-
-  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */
-  heardRun(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
-    const opened = run.map((sealed) => {
-      const bytes = sealed && this.#ring.open('said', sealed);
-      this.#isBehind ||= sealed !== undefined && bytes === undefined;
-      return bytes;
-    });
-    const list = opened.filter((bytes) => bytes !== undefined);
-    const genuine = new Map(entriesIn(list, this.#contexts, this.#rules).map((entry) => [entry.signed, entry]));
-    return opened.map((bytes) => bytes !== undefined && this.#takeSaid(genuine.get(bytes)));
-  }
-
-  /** A new message is a difference of one. So it is read like those that we missed. */
-  #heardSaid(bytes: Uint8Array): boolean {
-    return this.#takeSaid(entriesIn([bytes], this.#contexts, this.#rules)[0]);
-  }
-
-  #takeSaid(entry: Entry | undefined): boolean {
-    if (entry === undefined) return false;
-    const author = this.#members.members.get(entry.author);
-    // We know new members soon, and then a neighbour can give it.
-    if (author === undefined) return (this.#isBehind = true);
-    this.#kept.take(entry, this.nowMs);
-    return entry.number <= author.upTo;
+    return this.broadcasts.heard(mark, sealed);
   }
 
   #makeMembership(profile: Profile, newSecret: () => Uint8Array): GroupMembers {

@@ -87,6 +87,12 @@ export class GroupMembers {
     return devices.every((one) => this.#members.mayRemove(one)) ? undefined : 'not-yours';
   }
 
+  /** Refuses the current event unless this device can remove these. */
+  expectRemovable(devices: readonly PeerId[]): void {
+    const refusal = this.refusalToRemove(devices);
+    if (refusal !== undefined) this.#refuse(refusal);
+  }
+
   /**
    * Removes devices, perhaps this one. If it stays, the key rotates.
    * @param unseen ids of statements that the devices signed for backups, which go on working

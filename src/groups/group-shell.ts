@@ -212,8 +212,10 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return this.#core.isGoodbyeTaken;
   }
 
+  /** Whether every member has spoken in group protocol v2, and can get letters. */
   get hasEverybody(): boolean {
-    return this.#core.hasEverybody;
+    const { members } = this;
+    return [...members.members.values()].every(({ device, isIn }) => !isIn || members.letterKey(device) !== undefined);
   }
 
   /** The id of the group's shelf at a keeper. */
@@ -271,7 +273,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     const checks = all.flatMap(({ mark, payload }, i) => {
       const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
       const sealed = isNeeded ? viewBytes(payload) : undefined;
-      return sealed === undefined ? [] : this.#core.preverify(mark as GossipMark, sealed);
+      return sealed === undefined ? [] : this.#core.broadcasts.preverify(mark as GossipMark, sealed);
     });
     return Promise.all(checks);
   }
@@ -289,7 +291,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
       }
       const run = all.slice(from, to).map(({ payload }) => viewBytes(payload));
       let travels: readonly boolean[] = [];
-      this.#do((core) => void (travels = core.heardRun(run)), undefined, true);
+      this.#do((core) => void (travels = core.broadcasts.heardRun(run)), undefined, true);
       for (const i of run.keys()) verdicts.push(travels[i] === true);
     }
     return verdicts;

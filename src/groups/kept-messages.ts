@@ -2,6 +2,7 @@
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { Blocks } from './blocks.ts';
+import { brokenKey } from './forks.ts';
 import { floorKey } from './log.ts';
 import type { Entry, MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
@@ -96,6 +97,7 @@ export class KeptMessages {
   #compare(before: Entry | undefined, after: Entry | undefined): void {
     if (before === undefined || after === undefined || after.link === '' || after.link === shortHash(before.signed))
       return;
+    this.#save(brokenKey(after.author), before.number);
     const person = this.#members.members.get(after.author)?.person ?? after.author;
     const reason = `signed two different messages with the number ${before.number}`;
     this.#outcome().news.push({ type: 'event', event: { name: 'two-faced', person, reason } });

@@ -122,6 +122,11 @@ export class MessageLog {
     return new Array<Entry>().concat(...[...this.#lines.values()].map(({ entries }) => entries));
   }
 
+  /** One author's messages, by number. */
+  entriesBy(author: PeerId): readonly Entry[] {
+    return this.#lines.get(author)?.entries ?? [];
+  }
+
   /** The author's last number that we know of. */
   high(author: PeerId): number {
     return this.#lines.get(author)?.high ?? 0;
@@ -388,4 +393,9 @@ function isLine(numbers: unknown): numbers is readonly number[] {
     numbers.length <= 2 + 2 * MAX_GAPS &&
     numbers.every((number) => Number.isSafeInteger(number) && number >= 0)
   );
+}
+
+/** The id of a message. */
+export function idOf(author: PeerId, number: number): string {
+  return `${author}/${String(number).padStart(16, '0')}`;
 }

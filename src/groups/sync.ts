@@ -48,11 +48,16 @@ export interface VersionedReplica extends Replica {
   forFirst(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
-type AnyReplica = Replica | SetReplica | VersionedReplica;
+/** Has no summary. A member asks for it with a wish of its own, after {@link Sync.missed}. */
+export interface AskedReplica extends Replica {
+  wish(): unknown;
+}
+
+type AnyReplica = Replica | SetReplica | VersionedReplica | AskedReplica;
 
 export type SyncMessage =
-  /** To a new neighbour: the hash of all summaries, and what our user shows now. */
-  | { readonly type: 'hello'; readonly hash: string; readonly status: unknown }
+  /** To a new neighbour: the hash of all summaries, what our user shows now, and tips of its log (`forks.ts`). */
+  | { readonly type: 'hello'; readonly hash: string; readonly status: unknown; readonly tips?: unknown }
   /**
    * By the name of each replica: its summary, or a part of it. Fields that did not change are left out. If all are
    * `null`, this member does not have them open.
@@ -77,6 +82,7 @@ export interface SyncPort {
   hashOf(summaries: Readonly<Record<string, unknown>>): string;
   /** Our user's status, for members. `null` for everybody else. */
   statusFor(peer: PeerId): unknown;
+  tipsFor?(peer: PeerId): readonly unknown[];
   /** Whether that peer may have this replica. */
   mayHave(peer: PeerId, name: string): boolean;
   /** A neighbour has said what it has, or a hash that stands for these summaries. */
@@ -194,10 +200,12 @@ export class Sync {
   /** There is a new neighbour. It may have told us already what it has. */
   met(peer: PeerId): void {
     this.#neighbour(peer).isMet = true;
+    const tips = this.#port.tipsFor?.(peer) ?? [];
     this.#port.send(peer, {
       type: 'hello',
       hash: this.#port.hashOf(this.#summaries),
       status: this.#port.statusFor(peer),
+      ...(tips.length > 0 && { tips }),
     });
   }
 
@@ -539,6 +547,7 @@ function applies(replica: Replica, parts: readonly Uint8Array[]): boolean {
 
 /** Says what we lack: by what we have, or by the names of those that we want, whichever is shorter. */
 function wish(replica: AnyReplica, theirs: unknown): unknown {
+  if ('wish' in replica) return replica.wish();
   const ours = replica.summary();
   if (!isSet(replica) || theirs === UNKNOWN || !Array.isArray(ours)) return short(ours);
   const lacking = newsIn(asRecord(ours), asRecord(theirs)) as Readonly<Record<string, unknown>>;

@@ -11,10 +11,10 @@ import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
 import { isPersonName } from '../marks/names.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
-import { saidIn } from './log.ts';
-import type { Entry } from './log.ts';
+import { bodyOf as messageBody, saidIn } from './log.ts';
+import type { Entry, Said } from './log.ts';
 import type { SignedStatement, Statement } from './roll.ts';
-import { authorOf, bodyOf, isGenuine, LINK_BYTES, shortHash } from './seal.ts';
+import { authorOf, bodyOf, isGenuine, LINK_BYTES, linkTo, shortHash } from './seal.ts';
 import type { SyncMessage } from './sync.ts';
 
 const peer = z.custom<PeerId>(isPeerId);
@@ -53,7 +53,7 @@ const unknown = z.pipe(
 );
 
 const message = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('hello'), hash, status: z.unknown() }),
+  z.object({ type: z.literal('hello'), hash, status: z.unknown(), tips: z.optional(z.unknown()) }),
   z.object({ type: z.literal('have'), summaries: z.record(z.string(), z.unknown()) }),
   z.object({ type: z.literal('want'), name: z.string(), summary: z.unknown() }),
   z.object({
@@ -108,6 +108,24 @@ export function entryOf(signed: Uint8Array, rules: number = 1): Entry | undefine
   const plain: Entry = { author, number, at, order, data, link: readHex(link, 0, link.length), signed };
   const entry = body.length > 5 ? { ...plain, ...said } : plain;
   return rules === 1 && !isFirst ? { ...entry, isLater: true } : entry;
+}
+
+/** Where a new message stands. Without `at`, it has the form of group protocol v1, whose order is its time. */
+interface Position {
+  readonly author: PeerId;
+  readonly number: number;
+  readonly order: number;
+  readonly at: number | undefined;
+  /** The author's message before it. */
+  readonly before: Entry | undefined;
+}
+
+/** Signs a new message. The reverse of {@link entryOf}. */
+export function signedEntry(position: Position, said: Said, sign: (body: unknown) => Uint8Array): Entry {
+  const { author, number, order, at = order, before } = position;
+  const link = linkTo(before?.signed);
+  const signed = sign(messageBody(number, at, said, link, ...(position.at === undefined ? [] : [order])));
+  return { ...said, author, number, at, order, link: readHex(link, 0, link.length), signed };
 }
 
 /** Messages that members signed. Each names the one before it, so one signature proves a whole run of its author. */

@@ -1,0 +1,67 @@
+/** Decrypts and verifies what members broadcast to everybody who is online, for a group's core. */
+import type { Entry } from './log.ts';
+import type { Membership } from './membership.ts';
+import type { GossipMark } from './outcome.ts';
+import { preverify } from './seal.ts';
+import type { Keyring } from './seal.ts';
+import { entriesIn } from './wire.ts';
+
+export interface BroadcastsPort {
+  readonly contexts: readonly Uint8Array[];
+  readonly rules: number;
+  readonly ring: Keyring;
+  readonly members: Membership;
+  /** Stores a message with a valid signature. */
+  take(entry: Entry): void;
+  /** Reads a decrypted ephemeral message. @returns whether it may be relayed */
+  ephemeral(bytes: Uint8Array): boolean;
+}
+
+export class Broadcasts {
+  readonly #port: BroadcastsPort;
+  /** True once a broadcast came with an unknown key or author. The core resets it when it asks the neighbours. */
+  isBehind = false;
+
+  constructor(port: BroadcastsPort) {
+    this.#port = port;
+  }
+
+  /** Pre-verifies the signature of a broadcast that {@link heard} gets next. Changes no state. */
+  async preverify(mark: GossipMark, sealed: Uint8Array): Promise<void> {
+    const bytes = this.#port.ring.open(mark, sealed);
+    if (bytes !== undefined) await preverify(this.#port.contexts[0]!, bytes);
+  }
+
+  /** @returns whether it may be relayed */
+  heard(mark: GossipMark, sealed: Uint8Array): boolean {
+    const { contexts, rules } = this.#port;
+    const bytes = this.#open(mark, sealed);
+    if (bytes === undefined) return false;
+    return mark === 'said' ? this.#take(entriesIn([bytes], contexts, rules)[0]) : this.#port.ephemeral(bytes);
+  }
+
+  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */
+  heardRun(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
+    const { contexts, rules } = this.#port;
+    const opened = run.map((sealed) => sealed && this.#open('said', sealed));
+    const list = opened.filter((bytes) => bytes !== undefined);
+    const genuine = new Map(entriesIn(list, contexts, rules).map((entry) => [entry.signed, entry]));
+    return opened.map((bytes) => bytes !== undefined && this.#take(genuine.get(bytes)));
+  }
+
+  #open(mark: GossipMark, sealed: Uint8Array): Uint8Array | undefined {
+    const bytes = this.#port.ring.open(mark, sealed);
+    // Perhaps there is a new key, and we will get it soon.
+    this.isBehind ||= bytes === undefined;
+    return bytes;
+  }
+
+  #take(entry: Entry | undefined): boolean {
+    if (entry === undefined) return false;
+    const author = this.#port.members.members.get(entry.author);
+    // We know new members soon, and then a neighbour can give it.
+    if (author === undefined) return (this.isBehind = true);
+    this.#port.take(entry);
+    return entry.number <= author.upTo;
+  }
+}

@@ -1,0 +1,212 @@
+/** Removing and leaving end all access. */
+import { expect, test } from '@jest/globals';
+import { insideOf } from '../../src/face.ts';
+import { GROUPS } from '../../src/groups/directory-agent.ts';
+import type { GroupHandle } from '../../src/groups/group-handle.ts';
+import { DEFAULT_NODE_LIMITS } from '../../src/limits.ts';
+import type { AnyLevel } from '../../src/store/database/database.ts';
+import { openStore } from '../../src/store/open-store.ts';
+import { SECOND, versionOf } from '../support/version.ts';
+import { Timed } from './timed.ts';
+import type { Device } from './timed.ts';
+
+const secretsOf = ({ trip }: Device): string => (insideOf(trip) as GroupHandle).shell!.members.secrets.join();
+/** The groups whose data a stopped device still has, left ones included. */
+const savedGroupsOf = async (device: Device): Promise<number> => {
+  await device.stop();
+  const store = await openStore({ level: device.store as AnyLevel }, DEFAULT_NODE_LIMITS, () => 0, {});
+  const names = [...(await store.readAgent(GROUPS))!.saved.keys()].filter((key) => /^(group|farewell)\//.test(key));
+  await store.close();
+  return names.length;
+};
+
+test.each(['this version', SECOND])(
+  'a member on %s who gets the next key from a keeper does not hand it to the removed member',
+  async (version) => {
+    const world = new Timed();
+    const [ann, mal] = await world.group('Ann', 'Mal');
+    const start = version === SECOND ? (await versionOf(SECOND, 'node/node')).startNode : undefined;
+    const bob = await (await world.device('Bob', {}, start)).join(ann);
+    const keeper = await world.device('Keeper', { keep: true });
+    for (const one of [ann, bob, mal]) await one.befriend(keeper);
+    await world.settle();
+    for (const one of [bob, mal]) await one.stop();
+    await world.until(ann.trip.remove(mal.id));
+    await ann.say('without Mal');
+    await ann.stop();
+    await mal.start();
+    await world.settle();
+    await bob.start();
+    await world.settle();
+    await bob.say('good');
+    expect([bob.texts, mal.texts]).toEqual([['without Mal', 'good'], []]);
+  },
+);
+
+test('a removal ends a backup that the person has restored before', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const backup = await bob.node.me.backup();
+  await world.device('Bob', { backup });
+  await world.settle();
+  expect(ann.people).toEqual(['Ann: 1', 'Bob: 2']);
+  await world.until(ann.trip.remove(bob.id));
+  await ann.say('without Bob');
+  const third = await world.device('Bob', { backup });
+  await world.settle();
+  expect([ann.people, third.texts, third.eventNames]).toEqual([['Ann: 1'], [], ['removed']]);
+});
+
+test('a device that was off counts as its owner, and is removed with them', async () => {
+  const world = new Timed();
+  const [ann] = await world.group('Ann');
+  const laptop = await world.device('Bob');
+  const phone = await laptop.link();
+  await phone.stop();
+  await laptop.join(ann);
+  expect(ann.people).toEqual(['Ann: 1', 'Bob: 2']);
+  await world.until(ann.trip.remove(laptop.id));
+  await phone.start();
+  await ann.say('without Bob');
+  expect([ann.people, laptop.texts, (await phone.open()).history]).toEqual([['Ann: 1'], [], []]);
+});
+
+test('a device that was removed from one group is not let in again by its sibling', async () => {
+  const world = new Timed();
+  const [ann, laptop] = await world.group('Ann', 'Bob');
+  const phone = await laptop.link();
+  await world.until(laptop.trip.remove(phone.id));
+  await world.settle();
+  await ann.say('not for the phone');
+  expect([ann.people, phone.texts]).toEqual([['Ann: 1', 'Bob: 1'], []]);
+});
+
+test('a new invite brings back all devices of a removed person, as one person', async () => {
+  const world = new Timed();
+  const [ann, laptop] = await world.group('Ann', 'Bob');
+  const phone = await laptop.link();
+  await world.until(ann.trip.remove(laptop.id));
+  await world.settle();
+  await phone.join(ann);
+  await ann.say('welcome back');
+  expect([ann.people, laptop.texts]).toEqual([['Ann: 1', 'Bob: 2'], ['welcome back']]);
+});
+
+test('a member who is removed for the second time, by somebody else, is told again', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await world.until(ann.trip.remove(bob.id));
+  await world.settle();
+  await bob.join(cat);
+  await world.until(cat.trip.remove(bob.id));
+  await world.settle();
+  expect(bob.eventNames).toEqual(['removed', 'removed']);
+});
+
+test('a removal names the members who were not heard, and with now: false changes nothing', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  for (const one of [bob, cat]) await one.stop();
+  await world.settle();
+  const refusal = { code: 'HEARSAY_UNREACHABLE', value: ['Cat'] };
+  await expect(world.until(ann.trip.remove(bob.id, { now: false }))).rejects.toMatchObject(refusal);
+  expect([ann.people.length, ann.events]).toEqual([3, []]);
+  await world.until(ann.trip.remove(bob.id));
+  expect([ann.people.length, ann.events]).toMatchObject([2, [{ name: 'unheard', person: bob.id }]]);
+});
+
+test('a removal that undoes another one is reported, leaks nothing, and is repeated', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  const mal = await (await world.device('Mal')).join(bob);
+  await ann.stop();
+  await world.until(bob.trip.remove(mal.id));
+  await bob.say('Mal is gone');
+  await cat.say('good');
+  for (const one of [bob, cat, mal]) await one.stop();
+  await ann.start();
+  await world.until(ann.trip.remove(bob.id));
+  for (const one of [cat, mal]) await one.start();
+  await world.settle();
+  await cat.say('still gone');
+  expect(cat.events).toMatchObject([
+    { name: 'revoked', person: bob.id },
+    { name: 'removal-undone', person: mal.id },
+  ]);
+  expect([cat.people, cat.texts, mal.texts]).toEqual([['Ann: 1', 'Cat: 1'], ['good', 'still gone'], []]);
+});
+
+test('a removed member cannot have others removed by signing removals too late', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const dan = await (await world.device('Dan')).join(bob);
+  for (const one of [bob, dan]) await one.stop();
+  await world.until(ann.trip.remove(bob.id));
+  await ann.stop();
+  await bob.start();
+  await world.until(bob.trip.remove(dan.id));
+  await ann.start();
+  await world.settle();
+  await dan.start();
+  await ann.say('for Dan');
+  expect([ann.people, dan.texts]).toEqual([['Ann: 1', 'Dan: 1'], ['for Dan']]);
+});
+
+test('leaving rotates the key, once', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await world.until(bob.trip.leave());
+  await world.settle();
+  const secrets = secretsOf(ann);
+  await ann.say('hello');
+  expect([secrets === '', secretsOf(ann), secretsOf(cat), cat.texts]).toEqual([false, secrets, secrets, ['hello']]);
+});
+
+test('a group that was left stays away, also for a backup from before', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const backup = await bob.node.me.backup();
+  await world.until(bob.trip.leave());
+  await bob.stop();
+  await bob.start();
+  const restored = await world.device('Bob', { backup });
+  await ann.say('without Bob');
+  expect([bob.node.groups, restored.node.groups, restored.texts, ann.people]).toEqual([[], [], [], ['Ann: 1']]);
+});
+
+test('leaving everywhere ends a device that is off, which then forgets the group', async () => {
+  const world = new Timed();
+  const [ann, laptop] = await world.group('Ann', 'Bob');
+  const phone = await laptop.link();
+  await phone.stop();
+  await world.until(laptop.trip.leave({ everywhere: true }));
+  await phone.start();
+  await ann.say('without Bob');
+  expect([ann.people, phone.node.groups, phone.node.me.hidden]).toEqual([['Ann: 1'], [], []]);
+});
+
+test('a goodbye and the last messages wait for a member, across a restart, and are deleted then', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await bob.stop();
+  await ann.say('goodbye');
+  await world.until(ann.trip.leave());
+  expect(ann.node.groups).toEqual([]);
+  expect(await savedGroupsOf(ann)).toBe(1);
+  await ann.start();
+  await bob.start();
+  await world.settle();
+  expect([bob.people, bob.texts, ann.node.groups]).toEqual([['Bob: 1'], ['goodbye'], []]);
+  expect(await savedGroupsOf(ann)).toBe(0);
+});
+
+test('somebody whose goodbye has not arrived can accept a new invite, and stays in', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await ann.stop();
+  await world.until(bob.trip.leave());
+  await ann.start();
+  await bob.join(ann);
+  await bob.say('back');
+  expect([ann.people, ann.texts]).toEqual([['Ann: 1', 'Bob: 1'], ['back']]);
+});
