@@ -72,22 +72,26 @@ export function aboutPath(path: string): { readonly name: string; readonly type:
   return { name: basename(path), type: TYPES[extname(path).slice(1).toLowerCase()] ?? '' };
 }
 
-/** @param group names the folder */
-export async function openFileStore(dir: string, group: string): Promise<FileStore> {
+/**
+ * @param group names the folder
+ * @param isGuest only reads, since the group may have the same folder open
+ */
+export async function openFileStore(dir: string, group: string, isGuest: boolean = false): Promise<FileStore> {
   const path = join(dir, 'files', group);
-  await makeDirectory(path);
+  if (!isGuest) await makeDirectory(path);
   const files = new Map<string, StoredFile>();
-  const names = new Set(await readdir(path));
+  const names = new Set(await readdir(path).catch(unlessMissing));
   for (const name of names) {
     const [file = '', state = ''] = name.split('.');
     const others = state === '' ? [`${name}.part`, `${name}.whole`] : [file];
     // A crash left it behind.
     if (name.startsWith(NEW) || (isFile(file) && !others.some((other) => names.has(other)))) {
-      await rm(join(path, name), { force: true });
+      if (!isGuest) await rm(join(path, name), { force: true });
       continue;
     }
     if (!isFile(file) || !['part', 'whole'].includes(state)) continue;
-    const about = await open(join(path, name));
+    const about = await open(join(path, name)).catch(unlessMissing);
+    if (about === undefined) continue;
     const { buffer } = await about.read(new Uint8Array(SENDER_BYTES), 0, SENDER_BYTES, 0);
     const { mtimeMs, size } = await about.stat();
     await about.close();
@@ -306,6 +310,11 @@ class Folder implements FileStore {
       () => undefined,
     );
   }
+}
+
+function unlessMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'ENOENT') throw error;
+  return undefined;
 }
 
 function senderOf(by: string): Uint8Array {

@@ -47,7 +47,7 @@ export function aboutPath(_path: string): { readonly name: string; readonly type
 }
 
 /** @param group names the database */
-export async function openFileStore(dir: string, group: string): Promise<FileStore> {
+export async function openFileStore(dir: string, group: string, _isGuest?: boolean): Promise<FileStore> {
   const db = new PageLevel(`${dir}/${group}`, { prefix: 'hearsay-files/' });
   await db.open();
   const about = await db.iterator(from(ABOUT)).all();

@@ -1,10 +1,11 @@
 /**
- * What a backup has: the saved values of groups, as the database has them, and friends. All of it comes from the disk,
- * and goes there, so no group has to run.
+ * What a backup has: the saved values of groups, as the database has them, friends, and the user's own files. All of it
+ * comes from the disk, and goes there, so no group has to run.
  */
 import * as z from 'zod/mini';
+import type { BackedUpFiles } from '../groups/backed-up-files.ts';
 import { topicOf } from '../groups/credentials.ts';
-import { GROUPS } from '../groups/directory-agent.ts';
+import { FAREWELL, GROUPS } from '../groups/directory-agent.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
@@ -47,6 +48,8 @@ export interface Content {
   readonly saved: Readonly<Record<string, Values>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
+  /** Backups of release 9ff840f have none, and that release ignores them. */
+  readonly files?: BackedUpFiles | undefined;
 }
 
 interface Friend {
@@ -61,6 +64,7 @@ const content = z.object({
   saved: z.record(z.string(), z.record(z.string(), bytes)),
   pals: z.array(z.object({ id: z.custom<PeerId>(isPeerId), lists: z.array(z.string()) })),
   book: bytes,
+  files: z.optional(z.array(z.tuple([z.string(), bytes]))),
 }) satisfies z.ZodMiniType<Content, unknown>;
 
 /** @returns `undefined` for that of a later version */
@@ -86,7 +90,11 @@ export async function readGroups(store: Store): Promise<Content['saved']> {
     name,
     Object.fromEntries((await store.readAgent(name))?.saved ?? []),
   ];
-  const lists = await Promise.all(LISTS.map(read));
+  // The goodbye to a group that was left is for this device to say.
+  const lists = (await Promise.all(LISTS.map(read))).map(
+    ([name, list]) =>
+      [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(FAREWELL)))] as const,
+  );
   // What we wrote alone may still wait to be said in a friend's group.
   const topics = lists
     .flatMap(([, list]) => groupsIn(list))
@@ -128,7 +136,7 @@ export async function readBook(
 /** Everything in one commit. */
 export async function writeContent(
   device: NodeOnDisk,
-  { saved, pals, book }: Omit<Content, 'name' | 'spare'>,
+  { saved, pals, book }: Omit<Content, 'name' | 'spare' | 'files'>,
 ): Promise<void> {
   const { store } = device;
   store.writeMeta(BOOK_KEY, book);

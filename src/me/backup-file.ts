@@ -10,7 +10,7 @@ import { primitives } from '../crypto/index.ts';
 import { isBytes } from '../is-bytes.ts';
 import { badBackup, readWords } from './backup-words.ts';
 
-const [encoder, decoder] = [new TextEncoder(), new TextDecoder('latin1')];
+const encoder = new TextEncoder();
 const VERSION = 1;
 const HEAD: Uint8Array = encoder.encode(`hearsay-backup-${VERSION}\n`);
 const SALT_BYTES = 16;
@@ -20,6 +20,11 @@ const NONCE = new Uint8Array(12);
 /** 128 MiB and half a second for each guess: OWASP's first choice. */
 const LOG2_COST = 17;
 
+/** Also one of another realm, such as a frame. */
+function isArrayBuffer(data: unknown): data is ArrayBuffer {
+  return Object.prototype.toString.call(data) === '[object ArrayBuffer]';
+}
+
 export async function sealBackup(content: Uint8Array, words: string): Promise<Uint8Array> {
   const salt = primitives().randomBytes(SALT_BYTES);
   const sealed = primitives().seal(await keyOf(words, salt), NONCE, content, HEAD);
@@ -27,9 +32,19 @@ export async function sealBackup(content: Uint8Array, words: string): Promise<Ui
   return concat([file, primitives().sha256(file)]);
 }
 
+/** A browser reads a file as an `ArrayBuffer`. @throws HearsayError `HEARSAY_BAD_BACKUP` for anything but bytes */
+export function bytesOf(data: unknown): Uint8Array {
+  if (isBytes(data)) return data;
+  if (isArrayBuffer(data)) return new Uint8Array(data);
+  throw badBackup(
+    'data',
+    'This is no backup of hearsay. Give the content of the file, as a Uint8Array or an ArrayBuffer.',
+  );
+}
+
 /** Looks whether the file is whole, which takes no words. @throws HearsayError `HEARSAY_BAD_BACKUP` */
 export function checkBackup(data: Uint8Array): void {
-  const version = isBytes(data) ? /^hearsay-backup-(\d{1,9})\n/.exec(decoder.decode(data.subarray(0, 32)))?.[1] : '';
+  const version = /^hearsay-backup-(\d{1,9})\n/.exec(String.fromCharCode(...bytesOf(data).subarray(0, 32)))?.[1];
   if (!version) throw badBackup('data', 'This file is no backup of hearsay.');
   if (Number(version) > VERSION)
     throw badBackup('data', 'A later version of hearsay made this backup. Update hearsay, and try again.');

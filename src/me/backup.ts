@@ -1,11 +1,13 @@
 /**
- * Backups: everything that a device has of its groups and friends, sealed, with a spare key.
+ * Backups: everything that a device has of its groups and friends, and its user's files, sealed, with a spare key.
  *
  * The device signs that the spare key is another device of the same person. Nobody sees that until somebody opens the
  * file. Then the spare key lets in a new device. So no device of the person has to be left, and none has to be online.
  */
 import { primitives } from '../crypto/index.ts';
 import { HearsayError } from '../errors.ts';
+import { readOwnFiles, writeOwnFiles } from '../groups/backed-up-files.ts';
+import type { GroupOnDisk, LeftOutFile } from '../groups/backed-up-files.ts';
 import { idOfGroup, topicOf } from '../groups/credentials.ts';
 import { FOLDER, GROUP, GROUPS } from '../groups/directory-agent.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
@@ -17,7 +19,7 @@ import { identityFromSeed } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
 import { contentOf, groupsIn, LISTS, readBook, readFriends, readGroups, writeContent } from './backup-content.ts';
 import type { Content, NodeOnDisk, Values } from './backup-content.ts';
-import { openBackup, sealBackup } from './backup-file.ts';
+import { bytesOf, openBackup, sealBackup } from './backup-file.ts';
 import { letIn, membersOf } from './backup-key.ts';
 import { badBackup, makeWords } from './backup-words.ts';
 import { LAST } from './last-backup.ts';
@@ -28,9 +30,11 @@ export interface Backup {
   readonly data: Uint8Array;
   /** The six words that open it. Capitals, spaces and ends of lines do not matter. */
   readonly words: string;
+  /** Your own files that it does not hold. A backup holds 64 MiB of them, and no files of others. */
+  readonly leftOut?: readonly LeftOutFile[];
 }
 
-export interface MadeBackup extends Backup {
+export interface MadeBackup extends Required<Backup> {
   /**
    * What the device has signed for the spare key, as ids by group. Nobody has seen it, so whoever removes the device
    * has to name it, or the backup ends, too.
@@ -54,26 +58,39 @@ export async function makeBackup(device: NodeOnDisk, name: string | undefined): 
   const words = await makeWords();
   const spare = primitives().randomBytes(32);
   const key = identityFromSeed(spare);
-  const { saved, said } = withDevice(await readGroups(device.store), device.identity, key, SPARE, device);
+  const { dir, identity } = device;
+  const groups = await readGroups(device.store);
+  const { saved, said } = withDevice(groups, identity, key, SPARE, device);
+  const { files = [], leftOut = [] } =
+    dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
   const pals = await readFriends(device.store);
-  const content: Content = { name: name ?? null, spare, saved, pals, book: await readBook(device, pals, key.id) };
+  const book = await readBook(device, pals, key.id);
+  const content: Content = { name: name ?? null, spare, saved, pals, book, files };
   const data = await sealBackup(encodePayload(content, Infinity), words);
   device.store.writeMeta(LAST, encodePayload(device.nowMs));
-  return { words, data, unseen: said };
+  return { words, data, leftOut, unseen: said };
+}
+
+/** The groups that an app sees. */
+function onDisk(saved: Content['saved'], our: PeerId): readonly GroupOnDisk[] {
+  return groupsIn(saved[GROUPS]).map(([key, credentials]) => ({
+    name: key.slice(GROUP.length),
+    credentials,
+    values: saved[topicOf(credentials)] ?? {},
+    members: membersOf(credentials, our, []),
+  }));
 }
 
 /**
  * Makes a node that has not started yet a new device of the person who made the backup. If this file made it already,
  * nothing happens.
  * @param given what the app calls its user
- * @throws HearsayError `HEARSAY_BAD_BACKUP`, `HEARSAY_BAD_CONFIG` if the node has groups or friends of its own
+ * @throws HearsayError `HEARSAY_BAD_BACKUP`, `HEARSAY_STORE_FAILED`, `HEARSAY_BAD_CONFIG` if the node has groups or
+ *   friends of its own
  */
-export async function restoreBackup(
-  device: NodeOnDisk,
-  { data, words }: Backup,
-  given: string | undefined,
-): Promise<void> {
-  const { store, identity } = device;
+export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: string | undefined): Promise<void> {
+  const { store, identity, dir } = device;
+  const [data, words] = [bytesOf((backup as Backup | null)?.data), backup.words];
   const hash = primitives().sha256(data);
   const before = await store.readMeta(BEGAN_WITH);
   if (before !== undefined && primitives().isSame(before, hash)) return;
@@ -89,6 +106,8 @@ export async function restoreBackup(
   const { name } = content;
   const spare = identityFromSeed(content.spare);
   const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE, device);
+  // Ahead of the commit: after a crash or a full disk, the next start does all of it again.
+  if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
   store.writeMeta(BEGAN_WITH, hash);
   store.writeMeta(SPARE_KEY, encodePayload(spare.id));
   if (name !== null && given === undefined) writeName(store, name, given);

@@ -153,15 +153,15 @@ export class MeHandle implements Me {
     return (await this.#begin()).remove(id, now);
   }
 
-  async backup(): Promise<Backup> {
+  async backup(): Promise<Required<Backup>> {
     const { makeBackup } = await loadBackups();
     const mine = await this.#begin();
     await mine.settled();
     const device = this.#port.device();
-    const { data, words, unseen } = await makeBackup(device, this.#port.givenName());
+    const { data, words, leftOut, unseen } = await makeBackup(device, this.#port.givenName());
     await mine.revocation.note(unseen, device.nowMs);
     this.#backedUpMs = device.nowMs;
-    return { data, words };
+    return { data, words, leftOut };
   }
 
   get backedUpMs(): number | undefined {

@@ -83,13 +83,14 @@ export interface Me {
    * `createNode({ dir, backup: { data, words } })` makes a new device of yours from them, also if no other one is left,
    * and with nobody online. Whoever has both is you, so keep them apart. If you lose the device and remove it, its last
    * backup goes on working.
+   * It holds up to 64 MiB of your own files, and `leftOut` lists the rest of them. It holds no files of others.
    * Saving a backup ends no other one: see {@link revoke}.
    * @example
    * const { data, words } = await node.me.backup();
    * await writeFile('ann.hearsay', data, { mode: 0o600 });
    * console.log('Write these words down:', words);
    */
-  backup(): Promise<Backup>;
+  backup(): Promise<Required<Backup>>;
   /** The backups of all your devices that still work, newest first. */
   readonly backups: readonly SavedBackup[];
   /**
