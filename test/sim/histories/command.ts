@@ -84,14 +84,15 @@ async function run(root: string, values: Values, name: string | undefined): Prom
   const job: Omit<Job, 'seed'> = {
     shrinks: values.shrink === true,
     isLogged: values.log === true,
-    ignored: values.ignore?.split(',') ?? [],
+    ignored: [...(values.ignore?.split(',') ?? []), ...(mutant?.ignored ?? [])],
     strict: values.strict?.split(',') ?? [],
     ...(values.steps !== undefined && { steps: stepsIn(values.steps) }),
   };
   const [pool, summary] = [await Pool.open(root, mutant?.changes), new Summary()];
   const work = async (): Promise<void> => {
     for (const seed of seeds) {
-      if (values.first === true && summary.failed.length > 0) return;
+      if (values.first === true && summary.failed.some(({ checker }) => checker === (mutant?.checker ?? checker)))
+        return;
       const result = await pool.run({ ...job, seed }).catch((error: Error) => error);
       if (result instanceof Error) {
         summary.histories += 1;
@@ -120,7 +121,8 @@ export async function main(root: string, args: string[]): Promise<number> {
     let code = 0;
     for (const name of values.mutant === 'all' ? Object.keys(MUTANTS) : [values.mutant]) {
       if (values.json !== true) print(`${name}: ${MUTANTS[name]?.fault ?? 'unknown'}`);
-      if ((await run(root, values, name)).failed.length === 0) code = 1;
+      const { failed } = await run(root, values, name);
+      if (!failed.some(({ checker }) => checker === MUTANTS[name]!.checker)) code = 1;
     }
     return code;
   } catch (error) {

@@ -6,18 +6,7 @@ import type { Result } from './worker.ts';
 
 /** About 30 s on one core. `node scripts/histories.js` runs more. */
 const SEEDS = Array.from({ length: 45 }, (_, i) => i + 1);
-const IGNORED = [
-  'unread',
-  'removed-stay-out',
-  'removed-read-nothing',
-  'calls-take-effect',
-  'left-stays-away',
-  'same-people',
-  'one-person',
-  'calls-end',
-  'taken-back-for-good',
-  'no-false-alarm',
-];
+const IGNORED = ['removed-stay-out', 'causal-order', 'once'];
 
 /** Public members that no history uses, and why. */
 const EXCUSED: Readonly<Record<string, string>> = {
@@ -27,8 +16,6 @@ const EXCUSED: Readonly<Record<string, string>> = {
   'pals.block': 'Pending.',
   'pals.unblock': 'Pending.',
   'pals.blocked': 'Pending.',
-  'me.backups': 'Pending.',
-  'me.revoke': 'Pending.',
 };
 
 const results: Result[] = [];
@@ -36,7 +23,15 @@ beforeAll(async () => {
   for (const seed of SEEDS) results.push(await run({ seed, ignored: IGNORED }));
 });
 
-const drawn = (name: string): boolean => results.some(({ counts }) => name in counts);
+const further: Result[] = [];
+const drawn = (name: string): boolean => [...results, ...further].some(({ counts }) => name in counts);
+
+/** The names that no history draws. A rare one may need more seeds, and any change of the sources changes which. */
+async function neverDrawn(names: readonly string[]): Promise<readonly string[]> {
+  while (!names.every(drawn) && further.length < 2 * SEEDS.length)
+    further.push(await run({ seed: SEEDS.length + further.length + 1 }));
+  return names.filter((name) => !drawn(name));
+}
 
 test('every promise holds in every history', () => {
   const broken = results.flatMap(({ seed, violation }) =>
@@ -46,7 +41,7 @@ test('every promise holds in every history', () => {
   expect(Math.min(...results.map(({ steps }) => steps.length))).toBeGreaterThanOrEqual(50);
 });
 
-test('each public member of a node, its user, its pals, a group, a file and an app is drawn, or excused', () => {
+test('each public member of a node, its user, its pals, a group, a file and an app is drawn, or excused', async () => {
   const members = new Set(results.flatMap((result) => result.members));
   expect([...members].filter((name) => !name.includes('.')).sort()).toEqual([
     'app',
@@ -56,12 +51,12 @@ test('each public member of a node, its user, its pals, a group, a file and an a
     'node',
     'pals',
   ]);
-  expect([...members].filter((name) => name.includes('.') && !drawn(name) && !(name in EXCUSED))).toEqual([]);
+  expect(await neverDrawn([...members].filter((name) => name.includes('.') && !(name in EXCUSED)))).toEqual([]);
   expect(Object.keys(EXCUSED).filter(drawn)).toEqual([]);
 });
 
-test('each kind of step and each fault is drawn', () => {
-  expect(results[0]!.kinds.filter((name) => !drawn(name))).toEqual([]);
+test('each kind of step and each fault is drawn', async () => {
+  expect(await neverDrawn(results[0]!.kinds)).toEqual([]);
 });
 
 test('a seed gives the same trace whatever ran before it, and so do its steps', async () => {

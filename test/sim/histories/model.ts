@@ -7,6 +7,7 @@
  */
 import type { Attachment } from '../../../src/files/attachment.ts';
 import type { Message } from '../../../src/groups/group.ts';
+import type { Backup } from '../../../src/me/backup.ts';
 import type { NodeEvent } from '../../../src/peers/events.ts';
 import { TraceHash } from '../../../src/sim/trace-hash.ts';
 import type { Device, Open } from './device.ts';
@@ -44,6 +45,15 @@ export interface Invitation {
   isTakenBack: boolean;
 }
 
+export interface BackupFile {
+  readonly by: Device;
+  readonly backup: Backup;
+  /** As `me.backups` has it. */
+  readonly id: string | undefined;
+  /** Its revocations, one for each group. */
+  readonly revoked: Act[];
+}
+
 /** `by` accepted a link. */
 export interface Admission extends Act {
   readonly inviter: Device;
@@ -51,14 +61,14 @@ export interface Admission extends Act {
 
 /** A removal or a leave, after which a person or one device is out. */
 export interface Bar extends Act {
-  readonly kind: 'remove' | 'leave' | 'lose';
+  readonly kind: 'remove' | 'leave' | 'lose' | 'revoke';
   readonly person: string;
   /** `undefined`: all devices of the person, also future ones. */
   readonly device: Device | undefined;
   /** The devices that `by` saw go. */
   readonly listed: readonly Device[];
   /** It is the first change of this person's membership, so whoever sees them go has heard of this very act. */
-  readonly isFirst: boolean;
+  isFirst: boolean;
   isLifted: boolean;
 }
 
@@ -247,6 +257,7 @@ export class Model {
     group.history$.subscribe(({ length }) => this.emitted(device, 'history$', length));
     group.keepers$.subscribe(({ length }) => this.emitted(device, 'keepers$', length));
     group.people$.subscribe((people) => {
+      if (!people.some(({ me }) => me)) this.memoryOf(open).memberSince = Infinity;
       for (const { status } of people) if (typeof status === 'string') this.read(device, status, 'a status');
     });
     group.events$.subscribe((event) => {

@@ -1,12 +1,144 @@
-/** Faults that groups, devices and keepers once had, each as the change that brings it back. */
+/** Faults that groups, devices and keepers once had, each as the changes that bring it back. */
 import type { Change } from './pool.ts';
 
 export interface Mutant {
   readonly fault: string;
   readonly changes: readonly Change[];
-  /** A seed whose history finds it, and the checker that does. */
-  readonly seed: number;
+  /** The checker that has to find it. */
   readonly checker: string;
+  /** Checkers that would end the history before that. */
+  readonly ignored?: readonly string[];
+  /** A seed whose history finds it. Any change of the sources or the steps may need another. */
+  readonly seed: number;
 }
 
-export const MUTANTS: Readonly<Record<string, Mutant>> = {};
+const change = (file: string, code: string, changed: string = ''): Change => ({ file: `src/${file}`, code, changed });
+
+const NO_NOTE_OF_LEAVE = change(
+  'me/my-devices.ts',
+  'if (group === undefined || !this.inside.includes(this.#port.our)) return;',
+  'if (group === undefined || this.inside.length <= 1) return;',
+);
+const REMOVES_ONLY_WHAT_SHOWS = [
+  change('groups/departures.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
+  change('groups/members.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
+];
+const CACHES_HANDLES = change(
+  'me/my-groups.ts',
+  'const handle = await this.#port.running.openForFriends(name);\n    this.#wereOpen',
+  'const handle = await ((this.cached ??= {})[id] ??= this.#port.running.openForFriends(name));\n    this.#wereOpen',
+);
+
+export const MUTANTS: Readonly<Record<string, Mutant>> = {
+  'key-before-removal': {
+    fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
+    changes: [
+      change('groups/later-members.ts', 'this.isIn(device) && this.#all.access.mayRead(device)', 'this.isIn(device)'),
+    ],
+    checker: 'removed-read-nothing',
+    seed: 1,
+  },
+  'leaver-reads-on': {
+    fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
+    changes: [NO_NOTE_OF_LEAVE, change('groups/later-members.ts', 'return this.#all.access.isStale;', 'return false;')],
+    checker: 'removed-read-nothing',
+    ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],
+    seed: 1,
+  },
+  'backup-returns': {
+    fault: 'A removal misses the key of a backup that was restored before',
+    changes: REMOVES_ONLY_WHAT_SHOWS,
+    checker: 'removed-stay-out',
+    seed: 1,
+  },
+  'sleeping-phone': {
+    fault: 'A device that was off counts as another person, and lets its removed sibling in again',
+    changes: [
+      change('groups/people.ts', 'claimed.get(device) ?? own', 'own'),
+      change('groups/grants.ts', '!isUnanswered(grant) || !answered.has(grant.device)', '!isUnanswered(grant)'),
+      change(
+        'me/own-members.ts',
+        '!group.members.has(device)',
+        '!group.isIn(device) && group.members.get(device)?.person !== group.members.get(our).person',
+      ),
+    ],
+    checker: 'removed-stay-out',
+    seed: 1,
+  },
+  'lost-device-stays': {
+    fault: '`me.remove` skips a group that the app has closed, and reports success',
+    changes: [
+      CACHES_HANDLES,
+      change(
+        'me/my-groups.ts',
+        'if (this.#port.directory.groups.has(name)) all.push',
+        'if (handle?.isClosed === false) all.push',
+      ),
+    ],
+    checker: 'removed-stay-out',
+    ignored: ['one-person'],
+    seed: 1,
+  },
+  'absence-splits': {
+    fault: 'Letters expire after 30 days, and nobody answers one that lacks a key',
+    changes: [
+      change(
+        'keep/letters.ts',
+        '  /** Only the receiver',
+        'tidy(nowMs) { return [...this.#letters.values()].filter(({ atMs }) => atMs + 30 * 864e5 < nowMs).map((one) => this.#drop(one)); }\n/** Only the receiver',
+      ),
+      change(
+        'keep/keeper-agent.ts',
+        '...this.#shelves.tidy(now)]',
+        '...this.#shelves.tidy(now), ...this.#letters.tidy(now)]',
+      ),
+      change('groups/key-mail.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
+      change('groups/key-mail.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
+    ],
+    checker: 'keepers-deliver',
+    seed: 1,
+  },
+  'notes-leak': {
+    fault: 'A private group merges into a friend’s group of the same name',
+    changes: [
+      change('me/my-groups.ts', " || !this.#mine.members.members.has(other.creator)) return 'no';", ") return 'no';"),
+      change('me/my-groups.ts', 'isSame && this.#isPrivate(shell) &&', 'isSame &&'),
+    ],
+    checker: 'only-members-read',
+    ignored: ['private-stays-private'],
+    seed: 1,
+  },
+  'stale-handle': {
+    fault: 'A device that is linked after a group was closed does not get into it',
+    changes: [CACHES_HANDLES],
+    checker: 'one-person',
+    seed: 1,
+  },
+  'left-group-returns': {
+    fault: 'A group returns to a device that has made a backup, and left it',
+    changes: [NO_NOTE_OF_LEAVE],
+    checker: 'left-stays-away',
+    ignored: ['calls-take-effect'],
+    seed: 1,
+  },
+  'keeper-drops-largest': {
+    fault: 'A full keeper drops the largest file, not the oldest',
+    changes: [change('keep/shelves.ts', 'chains.get(FILE_CHAIN)!.wholeMs', '-bytesOf(chains.get(FILE_CHAIN))')],
+    checker: 'files-arrive',
+    seed: 1,
+  },
+  'unread-by-position': {
+    fault: 'Unread is a position in the history, so a late message is never unread',
+    changes: [
+      change(
+        'groups/personal.ts',
+        'return this.#port.history.othersWhere(({ author, number }) => number > (this.#marks?.[keyOf(author)] ?? 0));',
+        `const areRead = [];
+        const all = this.#port.history.othersWhere(({ author, number }) => areRead.push(number <= (this.#marks?.[keyOf(author)] ?? 0)));
+        return all.slice(areRead.lastIndexOf(true) + 1);`,
+      ),
+    ],
+    checker: 'unread',
+    seed: 1,
+  },
+};

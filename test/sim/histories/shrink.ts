@@ -1,8 +1,8 @@
-/** Shrinks a failing history by delta debugging, and prints it as a test. */
+/** Shrinks a failing history, and prints it as a test. */
 import { runHistory } from './history.ts';
 import type { History, Options, Step } from './history.ts';
 
-/** Leaves out ever smaller runs of steps, and then pauses, for as long as the same checker fails. */
+/** Leaves out devices, kinds of steps, single steps and pauses, for as long as the same checker fails. */
 export async function shrink(failing: History, options: Options): Promise<History> {
   let best = failing;
   const tryWith = async (steps: readonly Step[]): Promise<boolean> => {
@@ -11,12 +11,15 @@ export async function shrink(failing: History, options: Options): Promise<Histor
     best = next;
     return true;
   };
-  for (let before = Infinity; best.steps.length < before;) {
-    before = best.steps.length;
-    for (let size = 2 ** Math.floor(Math.log2(before / 2 + 1)); size >= 1; size /= 2)
-      for (let to = best.steps.length; to > 0; to -= size)
-        if (to <= best.steps.length) await tryWith(best.steps.filter((_, i) => i < to - size || i >= to));
-  }
+  const mentions = (step: Step, word: string): boolean => JSON.stringify(step).includes(`"${word}"`);
+  const devices = best.steps.flatMap(([, args]) => ('device' in args ? args.device : [])).reverse();
+  // Each run without a device is much cheaper, so these come first.
+  for (const word of new Set([...devices, ...best.steps.map(([name]) => name).reverse()]))
+    if (best.steps.some((step) => mentions(step, word)))
+      await tryWith(best.steps.filter((step) => !mentions(step, word)));
+  for (const size of [4, 1, 1])
+    for (let to = best.steps.length; to > 0; to -= size)
+      if (to <= best.steps.length) await tryWith(best.steps.filter((_, i) => i < to - size || i >= to));
   for (let at = 0; at < best.steps.length; at += 1) {
     const [name, args, pauseMs] = best.steps[at]!;
     if (pauseMs !== undefined) await tryWith(best.steps.with(at, [name, args] as Step));

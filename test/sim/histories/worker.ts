@@ -31,6 +31,8 @@ export interface Result {
 const checkers = Object.fromEntries(Object.entries(CHECKERS).map(([name, { promise }]) => [name, promise]));
 
 async function work({ seed, steps, shrinks, ...options }: Job): Promise<Result> {
+  // Nodes make many errors that nobody reads.
+  Error.stackTraceLimit = options.isLogged === true || steps !== undefined ? 10 : 0;
   const before = process.cpuUsage();
   const first = await runHistory(seed, steps, options);
   const { user, system } = process.cpuUsage(before);

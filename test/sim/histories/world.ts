@@ -1,6 +1,5 @@
 /** The devices of one history, the network between them, and the clock. */
 import { HearsayError } from '../../../src/errors.ts';
-import type { Backup } from '../../../src/me/backup.ts';
 import { mix32 } from '../../../src/random.ts';
 import { Wires } from '../../../src/sim/town/wires.ts';
 import type { AppKind } from './apps.ts';
@@ -8,7 +7,7 @@ import { Device, Killed } from './device.ts';
 import type { Open, Traits } from './device.ts';
 import { machine } from './machine/machine.ts';
 import { Model } from './model.ts';
-import type { Invitation } from './model.ts';
+import type { BackupFile, Invitation } from './model.ts';
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;
@@ -39,7 +38,7 @@ export class World {
   readonly ignored: ReadonlySet<string>;
   /** Links and backups that people have made, by their numbers. */
   readonly invitations = new Map<number, Invitation>();
-  readonly backups = new Map<number, { readonly by: Device; readonly backup: Backup }>();
+  readonly backups = new Map<number, BackupFile>();
   /** The form in which devices run the app under `withGossip`, if they do. */
   app: AppKind | undefined;
   /** While it is set, members reach keepers, and each other only for a step that needs two of them. */

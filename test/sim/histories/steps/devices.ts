@@ -1,6 +1,24 @@
 /** Steps of a person with several devices, and with backups. */
-import type { Traits } from '../device.ts';
+import type { StillThere } from '../../../../src/me/me.ts';
+import type { Device, Traits } from '../device.ts';
+import type { Act } from '../model.ts';
+import type { World } from '../world.ts';
 import { expectEffect, kind, onDevice } from './step.ts';
+
+/** An act in each group, open or not, in which a device last saw another one, by its name for the group. */
+function actsOf({ model }: World, by: Device, other: Device): readonly (readonly [name: string, act: Act])[] {
+  return [...model.memoriesOf(by)].flatMap(([room, { last }]) => {
+    if (last?.isMember !== true || !last.listed.includes(other) || !by.node!.groups.includes(last.name)) return [];
+    return (by.open.get(last.name)?.room ?? room) === room ? [[last.name, model.act(by, room)] as const] : [];
+  });
+}
+
+/** The acts in the groups that `me.remove` or `me.revoke` did not report. */
+function coveredIn(acts: ReturnType<typeof actsOf>, failed: readonly StillThere[]): readonly Act[] {
+  return acts.flatMap(([name, act]) =>
+    failed.some(({ group }) => group === name) ? [] : { ...act, outcome: 'done' as const },
+  );
+}
 
 export const DEVICES = {
   /** A new device that is linked to nobody: of a new person, or of one who has others. */
@@ -60,21 +78,13 @@ export const DEVICES = {
     async (world, by, { device, now }) => {
       const [{ model }, lost] = [world, world.find(device)];
       if (lost === undefined) return false;
-      const { groups, me } = by.node!;
-      const views = [...model.memoriesOf(by)].filter(([, { last }]) => last?.isMember && last.listed.includes(lost));
-      const acts = views.flatMap(([room, { last }]) =>
-        groups.includes(last!.name) && (by.open.get(last!.name)?.room ?? room) === room
-          ? [[last!.name, model.act(by, room)] as const]
-          : [],
-      );
+      const [{ me }, acts] = [by.node!, actsOf(world, by, lost)];
       const outcome = await world.try(by, () => me.remove(lost.id, { now }));
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
         return undefined;
       model.cut(by.person, undefined, by);
       if (outcome.is !== 'done') return undefined;
-      for (const [name, act] of acts)
-        if (!outcome.value.some(({ group }) => group === name))
-          model.bar({ ...act, outcome: 'done' }, 'lose', lost, [lost]);
+      for (const act of coveredIn(acts, outcome.value)) model.bar(act, 'lose', lost, [lost]);
       expectEffect(world, by, 'me.remove', () => !me.devices.some(({ id }) => id === lost.id));
       return undefined;
     },
@@ -84,12 +94,40 @@ export const DEVICES = {
     1.5,
     (dice) => dice.onDevice(() => ({ file: dice.number() })),
     async (world, by, { file }) => {
-      // That ends the backup which it began with, and with it other devices that began with the same.
-      if (by.isRestored) world.model.cut(by.person, undefined, by);
+      const { me } = by.node!;
+      const before = me.backups.map(({ id }) => id);
       const made = await world.try(by, () => by.node!.me.backup());
       if (made.is !== 'done') return;
-      world.backups.set(file, { by, backup: made.value });
-      expectEffect(world, by, 'me.backup', () => by.node!.me.backedUpMs !== undefined);
+      const news = me.backups.filter(({ id }) => !before.includes(id));
+      world.backups.set(file, { by, backup: made.value, id: news.length === 1 ? news[0]!.id : undefined, revoked: [] });
+      if (!world.model.wasCut(by)) expectEffect(world, by, 'me.backup', () => me.backedUpMs !== undefined);
+    },
+  ),
+
+  revoke: onDevice(
+    0.7,
+    (dice) => {
+      const [file, made] = dice.pick([...dice.world.backups]) ?? [];
+      return (
+        made &&
+        dice.onDevice(
+          () => ({ file: file! }),
+          ({ person }) => person === made.by.person,
+        )
+      );
+    },
+    async (world, by, { file }) => {
+      const [{ model }, { me }, made] = [world, by.node!, world.backups.get(file)];
+      if (made?.id === undefined) return false;
+      const acts = actsOf(world, by, made.by);
+      const outcome = await world.try(by, () => me.revoke(made.id!));
+      if (outcome.is === 'refused') return undefined;
+      for (const device of world.devices)
+        if (device.isRestored && device.person === by.person) model.cut(device, undefined, by);
+      if (outcome.is !== 'done') return undefined;
+      made.revoked.push(...coveredIn(acts, outcome.value));
+      expectEffect(world, by, 'me.revoke', () => !me.backups.some(({ id }) => id === made.id));
+      return undefined;
     },
   ),
 
@@ -106,6 +144,7 @@ export const DEVICES = {
       const device = Object.assign(world.add(args.device), { parent: made.by, isRestored: true });
       // It knows only what the backup does, which may have ended since.
       world.model.cut(device);
+      for (const act of made.revoked) world.model.bar(act, 'revoke', device, [device]).isFirst = false;
       const { is } = await world.outcomeOf(device, () => device.start({ backup: made.backup }));
       if (is !== 'done') world.model.broke('starts-again', `${device.label} does not start from a backup`);
       return undefined;

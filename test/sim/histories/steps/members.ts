@@ -144,9 +144,9 @@ export const MEMBERS = {
       const devices = person.me ? [target] : open.listed.filter(({ id }) => person.devices.includes(id));
       const isWhole = target.person !== device.person && coversAll(world, open, target.person, devices);
       const act = model.act(device, room);
-      const remove = group.remove as (id: Device['id'], options: object) => Promise<unknown>;
-      const outcome = await world.try(device, () => remove(person.me ? target.id : person.id, { now }));
-      if (outcome.is === 'refused') return undefined;
+      const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now }));
+      if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
+        return undefined;
       act.outcome = outcome.is;
       model.cut(target.person, room, device);
       if (isWhole) model.bar(act, 'remove', target.person, devices);
@@ -155,17 +155,25 @@ export const MEMBERS = {
     },
   ),
 
-  leave: inGroup(1.5, anywhere, async (world, { device, group, room, name, isMember }) => {
-    const { model } = world;
-    const act = model.act(device, room);
-    const isOnly = !world.devices.some((other) => other !== device && other.person === device.person);
-    const isPlain = room.admissionsOf(device.person).filter(({ epoch }) => epoch === model.epoch).length <= 1;
-    model.cut(device.person, room, device);
-    act.outcome = (await world.try(device, () => group.leave())).is;
-    if (isMember && isPlain) model.bar(act, 'leave', isOnly ? device.person : device, [device]);
-    model.memoriesOf(device).delete(room);
-    if (act.outcome === 'done') expectEffect(world, device, 'leave', () => !device.node!.groups.includes(name));
-  }),
+  leave: inGroup(
+    1.5,
+    (dice) => dice.inGroup((): { everywhere?: true } => (dice.oneIn(3) ? { everywhere: true } : {})),
+    async (world, open, options) => {
+      const [{ model }, { device, group, room, name, isMember }] = [world, open];
+      const act = model.act(device, room);
+      const ours = open.listed.filter(({ id }) => group.people.some(({ me, devices }) => me && devices.includes(id)));
+      const isOnly = !world.devices.some((other) => other !== device && other.person === device.person);
+      const places = room.admissionsOf(device.person);
+      const isPlain = places.filter(({ epoch }) => epoch === model.epoch).length <= 1;
+      const isWhole =
+        isOnly || (options.everywhere === true && places.length + Number(room.founder === device.person) === 1);
+      model.cut(device.person, room, device);
+      act.outcome = (await world.try(device, () => group.leave(options))).is;
+      if (isMember && isPlain) model.bar(act, 'leave', isWhole ? device.person : device, isWhole ? ours : [device]);
+      model.memoriesOf(device).delete(room);
+      if (act.outcome === 'done') expectEffect(world, device, 'leave', () => !device.node!.groups.includes(name));
+    },
+  ),
 
   renew: inGroup(
     0.3,

@@ -71,8 +71,8 @@ function sourceOf(world: World, open: Open, said: Said): string | undefined {
 }
 
 async function contentOf(file: GroupFile, way: (typeof WAYS)[number]): Promise<Buffer> {
-  if (way === 'path') await file.path();
-  if (way === 'url') URL.revokeObjectURL(await file.url());
+  if (way === 'path' || way === 'url') await file.path();
+  if (way === 'path' || way === 'url') URL.revokeObjectURL(await file.url());
   if (way !== 'stream') return Buffer.from(await (await file.blob()).arrayBuffer());
   const pieces: Uint8Array[] = [];
   for await (const piece of file.stream()) pieces.push(piece);
@@ -177,14 +177,14 @@ export const MESSAGES = {
     (dice) =>
       dice.inGroup(({ listed, device }) => {
         const whom = dice.pick(listed.filter(({ person }) => person !== device.person));
-        return whom && { whom: whom.label, on: !dice.oneIn(3) };
+        return whom && { whom: whom.label, on: !dice.oneIn(3), everywhere: dice.oneIn(2) };
       }),
-    async (world, { device, group, room }, { whom, on }) => {
+    async (world, { device, group, room }, { whom, on, everywhere }) => {
       const personOf = () => group.people.find(({ devices }) => devices.includes(world.find(whom)?.id as never));
       const id = personOf()?.id;
       if (id === undefined) return false;
       room.muters.add(device.person);
-      if ((await world.try(device, () => group.mute(id, on))).is === 'done')
+      if ((await world.try(device, () => group.mute(id, on, { everywhere }))).is === 'done')
         expectEffect(world, device, 'mute', () => !on || !group.history.some(({ from }) => from.id === id));
       return undefined;
     },
