@@ -8,6 +8,7 @@ import type { GroupCore } from './group-core.ts';
 import type { GroupShell } from './group-shell.ts';
 import type { GroupEvent, Keeper, Person } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
+import type { Past } from './membership.ts';
 import { unheardError } from './refusals.ts';
 
 /** The part of a group's handle that departures need. */
@@ -90,7 +91,7 @@ export class Departures {
   /** Signs this device's goodbye. @returns whether somebody has it, or nobody needs it */
   async sayGoodbye(isEverywhere: boolean): Promise<boolean> {
     const group = this.#group;
-    const { our, clock } = this.#port;
+    const { our } = this.#port;
     const isIn = (): boolean => group.shell!.members.isIn(our);
     const devicesNow = (): readonly PeerId[] => {
       const all = this.devicesWith([our]);
@@ -101,10 +102,22 @@ export class Departures {
     if (isIn()) await group.command((core) => core.membership.expectRemovable(devicesNow()));
     if (devicesNow().length > 1) await this.unheard(devicesNow(), true);
     await this.#port.leaves(group.name, devicesNow());
-    await group.command((core) => isIn() && core.remove(devicesNow()));
-    const shell = group.shell!;
-    if (!shell.hasLeft || group.people.length === 0) return true;
-    const taken$ = goodbyeTaken$(shell, clock).pipe(map(() => true));
-    return firstValueFrom(merge(taken$, group.after(GOODBYE_MS).pipe(map(() => false))));
+    let past!: Past;
+    await group.command((core) => {
+      if (isIn()) core.remove(devicesNow());
+      ({ past } = core);
+    });
+    // Nobody can invite us to a group that is empty.
+    if (group.people.length === 0) return true;
+    await this.#port.remembers(group.name, past);
+    return this.isGoodbyeTaken(GOODBYE_MS);
+  }
+
+  /** Waits until somebody has this device's goodbye, if it has left. @returns `false` if nobody has by then */
+  async isGoodbyeTaken(withinMs: number): Promise<boolean> {
+    const shell = this.#group.shell!;
+    if (!shell.hasLeft) return true;
+    const taken$ = goodbyeTaken$(shell, this.#port.clock).pipe(map(() => true));
+    return firstValueFrom(merge(taken$, this.#group.after(withinMs).pipe(map(() => false))));
   }
 }

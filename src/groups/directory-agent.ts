@@ -13,6 +13,7 @@ import type { SavedInvite } from '../pals/invite-table.ts';
 import { credentialsOf, idOfGroup, RULES } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import { earlierInvites, forgetEarlier } from './earlier-invites.ts';
+import type { Past } from './membership.ts';
 
 /** The name under which every node runs it. */
 export const GROUPS = 'groups';
@@ -47,6 +48,8 @@ export interface SavedGroup extends Credentials {
   readonly isHidden?: boolean | undefined;
   /** The id of a private group that our user chose to bring along into this one. */
   readonly replaces?: string;
+  /** This device has been in the group before, and left. The directory fills it in. */
+  readonly past?: Past;
   /** The node runs on a copy of its directory since we last opened the group. */
   readonly isRestored?: boolean;
 }
@@ -91,6 +94,8 @@ export type DirectoryCommand =
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
   /** Frees the name of a group that was left, and saves it as a farewell. */
   | { readonly type: 'farewell'; readonly name: string }
+  /** This device has left the group of that name. */
+  | { readonly type: 'past'; readonly name: string; readonly past: Past }
   | { readonly type: 'farewell-over'; readonly id: string }
   /** Where the node runs now. Copies of its directory have other ids. */
   | { readonly type: 'folder'; readonly id: string }
@@ -110,6 +115,9 @@ export const GROUP = 'group/';
 export const FAREWELL = 'farewell/';
 /** Groups that run on after they were left (our choice: more than somebody leaves while offline). */
 export const MAX_FAREWELLS = 32;
+/** Where the keys of {@link Past}s begin, and how many stay (our choice: the newest, of some hundred bytes each). */
+const PAST = 'past/';
+const MAX_PASTS = 256;
 /** Where the agent notes which directory it runs in. */
 export const FOLDER = 'folder';
 
@@ -177,8 +185,12 @@ export function directoryAgent(port: DirectoryPort): Agent {
 
 function obey(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[] {
   if (command.type === 'ask') return [watch(ASK_WIRE + command.path, command.peer, GROUPS, command.path)];
-  if (command.type === 'group')
-    return command.group === undefined ? [forget(GROUP + command.name)] : [save(GROUP + command.name, command.group)];
+  if (command.type === 'group') {
+    if (command.group === undefined) return [forget(GROUP + command.name)];
+    const past = saved.get(PAST + idOfGroup(command.group)) as Past | undefined;
+    return [save(GROUP + command.name, { ...command.group, ...(past !== undefined && { past }) })];
+  }
+  if (command.type === 'past') return remember(command.name, { ...command.past, atMs: now }, saved);
   if (command.type === 'change') {
     const group = saved.get(GROUP + command.name) as SavedGroup | undefined;
     return group === undefined ? [] : [save(GROUP + command.name, { ...group, ...command.change })];
@@ -193,6 +205,16 @@ function obey(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[
   }
   if (command.type === 'farewell-over') return [forget(FAREWELL + command.id)];
   return command.type === 'folder' ? moveTo(command.id, saved) : forgetEarlier(saved);
+}
+
+function remember(name: string, past: Past & { readonly atMs: number }, saved: Bowl['saved']): readonly Effect[] {
+  const group = saved.get(GROUP + name) as SavedGroup | undefined;
+  if (group === undefined) return [];
+  const key = PAST + idOfGroup(group);
+  const timeOf = (one: string): number => (saved.get(one) as typeof past).atMs;
+  const others = [...saved.keys()].filter((one) => one.startsWith(PAST) && one !== key);
+  const oldest = others.sort((a, b) => timeOf(b) - timeOf(a)).slice(MAX_PASTS - 1);
+  return [save(key, past), ...oldest.map((one) => forget(one))];
 }
 
 /** After a restore from a backup, members have messages of ours that we lack. */

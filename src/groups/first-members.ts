@@ -32,6 +32,11 @@ export class FirstMembers extends Roll implements Membership {
     return [...grants.values()];
   }
 
+  get goodbyes(): readonly Uint8Array[] {
+    const ours = this.statements.filter(({ by }) => by === this.#our);
+    return ours.flatMap(({ statement: s, signed }) => (s.type === 'remove' && s.device === this.#our ? [signed] : []));
+  }
+
   mayRead(device: PeerId): boolean {
     return this.isIn(device);
   }

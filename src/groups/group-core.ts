@@ -23,7 +23,7 @@ import type { Keep } from './kept-messages.ts';
 import { LaterMembers } from './later-members.ts';
 import { MessageLog } from './log.ts';
 import type { Entry, Said } from './log.ts';
-import type { Membership, Profile } from './membership.ts';
+import type { Membership, Past, Profile } from './membership.ts';
 import type { News, SyncState } from './news.ts';
 import { Now, SIGNS } from './now.ts';
 import type { NowPort } from './now.ts';
@@ -182,7 +182,7 @@ export class GroupCore {
     const entries = restore(saved, rules, this.#members, this.#ring, this.#log, this.#kept.blocks);
     this.map = this.#makeMap(credentials, entries);
     if (rules > 1) for (const sync of [this.#sync, this.keepers]) sync.add(MAP, this.map.replica);
-    this.#own = new OwnMessages(our, this.#log, saved.get(NEXT_NUMBER) as number | undefined);
+    this.#own = new OwnMessages(our, this.#log, saved.get(NEXT_NUMBER) as number | undefined, profile.past);
     this.#now = this.#makeNow(saved.get(LAST_PASSING) as number | undefined);
     // From now on, neighbours only have to learn of changes.
     this.#sync.changed();
@@ -192,6 +192,12 @@ export class GroupCore {
   /** The membership log, for questions. Change it through {@link membership}. */
   get members(): Membership {
     return this.#members;
+  }
+
+  /** For a device that has left: what it has to remember. */
+  get past(): Past {
+    const { number, order } = this.#own.next(0);
+    return { goodbyes: this.#members.goodbyes, number: number - 1, order: order - 1 };
   }
 
   get isCaughtUp(): boolean {
@@ -490,14 +496,9 @@ export class GroupCore {
     for (const [key, value] of Object.entries(values)) this.#save(APP_VALUES + key, value);
   }
 
-  /** Deletes the values of the app. The messages and the members stay. */
-  wipeApp(): void {
-    for (const key of this.#saved.keys()) if (key.startsWith(APP_VALUES)) this.#save(key, undefined);
-  }
-
-  /** Forgets everything. */
-  wipe(): void {
-    for (const key of this.#saved.keys()) this.#save(key, undefined);
+  /** Deletes all saved values, or those whose keys begin like this, and what others keep here for the group. */
+  wipe(prefix: string = ''): void {
+    for (const key of this.#saved.keys()) if (key.startsWith(prefix)) this.#save(key, undefined);
     this.keepers.wipe();
   }
 

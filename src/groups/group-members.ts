@@ -146,7 +146,8 @@ export class GroupMembers {
     const { our, sync, outcome } = this.#port;
     const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
     const { members: before, suspended } = this.#members;
-    if (!this.#members.merge(statements)) return false;
+    const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter((one) => !this.#members.has(shortHash(one)));
+    if (!this.#members.merge([...statements, ...goodbyes])) return false;
     this.#save('roll', [...this.#members.signed(false).values(), ...this.#members.signed(true).values()]);
     this.useSecrets();
     const dropped = this.#port.changed(inside);

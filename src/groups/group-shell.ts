@@ -60,6 +60,7 @@ export async function runGroup(
   const profile: Profile = {
     person: saved.person ?? port.our,
     isOwn,
+    past: saved.past,
     // Our user may take another one at any time.
     get name() {
       return port.name;

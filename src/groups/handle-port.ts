@@ -4,6 +4,7 @@ import type { FilesPlace } from '../files/port.ts';
 import type { PeerId } from '../ids.ts';
 import type { KeeperLinks } from '../keep/keeper-links.ts';
 import type { Invites } from '../pals/invites.ts';
+import type { Past } from './membership.ts';
 
 /** Something that stands on a group, such as a document that is open. For `hearsay/yjs`. */
 export interface Companion {
@@ -25,6 +26,8 @@ export interface HandlePort {
   closes(closing: Promise<void>): void;
   /** Our user leaves the group with these devices. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
+  /** This device has signed its goodbye. */
+  remembers(name: string, past: Past): Promise<void>;
   /** Goes on with the rules of today, in the same object. */
   moves(): Promise<void>;
   /** The group was left for good. @param isHeard `false` if the goodbye has yet to reach somebody */

@@ -111,6 +111,10 @@ export class LaterMembers implements Membership {
     return this.#all.withOrigins(this.#all.current).map(({ signed }) => signed);
   }
 
+  get goodbyes(): readonly Uint8Array[] {
+    return this.#all.endsOf(this.#our).flatMap(({ by, signed }) => (by === this.#our ? [signed] : []));
+  }
+
   get removalPapers(): readonly (readonly Uint8Array[])[] {
     return this.#all.removals.map((removal) => this.#all.withOrigins([removal]).map(({ signed }) => signed));
   }

@@ -13,6 +13,16 @@ export interface Profile {
   readonly name: string;
   /** Whether a device is linked to this one by `node.me`. */
   readonly isOwn?: (device: PeerId) => boolean;
+  readonly past?: Past | undefined;
+}
+
+/** All that a device remembers of a group that it left, in case it returns by a member who has not heard of that. */
+export interface Past {
+  /** The signed removals by which it left. */
+  readonly goodbyes: readonly Uint8Array[];
+  /** The number and the Lamport timestamp of its last message. */
+  readonly number: number;
+  readonly order: number;
 }
 
 /** A device that is, or was, in the group. */
@@ -62,6 +72,8 @@ export interface Membership {
   readonly keyPapers: readonly Uint8Array[];
   /** For each removal that counts, newest first: the signed statements that let its author in, and then the removal. */
   readonly removalPapers: readonly (readonly Uint8Array[])[];
+  /** The signed removals by which this device left. */
+  readonly goodbyes: readonly Uint8Array[];
   /** The signed statement with the key for letters to us, after those that let us in. */
   readonly ourPapers: readonly Uint8Array[];
 

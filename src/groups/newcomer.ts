@@ -37,6 +37,7 @@ export class Newcomer {
     const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;
     await handle.joined(HISTORY_MS, isFirstTime);
+    if (handle.shell!.hasLeft) await this.#return(handle, inviter, isFirstTime);
     this.#running.accepted$.next(handle);
     return handle;
   }
@@ -47,10 +48,18 @@ export class Newcomer {
     const welcome = await inviter.welcome();
     if (!isLeaving.includes(idOfGroup(welcome))) return welcome;
     if (await this.#running.farewellEnded(idOfGroup(welcome), FAREWELL_MS)) return inviter.welcome();
-    throw new HearsayError('HEARSAY_UNREACHABLE', {
-      field: 'link',
-      message: 'You left this group, and its members have not heard of that yet. Try again. The link is still good.',
-    });
+    throw notHeardError();
+  }
+
+  /** The inviter took this device for a member, and hears its goodbye only now. So we ask for a new grant. */
+  async #return(handle: AnyHandle, inviter: Inviter, isFirstTime: boolean): Promise<void> {
+    await handle.departures.isGoodbyeTaken(FAREWELL_MS);
+    await inviter.welcome();
+    await handle.joined(HISTORY_MS, isFirstTime);
+    if (!handle.shell!.hasLeft) return;
+    // Otherwise the link would open the group from now on, without asking the inviter.
+    await this.#directory.change(handle.name, { invite: undefined });
+    throw notHeardError();
   }
 
   async #enter(welcome: Welcome, invite: string, as: string | undefined, keep: Keep): Promise<AnyHandle> {
@@ -120,4 +129,11 @@ export class Newcomer {
     }
     return free;
   }
+}
+
+function notHeardError(): HearsayError {
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'link',
+    message: 'You left this group, and its members have not heard of that yet. Try again. The link is still good.',
+  });
 }

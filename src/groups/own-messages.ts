@@ -1,6 +1,7 @@
 /** Decides which number and which place in the order our next message gets. Pure. */
 import type { PeerId } from '../ids.ts';
 import type { Entry, MessageLog } from './log.ts';
+import type { Past } from './membership.ts';
 
 /**
  * How far the clocks of members may be apart, in ms. Nodes whose clocks differ by more do not connect. So a time that
@@ -17,12 +18,15 @@ export class OwnMessages {
   readonly #log: MessageLog;
   /** The next message has at least this number. */
   #from: number;
+  /** The next message sorts after this, although the log may not have our earlier ones back yet. */
+  readonly #pastOrder: number;
 
-  /** @param from what {@link restored} returned */
-  constructor(our: PeerId, log: MessageLog, from: number = 1) {
+  /** @param from what {@link restored} returned @param past if this device has left the group before */
+  constructor(our: PeerId, log: MessageLog, from: number = 1, past?: Past) {
     this.#our = our;
     this.#log = log;
-    this.#from = from;
+    this.#from = Math.max(from, (past?.number ?? 0) + 1);
+    this.#pastOrder = past?.order ?? 0;
   }
 
   /** @param nowMs 0 if no clock takes part in the order */
@@ -31,7 +35,7 @@ export class OwnMessages {
     // After everything that we have seen, so that an answer never sorts before its question.
     return {
       number,
-      order: Math.max(nowMs, this.#log.lastPlace(limitAt(nowMs)) + 1),
+      order: Math.max(nowMs, this.#log.lastPlace(limitAt(nowMs)) + 1, Math.min(this.#pastOrder, limitAt(nowMs)) + 1),
       before: this.#log.get(this.#our, number - 1),
     };
   }

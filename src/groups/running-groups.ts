@@ -207,6 +207,7 @@ export class RunningGroups {
       keepers: this.#port.keepers,
       closes: (closing) => this.#open.closes(handle, closing),
       leaves: async (group, devices) => this.own?.leaves(group, devices),
+      remembers: (group, past) => this.#directory.command({ type: 'past', name: group, past }),
       moves: () => this.renew(name),
       left: async (group, isHeard) => {
         await this.#port.invites.leave(group);

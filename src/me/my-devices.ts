@@ -74,7 +74,7 @@ export class MyDevices implements OwnDevices {
   static async open(port: MyDevicesPort, group: SavedGroup, changed: () => void, isNew: boolean): Promise<MyDevices> {
     const { our, clock, invites, files, keepers } = port;
     const done = (): Promise<void> => Promise.resolve();
-    const ends = { closes: () => undefined, leaves: done, moves: done, left: done };
+    const ends = { closes: () => undefined, leaves: done, remembers: done, moves: done, left: done };
     const handle = new GroupHandle('', { our, name: port.name, clock, invites, files, keepers, ...ends });
     await handle.follow(await runGroup(port, group, KEEP));
     return new MyDevices(port, group, handle, changed, isNew);

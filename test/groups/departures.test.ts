@@ -210,3 +210,22 @@ test('somebody whose goodbye has not arrived can accept a new invite, and stays 
   await bob.say('back');
   expect([ann.people, ann.texts]).toEqual([['Ann: 1', 'Bob: 1'], ['back']]);
 });
+
+test('somebody who left, and is invited by a member who has not heard of it, gets a new grant and new numbers', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await cat.stop();
+  await bob.say('before');
+  await world.until(bob.trip.leave());
+  await ann.stop();
+  await cat.start();
+  await bob.join(cat);
+  await bob.say('back');
+  await ann.start();
+  await world.settle();
+  for (const { people, texts } of [ann, bob, cat])
+    expect([people, texts]).toEqual([
+      ['Ann: 1', 'Bob: 1', 'Cat: 1'],
+      ['before', 'back'],
+    ]);
+});
