@@ -91,6 +91,8 @@ export interface NodeOptions {
    * If not, others can still learn of each other through us. @defaultValue true
    */
   readonly discover?: boolean;
+  /** Tunes the HyParView overlays of this node's topics and groups. Give all nodes the same values. */
+  readonly overlay?: OverlayOptions;
   /**
    * Makes this a new device of whoever saved the backup, with everything that is in it. At the next start it changes
    * nothing. See `node.me.backup`.
@@ -121,6 +123,14 @@ export interface NodeOptions {
   readonly logger?: Logger;
 }
 
+/** See {@link NodeOptions.overlay}. */
+export interface OverlayOptions {
+  /** Neighbours in each overlay, 2 to 16. @defaultValue 5 */
+  readonly activeViewSize?: number;
+  /** Time between two exchanges of known members, 1 s to 1 hour. @defaultValue 60,000 */
+  readonly shuffleIntervalMs?: number;
+}
+
 /** Valid options with their defaults. */
 export interface CheckedOptions {
   readonly name: string | undefined;
@@ -135,6 +145,7 @@ export interface CheckedOptions {
   readonly nearby: 'pals' | false;
   readonly bootstrap: readonly string[];
   readonly discover: boolean;
+  readonly overlay: OverlayOptions;
   readonly admins: ReadonlySet<PeerId>;
   readonly limits: NodeLimits;
   readonly network: string;
@@ -158,6 +169,7 @@ const KNOWN = new Set([
   'nearby',
   'bootstrap',
   'discover',
+  'overlay',
   'backup',
   'identity',
   'store',
@@ -173,6 +185,11 @@ const KNOWN = new Set([
 const DURABILITIES: ReadonlySet<unknown> = new Set([undefined, 'process', 'power']);
 const CARRIES: ReadonlySet<unknown> = new Set(['pals', 'anybody', false]);
 const NEARBIES: ReadonlySet<unknown> = new Set(['pals', false]);
+/** One neighbour makes no network, and an overlay asks 16 peers at a time. The intervals are our choice. */
+const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> = new Map([
+  ['activeViewSize', [2, 16]],
+  ['shuffleIntervalMs', [1_000, 3_600_000]],
+]);
 /** As many as an address record holds. */
 const MAX_ANNOUNCED = 8;
 const MAX_NETWORK_BYTES = 64;
@@ -240,12 +257,25 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     nearby,
     bootstrap: await addresses('bootstrap', given.bootstrap ?? [], ignored),
     discover,
+    overlay: overlayIn(given),
     admins: adminsIn(given),
     limits: nodeLimits({ ...limits(given.limits), ...fixed }),
     network,
     networkKey: password === undefined ? undefined : await networkKeyOf(password, network),
     ignored,
   };
+}
+
+function overlayIn({ overlay = {} }: NodeOptions): OverlayOptions {
+  expect(typeof overlay === 'object' && overlay !== null, 'overlay', 'to be an object', overlay);
+  for (const [field, value] of Object.entries(overlay)) {
+    const range = OVERLAY_RANGES.get(field);
+    expect(range !== undefined, `overlay.${field}`, `to be one of ${[...OVERLAY_RANGES.keys()].join(', ')}`, value);
+    const [min, max] = range;
+    const fits = value === undefined || (Number.isInteger(value) && value >= min && value <= max);
+    expect(fits, `overlay.${field}`, `to be an integer from ${min} to ${max}`, value);
+  }
+  return { ...overlay };
 }
 
 /** 32 bytes that only nodes with the password can derive. scrypt makes guessing slow; the network id is its salt. */

@@ -103,3 +103,14 @@ export const DEFAULT_OVERLAY_CONFIG: OverlayConfig = Object.freeze({
 
 /** Contacts in one message (paper: 1 + ka + kp). Part of the wire format, so it cannot be configured. */
 export const MAX_CONTACTS = 8;
+
+/** The settings that a user may choose. */
+export type OverlayChoice = Partial<Pick<OverlayConfig, 'activeViewSize' | 'shuffleIntervalMs'>>;
+
+/** Fills in the defaults. As there, all places of the active view but one can be anchors. */
+export function overlayConfig({
+  activeViewSize = DEFAULT_OVERLAY_CONFIG.activeViewSize,
+  shuffleIntervalMs = DEFAULT_OVERLAY_CONFIG.shuffleIntervalMs,
+}: OverlayChoice = {}): OverlayConfig {
+  return { ...DEFAULT_OVERLAY_CONFIG, activeViewSize, shuffleIntervalMs, maxAnchors: activeViewSize - 1 };
+}

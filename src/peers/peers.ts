@@ -16,6 +16,7 @@ import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import type { NodeLimits } from '../limits.ts';
+import type { OverlayChoice } from '../overlay/config.ts';
 import type { PalsEvent } from '../pals/core/types.ts';
 import type { Random } from '../random.ts';
 import type { Store } from '../store/store.ts';
@@ -58,6 +59,7 @@ export interface PeersConfig extends WhereaboutsConfig {
   readonly direct: boolean;
   readonly bootstrap: readonly string[];
   readonly discover: boolean;
+  readonly overlay?: OverlayChoice;
   readonly limits: NodeLimits;
   /** The network's id. */
   readonly network: string;
@@ -161,6 +163,7 @@ export class Peers {
       limits,
       network,
       discover,
+      overlay: config.overlay,
       addresses: this.#addresses,
       links: this.#links,
       hosts: () => this.#people.named,

@@ -9,6 +9,7 @@ import type { LocalSource, LocalWatcher } from '../../host/host-port.ts';
 import type { PeerId } from '../../ids.ts';
 import { keepNewest } from '../../keep-newest.ts';
 import type { NodeLimits } from '../../limits.ts';
+import type { OverlayChoice } from '../../overlay/config.ts';
 import type { Contact, OverlayMessage, Role } from '../../overlay/messages.ts';
 import type { Random } from '../../random.ts';
 import { FIRST_VERSION } from '../../transport/channel/hello.ts';
@@ -42,6 +43,7 @@ export interface OverlaysPort {
   readonly network: string;
   /** Whether to dial members that we only learn of. */
   readonly discover: boolean;
+  readonly overlay?: OverlayChoice | undefined;
   readonly addresses: Addresses;
   readonly links: AnyLinks;
   /** Peers with a link that are at addresses that our user named. */
@@ -117,7 +119,7 @@ export class Overlays implements LocalSource {
     if (this.#closed) return () => undefined;
     this.#leave(topic);
     const port = this.#topicPort(name, topic, random.fork(`${topic} ${random.below(2 ** 32)}`), changed);
-    const overlay = new TopicOverlay(port);
+    const overlay = new TopicOverlay(port, this.#port.overlay);
     this.#running.set(topic, { name, overlay, isOpen });
     overlay.start(addresses.own.length === 0 ? 'leaf' : wish, addresses.record);
     for (const [peer, names] of this.#declined) if (names.has(this.#port.names.by(peer, topic))) overlay.hostUp(peer);

@@ -6,7 +6,8 @@ import type { Clock } from '../../clock.ts';
 import { assertNever } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
 import { keepNewest } from '../../keep-newest.ts';
-import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS } from '../../overlay/config.ts';
+import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS, overlayConfig } from '../../overlay/config.ts';
+import type { OverlayChoice } from '../../overlay/config.ts';
 import { pickJoins, pickProbe, probeDelayMs, RARELY, wantsStranger } from '../../overlay/contacts/address-picks.ts';
 import type { ContactBook } from '../../overlay/contacts/contact-book.ts';
 import { sample } from '../../overlay/dice.ts';
@@ -75,9 +76,9 @@ export class TopicOverlay {
   readonly #inputs: OverlayInput[] = [];
   #stepping = false;
 
-  constructor(port: TopicPort) {
+  constructor(port: TopicPort, choice?: OverlayChoice) {
     this.#port = port;
-    this.#core = new HyParView(port.self, DEFAULT_OVERLAY_CONFIG, port.random.fork('core'));
+    this.#core = new HyParView(port.self, overlayConfig(choice), port.random.fork('core'));
   }
 
   get isAlone(): boolean {
