@@ -75,7 +75,13 @@ export interface Port<Rumor extends Readable> extends TellingPort {
   tooMuch(from: Peer): void;
 }
 
-export interface ExchangeConfig extends LogConfig, TellingConfig {}
+export interface ExchangeConfig extends LogConfig, TellingConfig {
+  /**
+   * Backpressure: while more rumors than this wait for the app, we acknowledge none, so each peer stops after its
+   * window. Without it relays never wait, and an app that falls behind by `maxRumors` loses the oldest.
+   */
+  readonly maxUnhanded?: number;
+}
 
 /**
  * Several longer reaches are sent together, since each time all peers look through the log again. Only the newest
@@ -105,6 +111,7 @@ export class Exchange<Rumor extends Readable> {
   isDiscreet = false;
   readonly #port: Port<Rumor>;
   readonly #offerFromBytes: number;
+  readonly #maxUnhanded: number;
   readonly #log: RumorLog<Rumor>;
   readonly #rumors: RumorTable<Rumor>;
   readonly #telling: Telling;
@@ -145,6 +152,7 @@ export class Exchange<Rumor extends Readable> {
     });
     this.#rumors = this.#log.rumors;
     this.#offerFromBytes = config.offerFromBytes;
+    this.#maxUnhanded = config.maxUnhanded ?? Infinity;
     this.#peers = new TopicPeers(this.#rumors);
     this.#telling = new Telling(this.#log, config, port);
     this.#judge = new Judge(this.#rumors, this.#peers);
@@ -452,11 +460,12 @@ export class Exchange<Rumor extends Readable> {
     if (this.isDiscreet && nowMs >= this.#forgetAtMs) this.#forgetBringers();
     if (nowMs >= this.#extendedDueMs) this.#sendExtended();
     let dueMs = Math.min(releaseMs, this.#extendedDueMs, this.#wanted.look(nowMs));
+    const mayAck = this.#rumors.last - this.#handed <= this.#maxUnhanded;
     for (const peer of this.#peers.all()) {
       if (peer.isTold && !this.isSilent) this.#telling.tell(peer);
       if (!peer.isHeard) continue;
-      this.#answer(peer);
-      dueMs = Math.min(dueMs, peer.ackDueMs);
+      this.#answer(peer, mayAck);
+      if (mayAck) dueMs = Math.min(dueMs, peer.ackDueMs);
     }
     this.#telling.end();
     this.#handOver();
@@ -619,8 +628,8 @@ export class Exchange<Rumor extends Readable> {
   }
 
   /** Acknowledges rumors that are on our disk, and asks for offered ones. */
-  #answer(to: Peer): void {
-    const ack = to.ack(this.#log.written, this.#nowMs, to.asks.length > 0);
+  #answer(to: Peer, mayAck: boolean): void {
+    const ack = mayAck ? to.ack(this.#log.written, this.#nowMs, to.asks.length > 0) : undefined;
     if (ack !== undefined) writer.count(ACK, ack);
     for (const { id } of to.asks.splice(0)) {
       if (!writer.hasRoom(HEAD_BYTES)) this.#port.answer(to, writer.take());

@@ -22,6 +22,20 @@ function fail(store: unknown): () => void {
   return repair;
 }
 
+test('a call that the disk did not take is taken back from the object', async () => {
+  const clock = new ManualClock(Date.now());
+  const [node, items] = [await new TestNetwork().node('ann', { clock }), new Set<string>()];
+  const app = await node.run('items', withGossip(items, { methods: { add: z.string() }, reset: () => items.clear() }));
+  await app.call.add('kept');
+  const repair = fail(node.remains.store);
+  await expect(app.call.add('lost')).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  repair();
+  const later = app.call.add('later');
+  clock.advance(1_000);
+  await later;
+  expect([...items]).toEqual(['kept', 'later']);
+});
+
 test('while its disk fails, a node refuses commands with a typed error and holds rumors back, and then it recovers', async () => {
   const network = new TestNetwork();
   const clock = new ManualClock(Date.now());

@@ -28,6 +28,8 @@ type PublishedReport = Extract<Report, { type: 'published' }>;
 
 /** The most rumors in a log (our choice). */
 const MAX_RUMORS = 16_384;
+/** With backpressure, the rumors that may wait for the agent. The rest of the log holds the windows of seven peers. */
+const MAX_UNHANDED: number = MAX_RUMORS / 8;
 /** The most bytes of them in RAM (our choice). Older ones are read from disk. */
 const MAX_BYTES: number = 8 * 1024 * 1024;
 /** A disk that took nothing is asked again after this while (our choice). */
@@ -75,6 +77,8 @@ export class AgentRumors {
         maxBytes: MAX_BYTES,
         offerFromBytes: port.offerFromBytes,
         maxAnswerBytes: port.limits.maxQueuedBytes,
+        // An object that missed a call would differ from all others.
+        ...(port.runner.agent.wrapped !== undefined && { maxUnhanded: MAX_UNHANDED }),
       },
       randomHashKey(),
       this.#exchangePort,
