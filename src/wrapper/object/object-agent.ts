@@ -95,7 +95,7 @@ class ObjectRun {
     const published = fact([SOURCE_PATH], method, { count, payload, data } satisfies CallMessage);
     // The method decides on the state that it will see at other nodes.
     return andThen(this.replica.isOutOfOrder ? this.replica.replay(bowl) : [], (replayed) =>
-      andThen(this.#apply(call), () => [...replayed, ...logged, published, ...this.#timer()]),
+      andThen(this.#applyOwn(call, bowl), () => [...replayed, ...logged, published, ...this.#timer()]),
     );
   }
 
@@ -135,6 +135,17 @@ class ObjectRun {
     const latest = this.#latest;
     this.#latest = undefined;
     return latest === undefined || this.#log.has(latest) ? [] : this.replica.replay(bowl);
+  }
+
+  /** Rolls back here, and not in `onFail`, so that the caller who gets the error sees no half of the call. */
+  #applyOwn(call: Call, bowl: Bowl): Step {
+    return attempt(
+      () => this.#apply(call),
+      (error) =>
+        andThen(this.undo(bowl), () => {
+          throw error;
+        }),
+    );
   }
 
   #apply(call: Call): Step {

@@ -126,6 +126,14 @@ describe('a call', () => {
     expect([bob.list.items, (await ann.restart()).list.items]).toEqual([ann.list.items, ['milk', 'eggs']]);
   });
 
+  test('whose method throws rejects only when the object is rolled back', async () => {
+    const [{ app, list }] = await people(1, (one) => ({
+      reset: () => new Promise(setImmediate).then(() => one.load([])),
+    }));
+    await app.call.addOnce('milk');
+    expect(await app.call.addOnce('milk').catch(() => list.items)).toEqual(['milk']);
+  });
+
   test('that throws in its final place is reported, and holds up no later call', async () => {
     const [ann, bob] = await people(2);
     const failed = [ann, bob].map(({ app }) => next(app.events$, ({ name }) => name === 'call-failed'));
