@@ -4,7 +4,7 @@
  * WebRTC.
  */
 import { multiaddr } from '@multiformats/multiaddr';
-import { HearsayError } from '../errors.ts';
+import { expect, HearsayError } from '../errors.ts';
 import { parseAddress } from '../transport/address/address.ts';
 import { DataConnection } from '../transport/rtc/data-connection.ts';
 import { listenFailed, unreachable } from '../transport/transport.ts';
@@ -28,6 +28,7 @@ const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
  * const node = await createNode({ dir: './ann', transports: [libp2pTransport(libp2p)], listen });
  */
 export function libp2pTransport(libp2p: Libp2pNode): Transport {
+  expect(typeof libp2p?.handle === 'function', 'libp2p', 'to be a libp2p node', typeof libp2p);
   // Without this function libp2p starts, and then fails in each connection without a word.
   if (!Reflect.has(Promise, 'withResolvers'))
     throw new HearsayError('HEARSAY_NOT_SUPPORTED', {

@@ -1,4 +1,5 @@
-/** What the page and the chat say about removals, in everyday words. */
+/** What the page and the chat say about removals and backups, in everyday words. */
+import type { LeftOutFile } from '../groups/backed-up-files.ts';
 import type { GroupEvent, Person } from '../groups/group.ts';
 import type { StillThere } from '../me/me.ts';
 
@@ -37,4 +38,18 @@ const REMEDIES: Readonly<Record<StillThere['reason'], string>> = {
 export function stillThereText(what: string, { group, friends, reason }: StillThere): string {
   const from = friends.length === 0 ? '' : `, from ${friends.join(' and ')}`;
   return `${what} still gets the messages of ${group}${from}. ${REMEDIES[reason]}`;
+}
+
+/** Names of files in one sentence (our choice). */
+const MAX_NAMES = 10;
+
+/** What a backup lacks. Empty if it has all of the user's files. */
+export function leftOutText(files: readonly LeftOutFile[]): string {
+  const sentence = (reason: LeftOutFile['reason'], why: string): string => {
+    const names = files.filter((one) => one.reason === reason).map(({ name = 'a file without a name' }) => name);
+    if (names.length === 0) return '';
+    const shown = names.length > MAX_NAMES ? [...names.slice(0, MAX_NAMES), '…'] : names;
+    return `${names.length} of your files ${names.length === 1 ? 'is' : 'are'} not in it, ${why}: ${shown.join(', ')}. `;
+  };
+  return (sentence('no-room', 'for lack of room') + sentence('not-here', 'since this device has no copy')).trim();
 }

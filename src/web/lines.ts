@@ -220,6 +220,8 @@ export interface SavedBackup {
   readonly words: string;
   /** The bytes of the file, in base64. */
   readonly data: string;
+  /** Which of the user's files it lacks, in words. Empty if none. */
+  readonly leftOut: string;
 }
 
 /** What a page needs: a node in another process, or in its own tab. */

@@ -20,6 +20,7 @@ import { AppFollower } from './follow-app.ts';
 import type { ShownApp } from './follow-app.ts';
 import { GroupsFollower } from './follow-groups.ts';
 import { followNode } from './follow-node.ts';
+import { leftOutText } from './group-words.ts';
 import type { Command, Invitation, Me, Reader, SavedBackup, Source } from './lines.ts';
 import type { Names } from './names.ts';
 import { peopleOf, personsOf } from './people.ts';
@@ -259,9 +260,9 @@ export class NodeSource implements Source {
   }
 
   async #backup(): Promise<SavedBackup> {
-    const { words, data } = await this.#given.node.me.backup();
+    const { words, data, leftOut = [] } = await this.#given.node.me.backup();
     this.lookSoon();
-    return { words, data: Buffer.from(data).toString('base64') };
+    return { words, data: Buffer.from(data).toString('base64'), leftOut: leftOutText(leftOut) };
   }
 
   async #invite(group: string | undefined, people: number | undefined): Promise<Invitation> {

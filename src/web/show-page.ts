@@ -1,4 +1,6 @@
 /** `showPage`: puts together a node, its pretend friends and the page. */
+import { isObservable } from 'rxjs';
+import { expect } from '../errors.ts';
 import type { HearsayError } from '../errors.ts';
 import type { App } from '../node/app.ts';
 import { PAGE } from '../node/control/port.ts';
@@ -18,6 +20,7 @@ import { TALK } from './talk.ts';
 
 /** The same each time, so that an open page finds the node again after a restart. */
 const USUAL_PORT = 7780;
+const MAX_PORT = 65_535;
 
 /** Options of {@link showPage}. */
 export interface PageOptions {
@@ -47,9 +50,11 @@ export interface ShownPage extends AsyncDisposable {
  * @example
  * const { url } = await showPage(node);
  * console.log(`Open ${url}`);
- * @throws HearsayError `HEARSAY_PORT_IN_USE`, and `HEARSAY_ALREADY_RUNNING` if the node has a page already
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_PORT_IN_USE`, and `HEARSAY_ALREADY_RUNNING` if the node has a
+ *   page already
  */
 export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
+  check(node, options);
   const { port, practise = false } = options;
   // With a given app, nothing waits before we listen to it: its first messages may be on their way.
   const own =
@@ -99,4 +104,23 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
     await end();
     throw error;
   }
+}
+
+function check(node: HearsayNode, options: PageOptions): void {
+  expect(typeof node?.run === 'function', 'node', 'to be a node from `createNode`', typeof node);
+  expect(typeof options === 'object' && options !== null, 'options', 'to be an object', options);
+  const { app, port = 0, practise = false } = options;
+  expect(
+    app === undefined || isObservable(app?.received$),
+    'app',
+    'to be a running app under `withGossip`',
+    typeof app,
+  );
+  expect(
+    Number.isInteger(port) && port >= 0 && port <= MAX_PORT,
+    'port',
+    `to be an integer from 0 to ${MAX_PORT}`,
+    port,
+  );
+  expect(typeof practise === 'boolean', 'practise', 'to be a boolean', practise);
 }

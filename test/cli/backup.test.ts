@@ -114,3 +114,14 @@ test.each(['runs', 'does not run'])('the backups of a node that %s are listed, a
   expect(await run(['backup', '--revoke', id, '-d', dir])).toMatchObject({ code: 0, output: [] });
   expect(await run(['backup', '--list', '-d', dir])).toMatchObject({ code: 0, output: [] });
 });
+
+test('a backup through a running node holds a large file, and names the one that has no room', async () => {
+  const [dir, file] = [newDir(), join(directory, 'with files.backup')];
+  await using ann = await start(dir, 'Ann');
+  const notes = await ann.group('notes');
+  for (const [name, mib] of Object.entries({ 'fits.mp4': 60, 'long.mp4': 65 }))
+    await notes.send(await notes.attach(new Uint8Array(mib * 2 ** 20), { name }));
+  const { code, errors } = await run(['backup', file, '-d', dir]);
+  expect([code, errors.at(-1)]).toEqual([0, '1 of your files is not in it, for lack of room: long.mp4.']);
+  expect(statSync(file).size).toBeGreaterThan(60 * 2 ** 20);
+});

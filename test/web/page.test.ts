@@ -47,7 +47,7 @@ declare const Event: new (name: string, options: object) => object;
 declare const location: { readonly href: string };
 declare const navigator: object;
 declare const copied: string;
-declare const saved: string;
+declare const saved: Blob;
 declare const HTMLAnchorElement: { readonly prototype: { click(this: { readonly href: string }): void } };
 declare const DataTransfer: new () => { readonly files: object; readonly items: { add(file: object): void } };
 declare const File: new (parts: readonly object[], name: string, options?: object) => object;
@@ -315,22 +315,31 @@ const inBrowser = (): void => {
     await types(phone, '#name', 'Catherine');
     await sees(ann, 'h1', 'Catherine');
     await phone.run(() => {
+      const blobs = new Map<string, Blob>();
+      const create = URL.createObjectURL.bind(URL);
+      URL.createObjectURL = (blob) => {
+        const href = create(blob);
+        blobs.set(href, blob as Blob);
+        return href;
+      };
       HTMLAnchorElement.prototype.click = function () {
-        Object.assign(globalThis, { saved: this.href });
+        Object.assign(globalThis, { saved: blobs.get(this.href) });
       };
     });
     await clicks(phone, 'Save a backup');
     const words = await sees(phone, '.backup b');
-    const file = await phone.run(() => saved);
+    const file = await phone.run(async () => [...new Uint8Array(await saved.arrayBuffer())]);
+    await sees(phone, '.backup li', 'End it');
+    await expectAccessible(phone);
     await phone.close();
     const next = await browser.open(new URL(page).origin, 'next');
     tabs.push(next);
     await sees(next, '#file');
     await expectAccessible(next);
     await next.run(
-      (href, given) => {
+      (content, given) => {
         const data = new DataTransfer();
-        const bytes = Uint8Array.from(atob(href.replace(/.*,/, '')), (letter) => letter.charCodeAt(0));
+        const bytes = Uint8Array.from(content);
         data.items.add(new File([bytes], 'backup.hearsay'));
         Object.assign(document.querySelector('#file'), { files: data.files });
         document.querySelector('#words').value = given;

@@ -1,5 +1,5 @@
 /** Files of a chat at a terminal: shown by name, and saved when the user wants them. */
-import { constants, copyFile } from 'node:fs/promises';
+import { chmod, constants, copyFile } from 'node:fs/promises';
 import { join, parse } from 'node:path';
 import { from, lastValueFrom, mergeMap } from 'rxjs';
 import { attachmentsIn } from '../../files/attachment.ts';
@@ -90,6 +90,8 @@ async function copyTo(folder: string, given: string, source: string): Promise<st
     const place = join(folder, number === 1 ? wanted : `${name} (${number})${ext}`);
     try {
       await copyFile(source, place, constants.COPYFILE_EXCL);
+      // The node's own copy is read-only. Some file systems have no modes.
+      await chmod(place, 0o600).catch(() => undefined);
       return place;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || number === MAX_NAMES) throw error;

@@ -11,7 +11,7 @@ import type { ControlRequest } from '../../node/control/protocol.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { expectPersonName } from '../../node/options.ts';
-import { stillThereText } from '../../web/group-words.ts';
+import { leftOutText, stillThereText } from '../../web/group-words.ts';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { whenOf } from '../chat/when.ts';
@@ -38,7 +38,7 @@ interface BackupOptions extends CommonOptions {
 export function addMe(program: Command, terminal: Terminal, failed: () => void): void {
   program
     .command('backup')
-    .description('save your groups, messages and friends in a file, and print the six words that open it')
+    .description('save your groups, messages, friends and own files in a file, and print the six words that open it')
     .argument('[file]', 'its name (default: hearsay- and the date)')
     .option('--list', 'list the backups that still work, instead of making one')
     .option('--revoke <id>', 'end the backup with this id, so that it gets nothing new')
@@ -51,9 +51,10 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
       if (list === true) return listBackups(dir, json, terminal);
       if (revoke !== undefined) return (await revokeBackup(dir, revoke, json, terminal)) ? undefined : failed();
       const file = resolve(path ?? `hearsay-${new Date().toISOString().slice(0, 10)}.backup`);
-      const { words } = await writeNewFile(file, () => backupOf(dir));
+      const { words, leftOut = [] } = await writeNewFile(file, () => backupOf(dir));
       note(terminal, `Saved in ${file}. These words open it. Write them down, and keep them apart from the file:`);
-      print(terminal, json, { file, words }, [words]);
+      print(terminal, json, { file, words, leftOut }, [words]);
+      if (leftOut.length > 0) note(terminal, leftOutText(leftOut), 'yellow');
     });
   program
     .command('restore')
@@ -117,8 +118,8 @@ async function askMe<T>(dir: string, request: ControlRequest, own: (me: Me) => T
 /** Of the node that runs there, or of one that starts for this. */
 async function backupOf(dir: string): Promise<Backup> {
   if (await isRunning(dir)) {
-    const { words, data } = (await ask(dir, { do: 'backup' })) as Record<keyof Backup, string>;
-    return { words, data: Buffer.from(data, 'base64') };
+    const { data, ...rest } = (await ask(dir, { do: 'backup' })) as Omit<Backup, 'data'> & { readonly data: string };
+    return { ...rest, data: Buffer.from(data, 'base64') };
   }
   await using node = await createNode({ dir, listen: false, name: await nameIn(dir) });
   return await node.me.backup();

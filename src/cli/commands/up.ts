@@ -5,7 +5,7 @@ import { dirOption, jsonOption, parseNumber, parsePass, portOption } from '../ar
 import type { Terminal } from '../terminal.ts';
 import type { UpOptions } from '../up/options.ts';
 
-const AUDIENCES = ['anybody', 'targets', 'mutuals'] as const;
+const AUDIENCES = ['anybody', 'pals', 'targets', 'mutuals'] as const;
 const CARRIED = ['pals', 'anybody', 'nobody'] as const;
 
 /** Names from p2pgossip, the command that this one replaces. */

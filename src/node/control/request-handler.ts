@@ -122,8 +122,8 @@ export class RequestHandler {
       case 'page':
         return this.#port.page();
       case 'backup': {
-        const { data, words } = await this.#node.me.backup();
-        return { data: Buffer.from(data).toString('base64'), words };
+        const { data, ...rest } = await this.#node.me.backup();
+        return { data: Buffer.from(data).toString('base64'), ...rest };
       }
       case 'backups':
         return this.#backups(request.revoke);
@@ -152,8 +152,7 @@ export class RequestHandler {
         return { name, me, entered };
       }
       default:
-        if ('group' in request) return this.#inGroup(request);
-        return this.#config(request, request.do === 'config-set' ? request.change : undefined);
+        return 'group' in request ? this.#inGroup(request) : this.#config(request);
     }
   }
 
@@ -242,7 +241,9 @@ export class RequestHandler {
   }
 
   /** Applies a change, if there is one, and returns the config. */
-  async #config({ topic, peer }: ConfigTarget, change?: Readonly<Record<string, unknown>>): Promise<unknown> {
+  async #config(request: Extract<ControlRequest, ConfigTarget>): Promise<unknown> {
+    const { topic, peer } = request;
+    const change = request.do === 'config-set' ? request.change : undefined;
     const name = topic ?? this.#onlyTopic();
     if (peer !== null && peerId(peer) !== this.#node.id)
       return remoteConfig(this.#port.remote, peerId(peer), name, change);

@@ -15,6 +15,9 @@ import { day, time } from './words.ts';
 export const isYouOpen: Signal<boolean> = signal(false);
 const problem = signal('');
 const words = signal('');
+const leftOut = signal('');
+/** The address of the last backup. */
+let href = '';
 const revoked = signal('');
 const isBusy = signal(false);
 const MAX_NAME = 40;
@@ -62,8 +65,13 @@ function Name(): VNode {
 function Backup(): VNode {
   const save = async (): Promise<void> => {
     const made = (await ask({ do: 'backup' })) as SavedBackup;
-    words.value = made.words;
-    const href = `data:application/octet-stream;base64,${made.data}`;
+    [words.value, leftOut.value] = [made.words, made.leftOut];
+    // With files, a backup would make a `data:` address of 90 MB.
+    const text = atob(made.data);
+    const bytes = new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
+    // The browser may still be reading the newest one, so only the one before is released.
+    URL.revokeObjectURL(href);
+    href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
     Object.assign(document.createElement('a'), { href, download: 'backup.hearsay' }).click();
   };
   const { backedUpMs } = me.value ?? {};
@@ -80,6 +88,7 @@ function Backup(): VNode {
           Write these six words down. They open the file, and nobody can do it without: <b>{words.value}</b>
         </p>
       )}
+      {leftOut.value !== '' && <p class="problem">{leftOut.value}</p>}
       <button disabled={isBusy.value} onClick={() => void attempt(save)}>
         {isBusy.value ? 'One moment …' : 'Save a backup'}
       </button>
