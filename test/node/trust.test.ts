@@ -5,9 +5,11 @@ import { defineMarks, withGossip } from '../../src/index.ts';
 import type { GossipApp, HearsayNode, PeerId, SharingOptions } from '../../src/index.ts';
 import { block, MAX_BLOCKED } from '../../src/pals/blocks.ts';
 import { trustOf } from '../../src/pals/trust.ts';
+import { ManualClock } from '../support/clock.ts';
 import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
 import type { Remains } from '../support/nodes.ts';
 import { SECOND, versionOf } from '../support/version.ts';
+import { inTime } from '../wrapper/object/shared.ts';
 
 const schemas = { line: z.string(), signed: { schema: z.string(), signed: true } } as const;
 const marks = defineMarks(schemas);
@@ -19,8 +21,13 @@ interface Person {
   readonly heard: readonly unknown[];
 }
 
-async function person(network: TestNetwork, options: SharingOptions = {}, remains?: Remains): Promise<Person> {
-  const node = await network.node('someone', {}, remains);
+async function person(
+  network: TestNetwork,
+  options: SharingOptions = {},
+  remains?: Remains,
+  clock?: ManualClock,
+): Promise<Person> {
+  const node = await network.node('someone', clock && { clock }, remains);
   const app = await node.run('lines', withGossip({}, { marks, ...options }));
   const heard: unknown[] = [];
   app.received$.subscribe(({ data }) => heard.push(data));
@@ -241,12 +248,15 @@ describe('options from Urbit', () => {
   });
 
   test('with `passWithOneHop`, a message arrives, and the app is warned', async () => {
-    const [network, options] = [new TestNetwork(), { pass: true, passWithOneHop: true }];
-    const [ann, bob] = [await person(network, options), await person(network, options)];
+    const [network, clock, options] = [new TestNetwork(), new ManualClock(), { pass: true, passWithOneHop: true }];
+    const [ann, bob] = [
+      await person(network, options, undefined, clock),
+      await person(network, options, undefined, clock),
+    ];
     await befriend(ann.node, bob.node);
     await next(ann.app.events$, ({ name }) => name === 'pass-hides-nothing');
     expect(await next(ann.app.config$)).toMatchObject({ hops: 1, pass: true });
-    await Promise.all([next(bob.app.received$), ann.app.publish('line', 'hi')]);
+    await inTime(clock, Promise.all([next(bob.app.received$), ann.app.publish('line', 'hi')]));
     await expect(ann.app.configure({ hops: 0 })).rejects.toMatchObject({ field: 'hops' });
   });
 });

@@ -3,9 +3,10 @@ import * as z from 'zod';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import type { HearsayNode, ObjectApp, ObjectRules, PeerId, SharingOptions } from '../../../src/index.ts';
 import { SNAPSHOT_EVERY, SNAPSHOT_LAG } from '../../../src/wrapper/object/replica.ts';
+import { ManualClock } from '../../support/clock.ts';
 import { befriend, next, TestNetwork } from '../../support/nodes.ts';
 import type { Remains, TestOptions } from '../../support/nodes.ts';
-import { befriendAll, eventsOf, List, until } from './shared.ts';
+import { befriendAll, eventsOf, inTime, List, until } from './shared.ts';
 
 const methods = { add: z.string(), addOnce: z.string(), reverse: z.undefined() };
 type Options = (list: List) => SharingOptions & ObjectRules<false>;
@@ -39,10 +40,14 @@ async function person(
   return { node, list, app, changed$: app.changed$, restart };
 }
 
-async function people(count: number, options = resetting): Promise<[Person, Person, Person, Person]> {
+async function people(
+  count: number,
+  options = resetting,
+  nodeOptions: TestOptions = {},
+): Promise<[Person, Person, Person, Person]> {
   const network = new TestNetwork();
   const all: Person[] = [];
-  while (all.length < count) all.push(await person(network, options));
+  while (all.length < count) all.push(await person(network, options, nodeOptions));
   return all as [Person, Person, Person, Person];
 }
 
@@ -68,10 +73,11 @@ describe('a call', () => {
   });
 
   test('counts twice if two people make the same one at the same count', async () => {
-    const [ann, bob] = await people(2, also({ hops: 2, pass: true }));
+    const clock = new ManualClock();
+    const [ann, bob] = await people(2, also({ hops: 2, pass: true }), { clock });
     await befriend(ann.node, bob.node);
     await Promise.all([ann, bob].map(({ app }) => app.call.add('milk')));
-    await converge([ann, bob], 2);
+    await inTime(clock, converge([ann, bob], 2));
   });
 
   test('sorts behind all calls that its author had, also after a restart', async () => {
@@ -229,20 +235,24 @@ describe('a new subscriber', () => {
 
 describe('with `pass`', () => {
   test('calls are unsigned, and still end in one order with signed ones', async () => {
-    const network = new TestNetwork();
-    const [ann, bob] = [await person(network, also({ hops: 3, pass: true })), await person(network, also({ hops: 3 }))];
+    const [network, clock] = [new TestNetwork(), new ManualClock()];
+    const ann = await person(network, also({ hops: 3, pass: true }), { clock });
+    const bob = await person(network, also({ hops: 3 }), { clock });
     await befriend(ann.node, bob.node);
     const received = Promise.all([next(ann.app.received$), next(bob.app.received$)]);
     await Promise.all([ann.app.call.add('of ann'), bob.app.call.add('of bob')]);
-    expect((await received).map(({ by }) => by)).toEqual([bob.node.id, undefined]);
-    await converge([ann, bob], 2);
+    expect((await inTime(clock, received)).map(({ by }) => by)).toEqual([bob.node.id, undefined]);
+    await inTime(clock, converge([ann, bob], 2));
   });
 
   test('a greeting has the calls of others beside ours', async () => {
-    const [ann, bob, cat] = await people(3, also({ hops: 3, pass: true }));
+    const clock = new ManualClock();
+    const [ann, bob, cat] = await people(3, also({ hops: 3, pass: true }), { clock });
     await befriend(ann.node, bob.node);
     await bob.app.call.add('of bob');
-    await has(ann, 'of bob');
+    await inTime(clock, has(ann, 'of bob'));
+    // Until all embargoes have ended, the call could reach Cat without a greeting.
+    await inTime(clock, new Promise<void>((resolve) => clock.after(130_000, resolve)));
     await befriend(ann.node, cat.node);
     await has(cat, 'of bob');
   });
@@ -258,8 +268,8 @@ describe('with `by`', () => {
   const vote = z.string();
 
   test('a method gets the proven author, and never an unsigned call', async () => {
-    const network = new TestNetwork();
-    const [ann, bob, poll] = [await network.node('ann'), await network.node('bob'), votes()];
+    const [network, clock, poll] = [new TestNetwork(), new ManualClock(), votes()];
+    const [ann, bob] = [await network.node('ann', { clock }), await network.node('bob', { clock })];
     const atAnn = await ann.run('poll', withGossip(poll, { methods: { vote }, by: true }));
     const atBob = await bob.run('poll', withGossip({ vote: (_choice: string) => 0 }, { methods: { vote }, hops: 2 }));
     await befriend(ann, bob);
@@ -269,7 +279,7 @@ describe('with `by`', () => {
     const heard = next(atAnn.received$);
     await atBob.configure({ pass: true });
     await atBob.call.vote('again');
-    expect(await heard).toMatchObject({ mark: 'gossip-unknown', data: { reason: 'not-signed' } });
+    expect(await inTime(clock, heard)).toMatchObject({ mark: 'gossip-unknown', data: { reason: 'not-signed' } });
     expect(poll.voters).toEqual([ann.id, bob.id]);
   });
 
