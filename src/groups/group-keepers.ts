@@ -76,6 +76,7 @@ const TOO_LARGE =
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
   readonly #keeping: Keeping;
+  #log: Replica | undefined;
   #friends: readonly PeerId[] = [];
   /** Whether we ask anybody to keep for the group. */
   isAsking = false;
@@ -151,6 +152,7 @@ export class GroupKeepers {
   }
 
   add(name: string, replica: Replica): void {
+    if (name === 'log') this.#log = replica;
     this.#keeping.add(name, replica);
   }
 
@@ -235,7 +237,7 @@ export class GroupKeepers {
     const inside = [...members.members.values()].filter(({ isIn }) => isIn);
     // Whoever leaves still has to say so there.
     const isOurs = members.members.has(our) && !members.isRemoved(our);
-    const isNeeded = isOurs && inside.some(({ device }) => device !== our);
+    const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksLastWords());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
     // Each shelf costs some hashes, and people may have thousands of friends.
     const seed = parseInt(ring.shelf(NOBODY)?.id.slice(0, 8) ?? '0', 16);
@@ -253,6 +255,12 @@ export class GroupKeepers {
       ...told,
     ];
     this.run((keeping) => keeping.use(asked, now()));
+  }
+
+  /** Whether a device that is out wrote messages that count, and that have not come yet. A keeper may have them. */
+  #lacksLastWords(): boolean {
+    const gone = [...this.#port.members.members.values()].filter(({ isIn }) => !isIn);
+    return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;
   }
 
   /** Keepers who are no friends of ours. */

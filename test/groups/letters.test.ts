@@ -231,3 +231,12 @@ test('statements that fill more than one letter arrive in several, and their rea
   for (const member of [last, bob]) cat.visit(member);
   expect(bob.texts).toContain('from far below');
 });
+
+test('the last member reads what the other one wrote just before leaving', () => {
+  const { cat, members } = apart('Ann', 'Bob');
+  const [ann, bob] = members as [Member, Member];
+  cat.visit(bob, (core) => core.say({ data: 'goodbye' }));
+  cat.visit(bob, (core) => core.remove([bob.identity.id]));
+  cat.visit(ann);
+  expect([ann.people.filter(({ isIn }) => isIn).map(({ name }) => name), ann.texts]).toEqual([['Ann'], ['goodbye']]);
+});
