@@ -22,8 +22,12 @@ export interface Attachment {
 /** Our choice: an hour of film. */
 export const MAX_FILE_BYTES: number = 4 * 2 ** 30;
 /** Files of one message that load by themselves (our choice). Others load when the app asks for them. */
-const MAX_IN_MESSAGE = 32;
+export const MAX_IN_MESSAGE = 32;
 const MAX_NAME_CHARACTERS = 80;
+/** In UTF-8. File systems allow 255, and an app may add a number such as " (99)". */
+const MAX_NAME_BYTES = 240;
+/** The part of a name or a type that we look at, in UTF-16 units. A member may send a million. */
+const MAX_READ = 512;
 
 const HASH_DIGITS = 64;
 const FILE = /^[0-9a-f]{64}-[1-9]\d{0,9}$/;
@@ -35,17 +39,32 @@ const SHOWN = /^(image\/(avif|bmp|gif|heic|heif|jpeg|png|webp)|(audio|video)\/[a
 const NOT_IN_NAMES = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\\/:*?"<>|]/gu;
 /** Windows opens a device for these. */
 const RESERVED = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
+/** Hides a file at the start of its name, and is lost at the end. */
+const NOT_AT_ENDS = /[.\s]/;
 
 /** A name to show, and to save a file under: without folders, and without hidden characters. */
 export function safeName(name: string): string {
-  const clean = name.replace(NOT_IN_NAMES, '_').replace(/^[.\s]+|[.\s]+$/g, '');
-  const short = [...clean].slice(-MAX_NAME_CHARACTERS).join('');
-  return short === '' || RESERVED.test(short) ? `file_${short}` : short;
+  const short = endOf(name);
+  return short === '' || RESERVED.test(short) ? `file_${endOf(short, 'file_'.length)}` : short;
+}
+
+/** The end of a name, which has the extension. @param room characters to leave free */
+function endOf(name: string, room: number = 0): string {
+  const characters = [...name.slice(-MAX_READ).replace(NOT_IN_NAMES, '_')];
+  const to = characters.findLastIndex((one) => !NOT_AT_ENDS.test(one)) + 1;
+  let from = to;
+  for (let bytes = room; from > 0 && to - from + room < MAX_NAME_CHARACTERS; from -= 1) {
+    const code = characters[from - 1]!.codePointAt(0)!;
+    bytes += code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x1_0000 ? 3 : 4;
+    if (bytes > MAX_NAME_BYTES) break;
+  }
+  while (from < to && NOT_AT_ENDS.test(characters[from]!)) from += 1;
+  return characters.slice(from, to).join('');
 }
 
 /** A type that a browser opens without running anything. All others become one that it only saves. */
 export function safeType(type: string): string {
-  const bare = type.toLowerCase().replace(/;.*/s, '').trim();
+  const bare = type.slice(0, MAX_READ).toLowerCase().replace(/;.*/s, '').trim();
   return SHOWN.test(bare) ? bare : 'application/octet-stream';
 }
 
@@ -66,15 +85,15 @@ export function attachmentOf(data: unknown): Attachment | undefined {
   return { file, size: sizeOf(file), name: safeName(name), type: safeType(type), key };
 }
 
-/** Those in a message. */
+/** All those in a message, in the sender's order. */
 export function attachmentsIn(data: unknown): readonly Attachment[] {
   const found: Attachment[] = [];
   const rest: unknown[] = [data];
-  while (rest.length > 0 && found.length < MAX_IN_MESSAGE) {
+  while (rest.length > 0) {
     const next = rest.pop();
     if (typeof next !== 'object' || next === null || isBytes(next)) continue;
     const attachment = attachmentOf(next);
-    if (attachment === undefined) for (const value of Object.values(next)) rest.push(value);
+    if (attachment === undefined) for (const value of Object.values(next).reverse()) rest.push(value);
     else found.push(attachment);
   }
   return found;

@@ -4,7 +4,7 @@ import { primitives } from '../crypto/index.ts';
 import { expect, HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
-import { attachmentOf, attachmentsIn } from './attachment.ts';
+import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import type { Files } from './files.ts';
 import type { FilesPort, GroupFile } from './port.ts';
@@ -116,7 +116,9 @@ export class GroupFiles {
 
   /** A new message came with files. Small ones spread at once, so that they are there when their author is not. */
   heard(data: unknown, by: PeerId): void {
-    const small = attachmentsIn(data).filter(({ size }) => size <= this.#loadedBytes);
+    const small = attachmentsIn(data)
+      .filter(({ size }) => size <= this.#loadedBytes)
+      .slice(0, MAX_IN_MESSAGE);
     if (small.length > 0 && this.#port.dir !== undefined && !this.#isClosed)
       this.#open().then(
         (files) => files.spread(small, by),

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import * as fc from 'fast-check';
 import { attachmentOf, attachmentsIn, safeName, safeType } from '../../src/files/attachment.ts';
 
 const photo = { file: `${'a'.repeat(64)}-5`, size: 5, name: 'view.jpg', type: 'image/jpeg', key: 'k'.repeat(43) };
@@ -11,7 +12,10 @@ test.each([
   ['.bashrc', 'bashrc'],
   ['con.txt', 'file_con.txt'],
   ['', 'file_'],
-  [`${'🏔'.repeat(99)}.jpg`, `${'🏔'.repeat(76)}.jpg`],
+  [`${'🏔'.repeat(99)}.jpg`, `${'🏔'.repeat(59)}.jpg`],
+  [`${'x'.repeat(99)}.jpg`, `${'x'.repeat(76)}.jpg`],
+  [`a.${'x'.repeat(79)}`, 'x'.repeat(79)],
+  ['view.jpg. ', 'view.jpg'],
 ])('the name %j is shown and saved as %j', (name, safe) => expect(safeName(name)).toBe(safe));
 
 test.each([
@@ -30,8 +34,23 @@ test('the name of the file decides about its size, and whatever is no attachment
   for (const data of [undefined, null, 5, 'text', []]) expect(attachmentOf(data)).toBeUndefined();
 });
 
-test('files are found anywhere in a message, 32 at most', () => {
-  const message = { text: 'the view', photos: [photo, { of: photo }], bytes: new Uint8Array(9), none: null };
-  expect(attachmentsIn(message)).toEqual([photo, photo]);
-  expect(attachmentsIn(Array.from({ length: 100 }, () => photo))).toHaveLength(32);
+test('all files are found anywhere in a message, in the order of the sender', () => {
+  const photos = Array.from({ length: 40 }, (_, i) => ({ ...photo, name: `${i}.jpg` }));
+  const [first, second, ...rest] = photos;
+  const message = { text: 'the view', photos: [first, { of: second }], bytes: new Uint8Array(9), none: null, rest };
+  expect(attachmentsIn(message)).toEqual(photos);
+});
+
+test('a name of 1 MiB is cut before it is cleaned', () => {
+  expect(safeName(`a${' '.repeat(2 ** 20)}b.jpg`)).toBe('b.jpg');
+});
+
+test('every name fits a file system, has no dot or space at its ends, and is the same when it is read again', () => {
+  const pieces = fc.constantFrom('.', ' ', 'con', '/', '🏔', '写', 'é', '\ud83c', 'x'.repeat(37), '写'.repeat(39));
+  const isSafe = (name: string): boolean =>
+    Buffer.byteLength(name) <= 240 && !/^[.\s]|[.\s]$|\//.test(name) && name !== '' && safeName(name) === name;
+  fc.assert(
+    fc.property(fc.array(pieces, { maxLength: 30 }), (list) => isSafe(safeName(list.join('')))),
+    { seed: 1, numRuns: 2_000 },
+  );
 });
