@@ -29,11 +29,17 @@ export function openAes(
   nonce: Uint8Array,
   pieces: readonly Uint8Array[],
 ): Promise<readonly Uint8Array[] | undefined> {
-  const last = pieces.at(-1);
-  if (last === undefined || last.length < TAG_BYTES) return Promise.resolve(undefined);
+  let left = pieces.reduce((sum, { length }) => sum + length, 0) - TAG_BYTES;
+  if (left < 0) return Promise.resolve(undefined);
   const decipher = createDecipheriv(AES, key, nonce);
-  decipher.setAuthTag(last.subarray(-TAG_BYTES));
-  const opened = [...pieces.slice(0, -1), last.subarray(0, -TAG_BYTES)].map((piece) => decipher.update(piece));
+  const [opened, tag]: [Uint8Array[], Uint8Array[]] = [[], []];
+  // The sender may have cut anywhere, also within the tag.
+  for (const piece of pieces) {
+    opened.push(decipher.update(piece.subarray(0, left)));
+    tag.push(piece.subarray(left));
+    left = Math.max(0, left - piece.length);
+  }
+  decipher.setAuthTag(Buffer.concat(tag));
   try {
     decipher.final();
   } catch {
