@@ -5,7 +5,8 @@
 import type { StoredFile } from './fair-room.ts';
 
 /** Something to attach. A text is the path of a file, in Node. Streams can be those of the web or of Node. */
-export type FileSource = Blob | Uint8Array | ReadableStream<Uint8Array> | AsyncIterable<Uint8Array> | string;
+export type FileSource =
+  Blob | Uint8Array | ArrayBuffer | ReadableStream<Uint8Array> | AsyncIterable<Uint8Array> | string;
 
 export interface FileStore {
   /** By the names of the files. */

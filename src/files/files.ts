@@ -76,7 +76,7 @@ export class Files {
   }
 
   /** See `Group.attach`. */
-  async attach(source: FileSource, given: { readonly name?: string; readonly type?: string }): Promise<Attachment> {
+  async attach(source: FileSource, given: Partial<Record<'name' | 'type', string | undefined>>): Promise<Attachment> {
     const file = await this.#store.add(source).catch((cause: unknown) => {
       throw cause instanceof HearsayError ? cause : notSaved(cause);
     });
@@ -84,7 +84,7 @@ export class Files {
     const load = this.#loads.get(file);
     if (load !== undefined) this.#complete(load, 0);
     this.#port.arrived(file);
-    const { name = '', type = '' } = typeof source === 'string' ? aboutPath(source) : (source as Partial<File>);
+    const { name, type } = typeof source === 'string' ? aboutPath(source) : (source as Partial<File>);
     const key = Buffer.from(primitives().randomBytes(KEY_BYTES))
       .toString('base64')
       .slice(0, -1)
@@ -95,8 +95,8 @@ export class Files {
     return {
       file,
       size: sizeOf(file),
-      name: safeName(given.name ?? name),
-      type: safeType(given.type ?? type),
+      name: safeName(given.name ?? (typeof name === 'string' ? name : '')),
+      type: safeType(given.type ?? (typeof type === 'string' ? type : '')),
       key,
     };
   }

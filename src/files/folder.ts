@@ -4,7 +4,19 @@
  * leaves no garbage behind.
  */
 import { openAsBlob, readSync, writevSync } from 'node:fs';
-import { chmod, constants, copyFile, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import {
+  access,
+  chmod,
+  constants,
+  copyFile,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
 import { hash } from '#ciphers';
@@ -19,6 +31,7 @@ import type { StoredFile } from './fair-room.ts';
 import { FileLocks } from './file-locks.ts';
 import { chunksIn, expectSize, HashList } from './reading.ts';
 import type { FileSource, FileStore } from './file-store.ts';
+import { unreadable } from './source.ts';
 
 /** A path says no more about the type of a file. */
 const TYPES: Readonly<Record<string, string>> = {
@@ -152,7 +165,11 @@ class Folder implements FileStore {
 
   /** Copies a file. That takes no room where the disk can share it. */
   async *#copy(source: string, place: string): AsyncGenerator<readonly Uint8Array[]> {
-    expectSize((await stat(source)).size);
+    const [about] = await Promise.all([stat(source), access(source, constants.R_OK)]).catch((cause: unknown) => {
+      throw unreadable(cause);
+    });
+    if (!about.isFile()) throw unreadable(new Error(`${source} is a folder or a device, and no file.`));
+    expectSize(about.size);
     await copyFile(source, this.pathOf(place), constants.COPYFILE_FICLONE);
     await chmod(this.pathOf(place), MODE);
     yield* this.#chunksIn(place);

@@ -9,6 +9,7 @@ import type { Attachment } from './attachment.ts';
 import type { Files } from './files.ts';
 import type { FilesPort, GroupFile } from './port.ts';
 import type { FileSource } from './file-store.ts';
+import { sourceOf } from './source.ts';
 
 /** Files to delete, because their messages were taken back. */
 export interface Erasure {
@@ -74,7 +75,12 @@ export class GroupFiles {
     source: FileSource,
     about: { readonly name?: string; readonly type?: string } = {},
   ): Promise<Attachment> {
-    return (await this.#open()).attach(source, about);
+    const { name, type } = (about as typeof about | null) ?? {};
+    for (const [field, value] of Object.entries({ name, type }))
+      if (value !== undefined && typeof value !== 'string')
+        throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
+    const checked = sourceOf(source);
+    return (await this.#open()).attach(checked, { name, type });
   }
 
   /** @throws HearsayError `HEARSAY_BAD_DATA` */

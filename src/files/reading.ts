@@ -3,10 +3,10 @@ import { hash } from '#ciphers';
 import { concat } from '../concat.ts';
 import { HearsayError } from '../errors.ts';
 import { readHex } from '../ids.ts';
-import { isBytes } from '../is-bytes.ts';
 import { MAX_FILE_BYTES } from './attachment.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { FileSource } from './file-store.ts';
+import { badSource, unreadable, viewOf } from './source.ts';
 
 /** The hashes of a file that somebody reads from its beginning to its end. */
 export class HashList {
@@ -37,7 +37,10 @@ function badSize(code: 'HEARSAY_BAD_DATA' | 'HEARSAY_TOO_LARGE', value: number):
   return new HearsayError(code, { field: 'source', rule: 'to have 1 byte to 4 GiB', value });
 }
 
-/** Cuts the content into chunks, each in pieces. */
+/**
+ * Cuts the content into chunks, each in pieces. They hold until the next one is asked for.
+ * @throws HearsayError `HEARSAY_BAD_DATA` if the source fails, or gives something else than bytes
+ */
 export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGenerator<readonly Uint8Array[]> {
   let pieces: Uint8Array[] = [];
   let length = 0;
@@ -49,16 +52,29 @@ export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGener
       pieces = [];
       length = 0;
     }
-    if (rest.length > 0) pieces.push(rest);
+    // A copy, since the source may put its next piece into the same buffer.
+    if (rest.length > 0) pieces.push(new Uint8Array(rest));
     length += rest.length;
   }
   if (length > 0) yield pieces;
 }
 
 async function* piecesOf(source: Exclude<FileSource, string>): AsyncGenerator<Uint8Array> {
-  if (isBytes(source)) return yield source;
+  try {
+    for await (const value of valuesOf(source)) {
+      const piece = viewOf(value);
+      if (piece === undefined) throw badSource(value);
+      yield piece;
+    }
+  } catch (cause) {
+    throw unreadable(cause);
+  }
+}
+
+async function* valuesOf(source: Exclude<FileSource, string>): AsyncGenerator {
+  if (viewOf(source) !== undefined) return yield source;
   const stream = source instanceof Blob ? source.stream() : source;
-  if (!('getReader' in stream)) return yield* stream;
+  if (!('getReader' in stream)) return yield* stream as AsyncIterable<unknown>;
   // Safari cannot iterate over a stream.
   const reader = stream.getReader();
   for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;

@@ -148,7 +148,7 @@ test('bytes, Blobs, Files and streams of both kinds can be attached, and the sam
   expect(attached[1]).toMatchObject({ name: 'a.png', type: 'image/png' });
   expect(filesAt(ann)).toEqual([attached[0]!.file]);
   await expect(ann.group.attach(new Uint8Array(0))).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
-  await expect(ann.group.attach(join(root, 'nothing'))).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  await expect(ann.group.attach(join(root, 'nothing'))).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
 });
 
 test('what a crash left is looked at again, and only the rest comes', async () => {
@@ -272,4 +272,40 @@ test('a file goes at the next start if a crash came before we knew whose it is',
   const again = await friends.join(undefined, ann.dir);
   const { file } = await again.group.attach(content(2_000));
   expect(filesAt(again)).toEqual([file]);
+});
+
+test('a source that is no file is refused as bad data, and leaves nothing behind', async () => {
+  const ann = await new Friends().join();
+  const failing = new ReadableStream({ pull: (controller) => controller.error(new Error('the camera is gone')) });
+  const sources = [
+    undefined,
+    null,
+    5,
+    {},
+    new URL('file:///a'),
+    join(root, 'nothing'),
+    root,
+    Readable.from(['text']),
+    failing,
+  ];
+  for (const source of sources)
+    await expect(ann.group.attach(source as never)).rejects.toMatchObject({
+      code: 'HEARSAY_BAD_DATA',
+      field: 'source',
+    });
+  await expect(ann.group.attach(content(9), { name: 5 as never })).rejects.toMatchObject({ field: 'name' });
+  expect(readdirSync(join(ann.dir, 'files'), { recursive: true })).toHaveLength(1);
+});
+
+test('attach takes an ArrayBuffer, and the content as it was given, whatever happens to its memory', async () => {
+  const { group } = await new Friends().join();
+  const buffer = Uint8Array.of(1, 2, 3);
+  function* reusing(): Generator<Uint8Array> {
+    const piece = new Uint8Array(1);
+    for (const byte of [1, 2, 3]) yield piece.fill(byte);
+  }
+  const attaching = [buffer, buffer.buffer, reusing()].map((source) => group.attach(source as never));
+  buffer.fill(0);
+  for (const attachment of await Promise.all(attaching))
+    expect([...(await bytesOf(await group.file(attachment).blob()))]).toEqual([1, 2, 3]);
 });

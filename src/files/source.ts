@@ -1,0 +1,35 @@
+/** Checks what an app gives to `attach`. It runs at the call, before the code for files is loaded. */
+import { HearsayError } from '../errors.ts';
+import type { FileSource } from './file-store.ts';
+
+const KINDS = 'to be a File, a Blob, bytes, a stream of bytes, or in Node a path';
+
+/** @returns bytes as a copy, since the app may go on with them @throws HearsayError `HEARSAY_BAD_DATA` */
+export function sourceOf(source: unknown): FileSource {
+  const bytes = viewOf(source);
+  if (bytes !== undefined) return new Uint8Array(bytes);
+  if (typeof source === 'string' || source instanceof Blob) return source;
+  const isStream = (key: string | symbol): boolean => key in Object(source);
+  if (['getReader', Symbol.asyncIterator, Symbol.iterator].some(isStream)) return source as FileSource;
+  throw badSource(source);
+}
+
+/** @returns `undefined` if it is no buffer and no view of one, of any realm */
+export function viewOf(value: unknown): Uint8Array | undefined {
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const isBuffer = Object.prototype.toString.call(value) === '[object ArrayBuffer]';
+  return isBuffer ? new Uint8Array(value as ArrayBuffer) : undefined;
+}
+
+/** Names the kind of the value, and never its content. */
+export function badSource(value: unknown): HearsayError {
+  const kind = value === null || value === undefined ? value : Object.prototype.toString.call(value).slice(8, -1);
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', rule: KINDS, value: kind });
+}
+
+/** The fault is with what the app gave, and not with our disk. */
+export function unreadable(cause: unknown): HearsayError {
+  if (cause instanceof HearsayError) return cause;
+  const message = `The file to attach cannot be read: ${(cause as Error | undefined)?.message ?? String(cause)}`;
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', message, cause });
+}
