@@ -23,6 +23,8 @@ export interface FileStore {
   read(file: string, chunk: number, at: number, bytes: number): Promise<Uint8Array | undefined>;
   /** All chunks are here. Resolves once they will also survive a power cut. */
   finish(file: string): Promise<void>;
+  /** Looks whether a whole file was changed or moved by somebody else. Then it is no longer whole. */
+  check?(file: string): Promise<void>;
   /** A whole file. The system reads it when somebody needs it. */
   blob(file: string, type: string): Promise<Blob>;
   /** Where a file lies, in Node. */

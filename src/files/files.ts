@@ -63,6 +63,8 @@ export class Files {
   #newest = '';
   /** We have said that there is no room for all files that load by themselves. */
   #isFull = false;
+  readonly #deleting = new Set<string>();
+  #isClosed = false;
   #cancelTick: (() => void) | undefined;
 
   constructor(store: FileStore, port: FilesPort) {
@@ -118,7 +120,8 @@ export class Files {
   /** Deletes what is here of a file. @param why for those who wait for it */
   async delete(file: string, why: HearsayError): Promise<void> {
     this.#end(file, why);
-    await this.#store.remove(file);
+    this.#deleting.add(file);
+    await this.#store.remove(file).finally(() => this.#deleting.delete(file));
   }
 
   /** How a file comes along, also one that nobody has asked for yet. */
@@ -151,6 +154,7 @@ export class Files {
 
   /** Resolves once all of the file is here. */
   async whole(file: string): Promise<FileStore> {
+    if (this.isWhole(file)) await this.#check(file);
     this.#loading.hurry(file);
     await lastValueFrom(this.load(file));
     return this.#store;
@@ -158,20 +162,27 @@ export class Files {
 
   /** The content of a file that is here. */
   async content(file: string): Promise<Uint8Array | undefined> {
+    await this.#check(file);
     return this.isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
+  }
+
+  /** See `GroupFile.blob`. */
+  async blob(file: string, type: string): Promise<Blob> {
+    return (await this.whole(file)).blob(file, type).catch(notRead);
   }
 
   /** See `GroupFile.url`. */
   async url(file: string, type: string): Promise<string> {
     const isFilm = /^(audio|video)/.test(type);
     const address = isFilm ? await filmAddress(file, type, (place) => this.read(file, place)) : undefined;
-    return address ?? URL.createObjectURL(await (await this.whole(file)).blob(file, type));
+    return address ?? URL.createObjectURL(await this.blob(file, type));
   }
 
   /** Waits for the chunk at this place. @returns its bytes from there on */
   async read(file: string, place: number): Promise<Uint8Array> {
     const chunk = Math.floor(place / CHUNK_BYTES);
     const at = place % CHUNK_BYTES;
+    if (this.isWhole(file)) await this.#check(file);
     if (!this.#has(file, chunk)) {
       this.#loading.hurry(file);
       this.#loading.read(file, chunk, this.#nowMs);
@@ -181,7 +192,7 @@ export class Files {
     const bytes = Math.min(CHUNK_BYTES - at, sizeOf(file) - place);
     const found = await this.#store.read(file, chunk, at, bytes).catch(() => undefined);
     if (found !== undefined) return found;
-    throw new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'The file is no longer here.', value: file });
+    throw gone(file);
   }
 
   stop(file: string): void {
@@ -204,6 +215,8 @@ export class Files {
     const question = readQuestion(payload);
     if (question === undefined || !this.#port.isMember(from)) return answer('forbidden');
     const { file, chunk, at, bytes, number, form, key } = question;
+    // Each transfer begins with the hashes. If the disk fails, reading says so below.
+    if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     if (!this.#has(file, chunk)) return answer(this.#lacks(file));
     const giving = this.#giving.get(from) ?? 0;
     if (giving + bytes > MAX_GIVING_BYTES || this.#port.parcels.isFull(from)) return answer(BUSY);
@@ -226,6 +239,7 @@ export class Files {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     for (const file of [...this.#loads.keys()]) this.stop(file);
     this.#loading.setPeers([], this.#nowMs);
     this.#cancelTick?.();
@@ -240,6 +254,14 @@ export class Files {
   /** Answers come within less than a ms, and the wall clock may be set. */
   get #nowMs(): number {
     return performance.now();
+  }
+
+  /** A file that somebody changed or moved away loads again. */
+  async #check(file: string): Promise<void> {
+    const wasWhole = this.isWhole(file);
+    await this.#store.check?.(file).catch(notRead);
+    // It was deleted or closed meanwhile, and must not begin to load.
+    if (this.#isClosed || (wasWhole && this.#deleting.has(file))) throw gone(file);
   }
 
   #has(file: string, chunk: number): boolean {
@@ -426,6 +448,16 @@ export class Files {
     this.#newest = load.file;
     this.#makeRoom().catch((cause: unknown) => this.#warnNotSaved(cause));
   }
+}
+
+function gone(file: string): HearsayError {
+  return new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'The file is no longer here.', value: file });
+}
+
+function notRead(cause: unknown): never {
+  if (cause instanceof HearsayError) throw cause;
+  const message = `The file cannot be read: ${(cause as Error).message}`;
+  throw new HearsayError('HEARSAY_STORE_FAILED', { field: 'file', message, cause });
 }
 
 function notSaved(cause: unknown): HearsayError {

@@ -2,8 +2,11 @@
  * Files of a group in Node. `<file>` has the content as it was, and `<file>.part` the sender and the hashes. That is
  * called `<file>.whole` once all of the content is safe. So after a crash we look at each chunk again, and a power cut
  * leaves no garbage behind.
+ *
+ * Apps get the path of a whole file, so it is read-only, and its time of change is a full hour. A file with another
+ * time was written to since, and is hashed again before it is used.
  */
-import { openAsBlob, readSync, writevSync } from 'node:fs';
+import { chmodSync, openAsBlob, readSync, utimesSync, writevSync } from 'node:fs';
 import {
   access,
   chmod,
@@ -15,6 +18,7 @@ import {
   rename,
   rm,
   stat,
+  truncate,
   writeFile,
 } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
@@ -22,10 +26,11 @@ import { basename, extname, join } from 'node:path';
 import { hash } from '#ciphers';
 import { concat } from '../concat.ts';
 import { makeDirectory } from '../directory.ts';
+import { HearsayError } from '../errors.ts';
 import { readHex, writeHex } from '../ids.ts';
 import { lend } from '../lent-bytes.ts';
-import { isFile } from './attachment.ts';
-import { CHUNK_BYTES, HASH_BYTES, HASHES, lengthOf } from './chunks.ts';
+import { isFile, MAX_FILE_BYTES, sizeOf } from './attachment.ts';
+import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from './chunks.ts';
 import { US } from './fair-room.ts';
 import type { StoredFile } from './fair-room.ts';
 import { FileLocks } from './file-locks.ts';
@@ -61,6 +66,8 @@ const SENDER_BYTES = 32;
 const SLOW_MS = 30;
 /** For the owner alone, as `dir` is. */
 const MODE = 0o600;
+const READ_ONLY = 0o400;
+const HOUR_MS = 3_600_000;
 
 /** Our choice: hundreds of photos, or one film. */
 export function affordedBytes(): Promise<number> {
@@ -133,6 +140,7 @@ class Folder implements FileStore {
   async add(source: FileSource): Promise<string> {
     const place = `${NEW}${(this.#added += 1)}`;
     try {
+      await this.#makeFolder();
       const list = new HashList();
       for await (const chunk of typeof source === 'string' ? this.#copy(source, place) : this.#save(source, place))
         await list.add(chunk);
@@ -142,13 +150,15 @@ class Folder implements FileStore {
       return file;
     } catch (error) {
       await this.#letGo(place);
-      await rm(this.pathOf(place), { force: true });
+      // The next start removes what is left.
+      await rm(this.pathOf(place)).catch(() => undefined);
       throw error;
     }
   }
 
   /** Makes a new file one of ours. */
   async #adopt(place: string, file: string, hashes: Uint8Array): Promise<void> {
+    await this.#check(file);
     const known = this.files.get(file);
     if (known?.isWhole === true) {
       // A Blob of the file that is here must not notice.
@@ -160,6 +170,8 @@ class Folder implements FileStore {
     await this.#letGo(file);
     await rename(this.pathOf(place), this.pathOf(file));
     await this.#begin(file, US, hashes);
+    // Windows only syncs a file that is open for writing.
+    await this.#handle(file);
     await this.#finish(file);
   }
 
@@ -217,13 +229,26 @@ class Folder implements FileStore {
 
   async #begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
     if (this.#isWhole(file)) return;
+    await this.#makeFolder();
     this.files.set(file, { by, atMs: Date.now(), isWhole: false });
     await writeFile(this.#aboutOf(file), concat([senderOf(by), hashes]), { mode: MODE });
+    await this.#makeWritable(file);
+  }
+
+  /** Somebody may have cleaned up the node's `files`. */
+  async #makeFolder(): Promise<void> {
+    if (!this.#isClosed) await makeDirectory(this.#path);
+  }
+
+  async #makeWritable(file: string): Promise<void> {
+    await chmod(this.pathOf(file), MODE).catch(() => undefined);
     await (await open(this.pathOf(file), 'a', MODE)).close();
   }
 
   async write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
     const handle = await this.#handle(file);
+    // Our user has attached it meanwhile.
+    if (this.#isWhole(file)) return;
     const place = chunk * CHUNK_BYTES;
     const written = await this.#timed(
       () => writevSync(handle.fd, pieces, place),
@@ -254,7 +279,8 @@ class Folder implements FileStore {
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
     if (before === undefined || before.isWhole) return Promise.resolve();
-    // It can be read from now on.
+    // It can be read from now on. A Blob of it must not see a change after that.
+    this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
   }
@@ -262,6 +288,7 @@ class Folder implements FileStore {
   async #finish(file: string): Promise<void> {
     const before = this.files.get(file);
     if (before === undefined) return;
+    if (!before.isWhole) this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     try {
       await (await this.#handle(file)).datasync();
@@ -272,8 +299,43 @@ class Folder implements FileStore {
     }
   }
 
-  blob(file: string, type: string): Promise<Blob> {
-    return openAsBlob(this.pathOf(file), { type });
+  #protect(file: string): void {
+    const hour = new Date(Date.now() - (Date.now() % HOUR_MS));
+    try {
+      utimesSync(this.pathOf(file), hour, hour);
+      chmodSync(this.pathOf(file), READ_ONLY);
+    } catch {
+      // Some file systems can do neither. Then each check hashes the file.
+    }
+  }
+
+  check(file: string): Promise<void> {
+    return this.#locks.run(file, () => this.#check(file));
+  }
+
+  async #check(file: string): Promise<void> {
+    if (!this.#isWhole(file)) return;
+    const about = await stat(this.pathOf(file)).catch(unlessMissing);
+    const hasSize = about?.size === sizeOf(file);
+    if (hasSize && about.mtimeMs % HOUR_MS === 0) return;
+    await this.#letGo(file);
+    if (hasSize && (await this.find(file))?.chunks.length === chunksOf(file)) return this.#protect(file);
+    const known = this.files.get(file);
+    if (known === undefined) return;
+    // The chunks that are still good stay.
+    this.files.set(file, { ...known, isWhole: false });
+    await this.#letGo(file);
+    await this.#makeFolder();
+    await rename(`${this.pathOf(file)}.whole`, `${this.pathOf(file)}.part`).catch(unlessMissing);
+    await this.#makeWritable(file);
+    if ((about?.size ?? 0) > sizeOf(file)) await truncate(this.pathOf(file), sizeOf(file));
+  }
+
+  async blob(file: string, type: string): Promise<Blob> {
+    const blob = await openAsBlob(this.pathOf(file), { type });
+    if (blob.size === sizeOf(file) || sizeOf(file) < MAX_FILE_BYTES) return blob;
+    const message = 'This version of Node cannot make a Blob of 4 GiB. Use path() or stream().';
+    throw new HearsayError('HEARSAY_TOO_LARGE', { field: 'file', message, value: sizeOf(file) });
   }
 
   pathOf(file: string): string {
@@ -309,13 +371,20 @@ class Folder implements FileStore {
 
   #handle(file: string): Promise<FileHandle> {
     if (this.#isClosed) return Promise.reject(new Error('The group is closed.'));
-    const handle = this.#open.get(file) ?? open(this.pathOf(file), 'r+');
+    const handle = this.#open.get(file) ?? this.#openFile(file);
     this.#open.delete(file);
     this.#open.set(file, handle);
     handle.catch(() => this.#open.delete(file));
     const [oldest] = this.#open.keys();
     if (this.#open.size > MAX_OPEN) void this.#letGo(oldest!);
     return handle;
+  }
+
+  async #openFile(file: string): Promise<FileHandle> {
+    if (this.#isWhole(file)) return open(this.pathOf(file), 'r');
+    // A crash in `finish` leaves a part that is read-only.
+    await chmod(this.pathOf(file), MODE).catch(() => undefined);
+    return open(this.pathOf(file), 'r+');
   }
 
   /** Closes a file, once all that goes on there is done. */

@@ -102,7 +102,7 @@ export class GroupFiles {
         distinctUntilChanged((a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from),
         catchError(() => EMPTY),
       ),
-      blob: async () => (await (await open()).whole(file)).blob(file, type),
+      blob: async () => (await open()).blob(file, type),
       url: async () => (await open()).url(file, type),
       path: async () => (await (await open()).whole(file)).pathOf(file) ?? notInPages(),
       stream: ({ from = 0 } = {}) => {

@@ -27,6 +27,8 @@ const AT_ONCE = 16;
 /** Keys: `about/<file>` for what we know of a file, `<file>!` for its hashes, `<file>#<number>` for a chunk. */
 const ABOUT = 'about/';
 const [LIST, CHUNK] = ['!', '#'];
+/** What browsers call the errors of a connection that they have closed. */
+const LOST: readonly string[] = ['InvalidStateError', 'UnknownError', 'AbortError'];
 
 export async function affordedBytes(): Promise<number> {
   // Pages on http cannot ask.
@@ -62,6 +64,8 @@ class PageFiles implements FileStore {
   readonly #fresh = new Map<string, Map<number, Blob>>();
   readonly #writing = new Map<string, Promise<unknown>[]>();
   readonly #locks = new FileLocks();
+  #reopening: Promise<void> | undefined;
+  #isClosed = false;
 
   constructor(db: PageLevel, files: Map<string, StoredFile>) {
     this.#db = db;
@@ -93,7 +97,7 @@ class PageFiles implements FileStore {
     try {
       await this.#begin(file, US, hashes);
       for (const [chunk, blob] of chunks.entries())
-        await this.#db.put(keyOf(file, chunk), new Uint8Array(await blob.arrayBuffer()));
+        await this.#put(keyOf(file, chunk), new Uint8Array(await blob.arrayBuffer()));
       await this.#finish(file);
     } catch (error) {
       // Half a file would take up the room that was too small for all of it.
@@ -103,10 +107,10 @@ class PageFiles implements FileStore {
   }
 
   async find(file: string): ReturnType<FileStore['find']> {
-    const hashes = await this.#db.get(bytesOf(file + LIST));
+    const hashes = await this.#use((db) => db.get(bytesOf(file + LIST)));
     if (hashes === undefined || !file.startsWith(readHex(await hash([hashes]), 0))) return undefined;
     // A browser writes all of an entry or nothing.
-    const keys = await this.#db.keys(from(file + CHUNK)).all();
+    const keys = await this.#use((db) => db.keys(from(file + CHUNK)).all());
     return { hashes, chunks: keys.map((key) => Number(textOf(key).slice(file.length + CHUNK.length))) };
   }
 
@@ -116,12 +120,12 @@ class PageFiles implements FileStore {
 
   async #begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
     if (this.files.get(file)?.isWhole === true) return;
-    await this.#db.put(bytesOf(file + LIST), hashes);
+    await this.#put(bytesOf(file + LIST), hashes);
     await this.#note(file, { by, atMs: Date.now(), isWhole: false });
   }
 
   async write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
-    const written = this.#db.put(keyOf(file, chunk), concat(pieces));
+    const written = this.#put(keyOf(file, chunk), concat(pieces));
     if (sizeOf(file) > SHOWN_BYTES) return written;
     const fresh = this.#fresh.get(file) ?? new Map<number, Blob>();
     this.#fresh.set(file, fresh.set(chunk, new Blob([...pieces] as BlobPart[])));
@@ -133,7 +137,7 @@ class PageFiles implements FileStore {
   async read(file: string, chunk: number, at: number, bytes: number): Promise<Uint8Array | undefined> {
     const fresh = this.#fresh.get(file)?.get(chunk);
     if (fresh !== undefined) return new Uint8Array(await fresh.slice(at, at + bytes).arrayBuffer());
-    const found = await this.#db.get(keyOf(file, chunk));
+    const found = await this.#use((db) => db.get(keyOf(file, chunk)));
     return found?.subarray(at, at + bytes);
   }
 
@@ -159,6 +163,15 @@ class PageFiles implements FileStore {
     }
   }
 
+  /** The user may have deleted the data of the site while the page ran. */
+  check(file: string): Promise<void> {
+    if (this.#fresh.has(file)) return Promise.resolve();
+    return this.#locks.run(file, async () => {
+      if (this.files.get(file)?.isWhole !== true) return;
+      if ((await this.#use((db) => db.get(bytesOf(ABOUT + file)))) === undefined) this.files.delete(file);
+    });
+  }
+
   async blob(file: string, type: string): Promise<Blob> {
     const count = chunksOf(file);
     const fresh = this.#fresh.get(file);
@@ -166,7 +179,8 @@ class PageFiles implements FileStore {
     for (let first = 0; first < count; first += AT_ONCE) {
       const numbers = Array.from({ length: Math.min(AT_ONCE, count - first) }, (_, i) => first + i);
       const stored = numbers.filter((chunk) => fresh?.has(chunk) !== true);
-      const found = stored.length === 0 ? [] : await this.#db.getMany(stored.map((chunk) => keyOf(file, chunk)));
+      const found =
+        stored.length === 0 ? [] : await this.#use((db) => db.getMany(stored.map((chunk) => keyOf(file, chunk))));
       // The database had no room for it.
       if (found.includes(undefined)) throw new Error('A part of the file is missing.');
       for (const chunk of numbers) chunks.push(fresh?.get(chunk) ?? new Blob([found.shift() as BlobPart]));
@@ -179,26 +193,48 @@ class PageFiles implements FileStore {
   }
 
   async remove(file?: string): Promise<void> {
-    if (file === undefined) return this.#db.clear().finally(() => this.close());
+    if (file === undefined) return this.#use((db) => db.clear()).finally(() => this.close());
     this.files.delete(file);
     await this.#locks.run(file, () => this.#remove(file));
   }
 
   async #remove(file: string): Promise<void> {
     for (const known of [this.files, this.#fresh, this.#writing]) known.delete(file);
-    await this.#db.del(bytesOf(ABOUT + file));
+    await this.#use((db) => db.del(bytesOf(ABOUT + file)));
     // Another file may only be larger, so that its name goes on.
-    for (const kind of [LIST, CHUNK]) await this.#db.clear(from(file + kind));
+    for (const kind of [LIST, CHUNK]) await this.#use((db) => db.clear(from(file + kind)));
   }
 
   async close(): Promise<void> {
     await this.#locks.settled();
+    this.#isClosed = true;
+    await this.#reopening?.catch(() => undefined);
     await this.#db.close();
+  }
+
+  /** A browser closes the databases of a page in the background. Then the work is done again, on a new connection. */
+  async #use<T>(work: (db: PageLevel) => Promise<T>): Promise<T> {
+    try {
+      return await work(this.#db);
+    } catch (error) {
+      const { name } = error as Error;
+      if (this.#isClosed || (this.#db.status === 'open' && !LOST.includes(name))) throw error;
+      const reopen = async (): Promise<void> => {
+        await this.#db.close();
+        await this.#db.open();
+      };
+      await (this.#reopening ??= reopen().finally(() => (this.#reopening = undefined)));
+      return work(this.#db);
+    }
+  }
+
+  #put(key: Uint8Array, value: Uint8Array): Promise<void> {
+    return this.#use((db) => db.put(key, value));
   }
 
   async #note(file: string, about: StoredFile): Promise<void> {
     this.files.set(file, about);
-    await this.#db.put(bytesOf(ABOUT + file), bytesOf(JSON.stringify(about)));
+    await this.#put(bytesOf(ABOUT + file), bytesOf(JSON.stringify(about)));
   }
 }
 

@@ -24,7 +24,10 @@ export interface GroupFile extends Attachment {
    * @throws HearsayError `HEARSAY_STORE_FAILED` if the disk is full, `HEARSAY_CLOSED` after {@link stop}
    */
   blob(): Promise<Blob>;
-  /** The same as a path, in Node. Copy the file if you want to change it. */
+  /**
+   * The same as a path, in Node. It is this device's only copy, and read-only, as is a `copyFile` of it. If it is
+   * changed or moved all the same, it loads again.
+   */
   path(): Promise<string>;
   /**
    * An address for an `<img>`, an `<audio>` or a `<video>`. It is there once the whole file is, as with {@link blob}.

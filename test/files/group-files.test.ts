@@ -1,5 +1,16 @@
 /** Files among friends, with real folders, on a network in memory. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -165,6 +176,7 @@ test('what a crash left is looked at again, and only the rest comes', async () =
   rmSync(join(path, '..', about));
   const damaged = readFileSync(path);
   damaged[300_000]! ^= 1;
+  chmodSync(path, 0o600);
   writeFileSync(path, damaged);
 
   const again = await friends.join(undefined, bob.dir);
@@ -201,7 +213,11 @@ test('a damaged copy harms nobody: the file comes from somebody else, and the ap
   const path = await bob.group.file(attachment).path();
   const damaged = readFileSync(path);
   damaged[300_000]! ^= 1;
+  // The disk does it, so the time of the last change stays.
+  const { mtime } = statSync(path);
+  chmodSync(path, 0o600);
   writeFileSync(path, damaged);
+  utimesSync(path, mtime, mtime);
   await ann.node.close();
   const cat = await friends.join(await bob.group.invite());
   const warned = firstValueFrom(cat.group.events$);
@@ -233,6 +249,7 @@ test('a disk that takes nothing more says so, the chat goes on, and later the fi
   const [group] = readdirSync(join(bob.dir, 'files'));
   const folder = join(bob.dir, 'files', group!);
   renameSync(folder, `${folder}-away`);
+  writeFileSync(folder, '');
   const photo = await ann.group.attach(content(900_000));
   const warned = firstValueFrom(bob.group.events$);
   await expect(bob.group.file(photo).blob()).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
@@ -240,6 +257,7 @@ test('a disk that takes nothing more says so, the chat goes on, and later the fi
   await expect(bob.group.attach(content(20))).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
   await ann.group.send({ text: 'still here?', photo });
   await post(bob.group, 'still here?');
+  rmSync(folder);
   renameSync(`${folder}-away`, folder);
   expect((await bytesOf(await bob.group.file(photo).blob())).equals(content(900_000))).toBe(true);
 });
@@ -308,4 +326,30 @@ test('attach takes an ArrayBuffer, and the content as it was given, whatever hap
   buffer.fill(0);
   for (const attachment of await Promise.all(attaching))
     expect([...(await bytesOf(await group.file(attachment).blob()))]).toEqual([1, 2, 3]);
+});
+
+test.each<[string, (path: string) => void]>([
+  ['edited', (path) => writeFileSync(path, content(300_000).fill(7, 0, 9))],
+  ['made longer', (path) => writeFileSync(path, 'more', { flag: 'a' })],
+  ['moved away', (path) => renameSync(path, join(root, 'view.jpg'))],
+  ['cleaned up with its folder', (path) => rmSync(join(path, '..', '..'), { recursive: true })],
+])('the file at path() is read-only, and loads again after it was %s', async (_how, spoil) => {
+  const friends = new Friends();
+  const ann = await friends.join();
+  const bob = await friends.join(await ann.group.invite());
+  const file = bob.group.file(await ann.group.attach(content(300_000)));
+  await file.blob();
+  const path = await file.path();
+  expect(statSync(path).mode & 0o777).toBe(0o400);
+  chmodSync(path, 0o600);
+  spoil(path);
+  expect((await bytesOf(await file.blob())).equals(content(300_000))).toBe(true);
+  expect(readFileSync(await file.path()).equals(content(300_000))).toBe(true);
+});
+
+test('a file that was only touched, as in a copy of the directory, is used with nobody online', async () => {
+  const { group } = await new Friends().join();
+  const file = group.file(await group.attach(content(300_000)));
+  utimesSync(await file.path(), 1, 1);
+  expect((await bytesOf(await file.blob())).equals(content(300_000))).toBe(true);
 });

@@ -5,7 +5,7 @@ import type { FileStore } from '../../src/files/file-store.ts';
 const file: string = '../../src/files/in-page.ts';
 
 /** An IndexedDB that answers at once. */
-function fakeDatabase(entries: Map<string, unknown>): object {
+function fakeDatabase(entries: Map<string, unknown>, connections: Set<object> = new Set()): object {
   const nameOf = (key: ArrayBuffer | Uint8Array): string => new TextDecoder().decode(key);
   const soon = (result: unknown): object => {
     const request = { result, onsuccess: (): void => undefined };
@@ -33,8 +33,18 @@ function fakeDatabase(entries: Map<string, unknown>): object {
         entries.delete(key);
     },
   };
-  const db = { transaction: () => ({ objectStore: () => store }), close: () => undefined };
-  return { open: () => soon(db), cmp: () => -1 };
+  const connect = (): object => {
+    const db = {
+      transaction: () => {
+        if (!connections.has(db)) throw new DOMException('The database connection is closing.', 'InvalidStateError');
+        return { objectStore: () => store };
+      },
+      close: () => void connections.delete(db),
+    };
+    connections.add(db);
+    return db;
+  };
+  return { open: () => soon(connect()), cmp: () => -1 };
 }
 
 test('a file that goes leaves those whose names go on with another digit', async () => {
@@ -50,4 +60,19 @@ test('a file that goes leaves those whose names go on with another digit', async
   await store.begin(wrong, 'a'.repeat(64), new Uint8Array(32));
   await store.remove(wrong);
   expect((await (await store.blob(photo, '')).arrayBuffer()).byteLength).toBe(123);
+});
+
+test('files go on after the browser has closed the database, with one new connection, and not after the end', async () => {
+  const connections = new Set<object>();
+  Object.assign(globalThis, { indexedDB: fakeDatabase(new Map(), connections) });
+  const { openFileStore } = (await import(file)) as {
+    openFileStore: (dir: string, group: string) => Promise<FileStore>;
+  };
+  const store = await openFileStore('dir', 'group');
+  const photo = await store.add(new Uint8Array(123));
+  connections.clear();
+  const [blob] = await Promise.all([store.blob(photo, ''), store.blob(photo, ''), store.add(new Uint8Array(9))]);
+  expect([blob.size, connections.size]).toEqual([123, 1]);
+  await store.close();
+  await expect(store.blob(photo, '')).rejects.toThrow('closed');
 });
