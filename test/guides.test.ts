@@ -73,7 +73,7 @@ test('a friend sends a photo, and a page shows it', async () => {
   const ann = start('photos-and-files', 'Ann-3');
   const bob = start('photos-and-files', 'Bob-3', await linkOf(ann), photo);
   await reads(ann, 'Bob-3 sent view.jpg: the view');
-  expect(readFileSync(join(dir, 'view.jpg'), 'utf8')).toBe('not really a photo');
+  expect(readFileSync(join(dir, 'received', 'view.jpg'), 'utf8')).toBe('not really a photo');
   await Promise.all([ann.kill(), bob.kill()]);
 
   const { code } = transformSync(codeIn('photos-and-files', 'jsx'), { loader: 'jsx', jsx: 'automatic' });

@@ -41,3 +41,9 @@ export function surplus(files: ReadonlyMap<string, StoredFile>, maxBytes: number
   }
   return gone;
 }
+
+export function bytesOfOthers(files: ReadonlyMap<string, StoredFile>): number {
+  let bytes = 0;
+  for (const [file, { by }] of files) if (by !== US) bytes += sizeOf(file);
+  return bytes;
+}

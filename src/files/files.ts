@@ -2,11 +2,11 @@
 import { hash } from '#ciphers';
 import { Buffer } from '#platform';
 import { aboutPath, affordedBytes, filmAddress, openFileStore, paysForData } from '#file-store';
-import { firstValueFrom, lastValueFrom, ReplaySubject, skipWhile } from 'rxjs';
+import { firstValueFrom, fromEvent, lastValueFrom, NEVER, ReplaySubject, skipWhile, takeUntil } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { concat } from '../concat.ts';
 import { primitives } from '../crypto/index.ts';
-import { HearsayError } from '../errors.ts';
+import type { HearsayError } from '../errors.ts';
 import { readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
@@ -15,7 +15,8 @@ import { safeName, safeType, sizeOf } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { CHUNK_BYTES, HASH_BYTES, HASHES } from './chunks.ts';
 import type { Part } from './chunks.ts';
-import { SOMEBODY, surplus, US } from './fair-room.ts';
+import { bytesOfOthers, SOMEBODY, surplus, US } from './fair-room.ts';
+import { gone, notDeleted, notRead, notSaved, stopped } from './file-errors.ts';
 import { Loading } from './loading.ts';
 import type { FileProgress, FilesPort } from './port.ts';
 import { BUSY, encodeQuestion, LACKS, readQuestion } from './question.ts';
@@ -43,6 +44,10 @@ interface Load {
   hashes: Uint8Array | undefined;
   /** When to ask friends who keep for the group. */
   keepersMs: number;
+  /** The keepers did not have it the last time. */
+  isNotKept: boolean;
+  /** The calls that asked for it, without those that were aborted. */
+  wishes: number;
 }
 
 /** @param group names its place on the disk @throws HearsayError `HEARSAY_STORE_FAILED` */
@@ -65,11 +70,14 @@ export class Files {
   #isFull = false;
   readonly #deleting = new Set<string>();
   #isClosed = false;
+  /** At least what the files of others take, so that we only count them when they may be too many. */
+  #takenBytes: number;
   #cancelTick: (() => void) | undefined;
 
   constructor(store: FileStore, port: FilesPort) {
     this.#store = store;
     this.#port = port;
+    this.#takenBytes = bytesOfOthers(store.files);
     this.#loading = new Loading({
       ask: (peer, part) => this.#ask(peer, part),
       forget: (question) => port.parcels.forget(question),
@@ -79,13 +87,7 @@ export class Files {
 
   /** See `Group.attach`. */
   async attach(source: FileSource, given: Partial<Record<'name' | 'type', string | undefined>>): Promise<Attachment> {
-    const file = await this.#store.add(source).catch((cause: unknown) => {
-      throw cause instanceof HearsayError ? cause : notSaved(cause);
-    });
-    // Perhaps it was on its way.
-    const load = this.#loads.get(file);
-    if (load !== undefined) this.#complete(load, 0);
-    this.#port.arrived(file);
+    const file = await this.take(source);
     const { name, type } = typeof source === 'string' ? aboutPath(source) : (source as Partial<File>);
     const key = Buffer.from(primitives().randomBytes(KEY_BYTES))
       .toString('base64')
@@ -101,6 +103,18 @@ export class Files {
       type: safeType(given.type ?? (typeof type === 'string' ? type : '')),
       key,
     };
+  }
+
+  /** Takes in content as ours. @returns its name */
+  async take(source: FileSource): Promise<string> {
+    const file = await this.#store.add(source).catch((cause: unknown) => {
+      throw notSaved(cause);
+    });
+    // Perhaps it was on its way.
+    const load = this.#loads.get(file);
+    if (load !== undefined) this.#complete(load, 0);
+    this.#port.arrived(file);
+    return file;
   }
 
   isWhole(file: string): boolean {
@@ -121,7 +135,10 @@ export class Files {
   async delete(file: string, why: HearsayError): Promise<void> {
     this.#end(file, why);
     this.#deleting.add(file);
-    await this.#store.remove(file).finally(() => this.#deleting.delete(file));
+    await this.#store
+      .remove(file)
+      .catch(notDeleted)
+      .finally(() => this.#deleting.delete(file));
   }
 
   /** How a file comes along, also one that nobody has asked for yet. */
@@ -132,8 +149,10 @@ export class Files {
   /** Loads a file that is not here. @param by the person who sent it @returns its progress */
   load(file: string, by?: PeerId): Observable<FileProgress> {
     const load = this.#of(file);
+    load.wishes += 1;
     if (!load.hasBegun) {
       load.hasBegun = true;
+      void this.#port.copy(file);
       load.by = by ?? this.#port.ownerOf(file) ?? SOMEBODY;
       this.#begin(load).catch((cause: unknown) => this.#fail(file, cause));
     }
@@ -153,29 +172,36 @@ export class Files {
   }
 
   /** Resolves once all of the file is here. */
-  async whole(file: string): Promise<FileStore> {
+  async whole(file: string, signal?: AbortSignal): Promise<FileStore> {
     if (this.isWhole(file)) await this.#check(file);
+    signal?.throwIfAborted();
     this.#loading.hurry(file);
-    await lastValueFrom(this.load(file));
+    const loaded = this.load(file).pipe(takeUntil(signal === undefined ? NEVER : fromEvent(signal, 'abort')));
+    const load = this.#loads.get(file);
+    await lastValueFrom(loaded, { defaultValue: undefined });
+    if (signal?.aborted === true && load !== undefined && this.#loads.get(file) === load && (load.wishes -= 1) === 0)
+      this.stop(file);
+    signal?.throwIfAborted();
     return this.#store;
   }
 
   /** The content of a file that is here. */
   async content(file: string): Promise<Uint8Array | undefined> {
-    await this.#check(file);
+    await (this.isWhole(file) ? this.#check(file) : this.#port.copy(file));
     return this.isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
   }
 
   /** See `GroupFile.blob`. */
-  async blob(file: string, type: string): Promise<Blob> {
-    return (await this.whole(file)).blob(file, type).catch(notRead);
+  async blob(file: string, type: string, signal?: AbortSignal): Promise<Blob> {
+    return (await this.whole(file, signal)).blob(file, type).catch(notRead);
   }
 
   /** See `GroupFile.url`. */
-  async url(file: string, type: string): Promise<string> {
+  async url(file: string, type: string, signal?: AbortSignal): Promise<string> {
+    signal?.throwIfAborted();
     const isFilm = /^(audio|video)/.test(type);
     const address = isFilm ? await filmAddress(file, type, (place) => this.read(file, place)) : undefined;
-    return address ?? URL.createObjectURL(await this.blob(file, type));
+    return address ?? URL.createObjectURL(await this.blob(file, type, signal));
   }
 
   /** Waits for the chunk at this place. @returns its bytes from there on */
@@ -196,10 +222,7 @@ export class Files {
   }
 
   stop(file: string): void {
-    this.#end(
-      file,
-      new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'Loading was stopped. Ask again to go on.' }),
-    );
+    this.#end(file, stopped());
   }
 
   /** Asks those who are online now. */
@@ -217,6 +240,7 @@ export class Files {
     const { file, chunk, at, bytes, number, form, key } = question;
     // Each transfer begins with the hashes. If the disk fails, reading says so below.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
+    if (!this.#store.files.has(file)) await this.#port.copy(file);
     if (!this.#has(file, chunk)) return answer(this.#lacks(file));
     const giving = this.#giving.get(from) ?? 0;
     if (giving + bytes > MAX_GIVING_BYTES || this.#port.parcels.isFull(from)) return answer(BUSY);
@@ -285,6 +309,8 @@ export class Files {
       by: SOMEBODY,
       hashes: undefined,
       keepersMs: Infinity,
+      isNotKept: false,
+      wishes: 0,
     };
     this.#loads.set(file, load);
     if (load.hasBegun) this.#complete(load, 0);
@@ -321,9 +347,10 @@ export class Files {
     const { file, progress } = load;
     const state = this.#loading.progress(file);
     if (state === undefined) return;
-    if (state.left > 0)
-      return progress.next({ loadedBytes: Math.max(0, sizeOf(file) - state.left * CHUNK_BYTES), from: state.from });
-    this.#finish(load, state.from);
+    if (state.left === 0) return this.#finish(load, state.from);
+    const loadedBytes = Math.max(0, sizeOf(file) - state.left * CHUNK_BYTES);
+    const isUnavailable = load.isNotKept && this.#loading.isLackedByAll(file);
+    progress.next({ loadedBytes, from: state.from, ...(isUnavailable && { isUnavailable }) });
   }
 
   /** If no member who is online has it. */
@@ -332,6 +359,7 @@ export class Files {
     if (this.#loading.progress(file)?.from !== 0 || this.#nowMs < load.keepersMs) return;
     load.keepersMs = this.#nowMs + KEEPERS_AGAIN_MS;
     const content = await this.#port.kept(file);
+    load.isNotKept = content === undefined;
     if (content === undefined) return;
     const list = new HashList();
     const chunks: (readonly Uint8Array[])[] = [];
@@ -341,6 +369,7 @@ export class Files {
     }
     const { file: name, hashes } = await list.end();
     if (name !== file || this.#loads.get(file) !== load) return;
+    this.#takenBytes += sizeOf(file);
     await this.#store.begin(file, by, hashes);
     for (const [number, chunk] of chunks.entries()) await this.#store.write(file, number, chunk);
     if (this.#loads.get(file) === load) this.#finish(load, 0);
@@ -382,12 +411,16 @@ export class Files {
 
   async #makeRoom(): Promise<void> {
     const maxBytes = this.#port.keptBytes() ?? (await affordedBytes());
+    if (this.#takenBytes <= maxBytes) return;
     for (const file of surplus(this.#store.files, maxBytes, this.#newest)) {
       // The app asked for it.
       if (this.#loading.isAwaited(file)) continue;
       if (this.#loads.has(file)) this.#leaveOut(file);
       await this.#store.remove(file);
     }
+    // Files that have just begun may not be in the list yet.
+    this.#takenBytes =
+      bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
   }
 
   /** Otherwise a member could fill the disk with files that never end. */
@@ -442,25 +475,11 @@ export class Files {
   async #keep(load: Load, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
     if (chunk !== HASHES) return this.#store.write(load.file, chunk, pieces);
     const hashes = concat(pieces);
+    this.#takenBytes += sizeOf(load.file);
     await this.#store.begin(load.file, load.by, hashes);
     load.hashes = hashes;
     if (this.#loading.isAwaited(load.file)) return;
     this.#newest = load.file;
     this.#makeRoom().catch((cause: unknown) => this.#warnNotSaved(cause));
   }
-}
-
-function gone(file: string): HearsayError {
-  return new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'The file is no longer here.', value: file });
-}
-
-function notRead(cause: unknown): never {
-  if (cause instanceof HearsayError) throw cause;
-  const message = `The file cannot be read: ${(cause as Error).message}`;
-  throw new HearsayError('HEARSAY_STORE_FAILED', { field: 'file', message, cause });
-}
-
-function notSaved(cause: unknown): HearsayError {
-  const message = `The file cannot be saved: ${(cause as Error).message}`;
-  return new HearsayError('HEARSAY_STORE_FAILED', { field: 'file', message, cause });
 }

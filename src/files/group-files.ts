@@ -6,8 +6,9 @@ import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
+import { gone, takenBack } from './file-errors.ts';
 import type { Files } from './files.ts';
-import type { FilesPort, GroupFile } from './port.ts';
+import type { FilesPort, GroupFile, LoadOptions } from './port.ts';
 import type { FileSource } from './file-store.ts';
 import { sourceOf } from './source.ts';
 
@@ -99,12 +100,14 @@ export class GroupFiles {
       ...attachment,
       progress$: defer(() => eventually(open())).pipe(
         switchMap((files) => files.progress(file)),
-        distinctUntilChanged((a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from),
+        distinctUntilChanged(
+          (a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from && a.isUnavailable === b.isUnavailable,
+        ),
         catchError(() => EMPTY),
       ),
-      blob: async () => (await open()).blob(file, type),
-      url: async () => (await open()).url(file, type),
-      path: async () => (await (await open()).whole(file)).pathOf(file) ?? notInPages(),
+      blob: async (options) => (await open()).blob(file, type, signalOf(options)),
+      url: async (options) => (await open()).url(file, type, signalOf(options)),
+      path: async (options) => (await (await open()).whole(file, signalOf(options))).pathOf(file) ?? notInPages(),
       stream: ({ from = 0 } = {}) => {
         expect(Number.isSafeInteger(from) && from >= 0 && from <= size, 'from', `to be from 0 to ${size}`, from);
         let at = from;
@@ -117,6 +120,7 @@ export class GroupFiles {
         return new ReadableStream({ pull }, { highWaterMark: 0 });
       },
       stop: () => void this.#files?.then((files) => files.stop(file)).catch(() => undefined),
+      delete: async () => (await this.#open()).delete(file, gone(file)),
     };
   }
 
@@ -128,9 +132,39 @@ export class GroupFiles {
     if (small.length > 0 && this.#port.dir !== undefined && !this.#isClosed)
       this.#open().then(
         (files) => files.spread(small, by),
-        // The app hears of it when it asks for the file.
-        () => undefined,
+        (cause: unknown) => this.#port.warn('not-saved', (cause as Error).message),
       );
+  }
+
+  /** Whether the app, or a member, has used files of this group in this run. */
+  get isOpen(): boolean {
+    return this.#files !== undefined;
+  }
+
+  /** A file for another group. @param mayLoad whether to load it if it is not all here */
+  async lend(file: string, mayLoad: boolean): Promise<Blob | undefined> {
+    if (this.#isClosed) return undefined;
+    const files = await this.#open();
+    return mayLoad || files.isWhole(file) ? files.blob(file, '') : undefined;
+  }
+
+  /** Takes in a file of another group. @param isWanted may change meanwhile, by a take-back */
+  async take(blob: Blob, isWanted: () => boolean): Promise<void> {
+    if (this.#isClosed || !isWanted()) return;
+    const files = await this.#open();
+    const file = await files.take(blob);
+    if (!isWanted()) await files.delete(file, takenBack(file));
+  }
+
+  /** This device sent a message with files. Those of other groups come over now, before a member asks for them. */
+  sent(data: unknown): void {
+    if (this.#port.dir === undefined || this.#isClosed) return;
+    this.#open().then(
+      (files) => {
+        for (const { file } of attachmentsIn(data)) if (!files.isWhole(file)) void this.#port.copy(file);
+      },
+      (cause: unknown) => this.#port.warn('not-saved', (cause as Error).message),
+    );
   }
 
   /** Deletes the files of messages that were taken back. */
@@ -146,8 +180,8 @@ export class GroupFiles {
   /** From this call on, nobody gets them. The disk follows. */
   #erase(files: Files): void {
     const erasures = this.#port.erasures();
-    const gone = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
-    Promise.all(gone.map(({ file }) => files.delete(file, takenBack(file)))).then(
+    const unwanted = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
+    Promise.all(unwanted.map(({ file }) => files.delete(file, takenBack(file)))).then(
       () => erasures.done(),
       (cause: unknown) => this.#warnNotErased(cause),
     );
@@ -225,9 +259,12 @@ export class GroupFiles {
   }
 }
 
-function takenBack(file: string): HearsayError {
-  const message = 'The file was deleted, because its message was taken back.';
-  return new HearsayError('HEARSAY_CLOSED', { field: 'file', message, value: file });
+function signalOf(options: LoadOptions | undefined): AbortSignal | undefined {
+  const { signal } = options ?? {};
+  const isSignal =
+    signal === undefined || typeof (signal as Partial<AbortSignal> | null)?.throwIfAborted === 'function';
+  expect(isSignal, 'signal', 'to be an AbortSignal', signal);
+  return signal;
 }
 
 function notInPages(): never {

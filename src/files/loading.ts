@@ -66,6 +66,8 @@ class Wanted {
   /** Until when not to ask a member. */
   readonly #without = new Map<PeerId, number>();
   readonly givers: Set<PeerId> = new Set();
+  /** Members who said that they do not have it, or sent garbage. */
+  readonly lacking: Set<PeerId> = new Set();
   left: number;
   /** Where to look for the next missing chunk. */
   #next = 0;
@@ -147,8 +149,10 @@ class Wanted {
 export class Loading {
   readonly #port: LoadingPort;
   readonly #lanes = new Map<PeerId, Lane>();
-  /** The first one first. */
-  #files: Wanted[] = [];
+  /** In the order in which they began. */
+  readonly #files = new Map<string, Wanted>();
+  /** Those of them that somebody waits for. They come first. */
+  readonly #urgent = new Set<Wanted>();
   /** Those that somebody waits for, also some that have not begun. */
   readonly #awaited = new Set<string>();
   readonly #questions = new Map<number, Question>();
@@ -160,16 +164,16 @@ export class Loading {
 
   /** @param here the chunks that are on disk, also {@link HASHES} */
   begin(file: string, here: readonly number[], nowMs: number): void {
-    this.#files.push(new Wanted(file, here));
-    if (this.#awaited.has(file)) this.#sort();
+    this.#files.set(file, new Wanted(file, here));
+    if (this.#awaited.has(file)) this.hurry(file);
     this.#ask(nowMs);
   }
 
   /** Somebody waits for that file, which may begin later. */
   hurry(file: string): void {
-    if (this.#awaited.has(file)) return;
     this.#awaited.add(file);
-    this.#sort();
+    const wanted = this.#of(file);
+    if (wanted !== undefined) this.#urgent.add(wanted);
   }
 
   /** Whether somebody waits for it. */
@@ -186,11 +190,13 @@ export class Loading {
   /** All of it is here, or nobody wants it any more. */
   end(file: string): void {
     this.#awaited.delete(file);
-    this.#files = this.#files.filter((one) => one.file !== file);
+    const wanted = this.#of(file);
+    if (wanted !== undefined) this.#urgent.delete(wanted);
+    this.#files.delete(file);
   }
 
   get isEmpty(): boolean {
-    return this.#files.length === 0 && this.#questions.size === 0;
+    return this.#files.size === 0 && this.#questions.size === 0;
   }
 
   has(file: string, chunk: number): boolean {
@@ -201,6 +207,11 @@ export class Loading {
   progress(file: string): { readonly left: number; readonly from: number } | undefined {
     const wanted = this.#of(file);
     return wanted && { left: wanted.left, from: wanted.givers.size };
+  }
+
+  /** Whether each member who is online has said that it does not have the file. */
+  isLackedByAll(file: string): boolean {
+    return [...this.#lanes.keys()].every((peer) => this.#of(file)?.lacking.has(peer) === true);
   }
 
   /** The members who are online, those to ask first first. */
@@ -233,6 +244,7 @@ export class Loading {
     const wanted = this.#of(file);
     if (wanted?.attempts.get(chunk)?.includes(attempt) === true) {
       wanted.givers.add(peer);
+      wanted.lacking.delete(peer);
       attempt.gotBytes += bytes;
       attempt.answers.push({ at, pieces });
       if (attempt.gotBytes === lengthOf(wanted.file, chunk)) this.#arrived(wanted, chunk, attempt);
@@ -246,6 +258,7 @@ export class Loading {
     if (question === undefined) return;
     this.#drop(number);
     this.#lanes.get(question.peer)?.ended(question.bytes);
+    if (!mayHaveIt) this.#of(question.file)?.lacking.add(question.peer);
     this.#of(question.file)?.leaveOut(question.peer, nowMs + (mayHaveIt ? SOON_MS : AGAIN_MS));
     this.#ask(nowMs);
   }
@@ -262,6 +275,7 @@ export class Loading {
     this.#unkept -= 1;
     const wanted = this.#of(file);
     wanted?.checked(chunk, MISSING);
+    wanted?.lacking.add(from);
     wanted?.leaveOut(from, Infinity);
     this.#ask(nowMs);
   }
@@ -274,19 +288,19 @@ export class Loading {
   }
 
   #of(file: string): Wanted | undefined {
-    return this.#files.find((one) => one.file === file);
+    return this.#files.get(file);
   }
 
-  /** Files that somebody waits for come first, in the order in which they began. */
-  #sort(): void {
-    const isAwaited = (one: Wanted): number => Number(this.#awaited.has(one.file));
-    this.#files.sort((a, b) => isAwaited(b) - isAwaited(a));
+  *#inOrder(): Iterable<Wanted> {
+    yield* this.#urgent;
+    if (this.#urgent.size < this.#files.size)
+      for (const wanted of this.#files.values()) if (!this.#urgent.has(wanted)) yield wanted;
   }
 
   #lose(peer: PeerId): void {
     this.#lanes.delete(peer);
     for (const [number, question] of this.#questions) if (question.peer === peer) this.#drop(number);
-    for (const wanted of this.#files) wanted.leaveOut(peer, 0);
+    for (const wanted of this.#files.values()) wanted.leaveOut(peer, 0);
   }
 
   #drop(question: number): void {
@@ -308,7 +322,7 @@ export class Loading {
   }
 
   #askOne(peer: PeerId, lane: Lane, room: number, nowMs: number): boolean {
-    for (const wanted of this.#files) {
+    for (const wanted of this.#inOrder()) {
       const [chunk, attempt] = wanted.chunkFor(peer, this.#unkept < MAX_UNKEPT, nowMs) ?? [];
       if (chunk === undefined || attempt === undefined) continue;
       const at = attempt.askedBytes;

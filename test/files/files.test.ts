@@ -45,6 +45,7 @@ class Member {
     tell: (_to, _question, answer) => answer(undefined),
     ownerOf: () => undefined,
     kept: () => Promise.resolve(undefined),
+    copy: () => Promise.resolve(),
     arrived: () => undefined,
     keptBytes: () => undefined,
     warn: () => undefined,

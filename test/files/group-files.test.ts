@@ -353,3 +353,84 @@ test('a file that was only touched, as in a copy of the directory, is used with 
   utimesSync(await file.path(), 1, 1);
   expect((await bytesOf(await file.blob())).equals(content(300_000))).toBe(true);
 });
+
+/** Resolves once a file has loaded that nobody asks for. */
+const comes = (group: Group<Post>, photo: Attachment): Promise<unknown> => lastValueFrom(group.file(photo).progress$);
+
+test('the photo of an edit loads by itself, at a friend and on another device of its sender', async () => {
+  const friends = new Friends();
+  const ann = await friends.join();
+  const others = [
+    await friends.join(await ann.group.invite({ device: true })),
+    await friends.join(await ann.group.invite()),
+  ];
+  const [first, second] = [await ann.group.attach(content(1_000)), await ann.group.attach(content(2_000))];
+  await ann.group.send({ text: 'the view', photo: first });
+  for (const { group } of others) await comes(group, first);
+  await ann.group.edit(ann.group.history[0]!.id, { text: 'the right one', photo: second });
+  for (const { group } of others) await comes(group, second);
+  for (const friend of others) expect(filesAt(friend).sort()).toEqual([first.file, second.file].sort());
+});
+
+test.each([
+  { how: 'has it', load: 2 ** 20 },
+  { how: 'has yet to load it', load: 0 },
+])('a photo that somebody forwards to another group arrives there, if that member $how', async ({ load }) => {
+  const friends = new Friends({ files: { load } });
+  const ann = await friends.join();
+  const bob = await friends.join(await ann.group.invite());
+  const family = await bob.node.group<Post>('family');
+  const cat = await friends.join(await family.invite());
+  const photo = await ann.group.attach(content(300_000));
+  await ann.group.send({ text: 'the view', photo });
+  const { data } = await post(bob.group, 'the view');
+  if (load > 0) await comes(bob.group, photo);
+  await family.send(data);
+  if (load === 0) await comes(family, photo);
+  await post(cat.group, 'the view');
+  expect((await bytesOf(await cat.group.file(photo).blob())).equals(content(300_000))).toBe(true);
+});
+
+test('a member who names a file of another group does not get it, and hears that nobody has it', async () => {
+  const friends = new Friends();
+  const bob = await friends.join();
+  const secret = await (await bob.node.group('notes')).attach(content(1_000));
+  const cat = await friends.join(await bob.group.invite());
+  await cat.group.send({ text: 'give it to me', photo: secret });
+  await post(bob.group, 'give it to me');
+  const file = cat.group.file(secret);
+  file.blob().catch(() => undefined);
+  const progress = await firstValueFrom(file.progress$.pipe(filter(({ isUnavailable }) => isUnavailable === true)));
+  expect(progress).toEqual({ loadedBytes: 0, from: 0, isUnavailable: true });
+  expect(filesAt(bob)).toEqual([secret.file]);
+});
+
+test('an aborted call ends alone, and loading stops with the last one', async () => {
+  const { group } = await new Friends().join();
+  const file = group.file({ file: `${'0'.repeat(64)}-9`, size: 9, name: 'a', type: '', key: 'k'.repeat(43) });
+  const [first, second] = [new AbortController(), new AbortController()];
+  const [blob, path] = [file.blob({ signal: first.signal }), file.path({ signal: second.signal })];
+  await firstValueFrom(file.progress$);
+  const ended = lastValueFrom(file.progress$);
+  first.abort('first');
+  await expect(blob).rejects.toBe('first');
+  second.abort('second');
+  await expect(path).rejects.toBe('second');
+  await ended;
+  await expect(file.url({ signal: first.signal })).rejects.toBe('first');
+  await expect(file.blob({ signal: 5 as never })).rejects.toMatchObject({ field: 'signal' });
+});
+
+test('delete frees the room of a file, also of an unsent one, and a file that somebody has loads again', async () => {
+  const friends = new Friends();
+  const ann = await friends.join();
+  const bob = await friends.join(await ann.group.invite());
+  const [hers, draft] = [
+    bob.group.file(await ann.group.attach(content(1_000))),
+    bob.group.file(await bob.group.attach(content(9))),
+  ];
+  await hers.blob();
+  await Promise.all([hers.delete(), draft.delete()]);
+  expect(filesAt(bob)).toEqual([]);
+  expect((await hers.blob()).size).toBe(1_000);
+});

@@ -1,0 +1,53 @@
+/**
+ * Each group stores its own files. When our user sends an attachment of one group in another, this copies the content
+ * over. Only for files that this device sent: otherwise a member could fetch any file of our other groups by its name.
+ */
+import type { GroupFiles } from '../files/group-files.ts';
+
+export interface ForwardedPort {
+  readonly files: Pick<GroupFiles, 'take'>;
+  /** Whether a message of this device has the file, and is not taken back. */
+  isSentHere(file: string): boolean;
+  /** The other open groups of the node that may have it, and whether a message there does. */
+  sources(file: string): readonly { readonly files: Pick<GroupFiles, 'lend'>; readonly isNamed: boolean }[];
+  failed(cause: unknown): void;
+}
+
+export class ForwardedFiles {
+  readonly #port: ForwardedPort;
+  readonly #copying = new Map<string, Promise<void>>();
+  /** Files that another group has yet to load. */
+  readonly #awaited = new Set<string>();
+
+  constructor(port: ForwardedPort) {
+    this.#port = port;
+  }
+
+  /** Resolves once the file is copied, or no other group has all of it. Then one loads it, and the copy follows. */
+  copy(file: string): Promise<void> {
+    if (!this.#port.isSentHere(file)) return Promise.resolve();
+    const copying = this.#copying.get(file) ?? this.#copy(file).finally(() => this.#copying.delete(file));
+    this.#copying.set(file, copying);
+    return copying;
+  }
+
+  async #copy(file: string): Promise<void> {
+    const sources = this.#port.sources(file);
+    for (const { files } of sources) if (await this.#copyFrom(files, file, false)) return;
+    const source = sources.find(({ isNamed }) => isNamed);
+    if (source === undefined || this.#awaited.has(file)) return;
+    this.#awaited.add(file);
+    void this.#copyFrom(source.files, file, true).finally(() => this.#awaited.delete(file));
+  }
+
+  /** @returns whether that group had it */
+  async #copyFrom(source: Pick<GroupFiles, 'lend'>, file: string, mayLoad: boolean): Promise<boolean> {
+    // If that group closes or stops loading, the next question for the file begins anew.
+    const blob = await source.lend(file, mayLoad).catch(() => undefined);
+    if (blob === undefined) return false;
+    await this.#port.files
+      .take(blob, () => this.#port.isSentHere(file))
+      .catch((cause: unknown) => this.#port.failed(cause));
+    return true;
+  }
+}
