@@ -8,7 +8,8 @@ export class Goodbye {
   readonly #members: Membership;
   /** Members who are being sent the goodbye, and have not acknowledged it. */
   readonly #sentTo = new Set<PeerId>();
-  #isTaken = false;
+  /** Members who have it. One who leaves, too, passes it on only if it knows of that, so it stops counting. */
+  readonly #takers = new Set<PeerId>();
 
   constructor(our: PeerId, members: Membership) {
     [this.#our, this.#members] = [our, members];
@@ -17,7 +18,8 @@ export class Goodbye {
   /** True while this device has left, others remain, and none of them is known to have heard it. */
   get isPending(): boolean {
     const { members } = this.#members;
-    if (this.#isTaken || members.get(this.#our)?.isIn !== false || this.#members.isRemoved(this.#our)) return false;
+    if ([...this.#takers].some((taker) => this.#members.isIn(taker))) return false;
+    if (members.get(this.#our)?.isIn !== false || this.#members.isRemoved(this.#our)) return false;
     return [...members.values()].some(({ device, isIn }) => isIn && !this.#members.isSpare(device));
   }
 
@@ -28,7 +30,7 @@ export class Goodbye {
 
   /** All that was sent to neighbours has been acknowledged. */
   delivered(): void {
-    this.#isTaken ||= this.#sentTo.size > 0;
+    for (const peer of this.#sentTo) this.#takers.add(peer);
   }
 
   /** The link to a neighbour ended, perhaps before the goodbye got there. */
@@ -40,6 +42,7 @@ export class Goodbye {
   heard(peer: PeerId, summary: unknown): void {
     if (summary === undefined || !this.isPending || !this.#members.isIn(peer)) return;
     const ids = asRecord(summary);
-    this.#isTaken = isRecord(ids) && [...this.#members.papersFor(this.#our).keys()].every((id) => id in ids);
+    const hasAll = isRecord(ids) && [...this.#members.papersFor(this.#our).keys()].every((id) => id in ids);
+    if (hasAll) this.#takers.add(peer);
   }
 }

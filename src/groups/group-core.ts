@@ -4,6 +4,7 @@
  */
 import type { AgentLimits } from '../agent.ts';
 import { concat } from '../concat.ts';
+import { assert } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
 import { Broadcasts } from './broadcasts.ts';
@@ -271,12 +272,8 @@ export class GroupCore {
     if (isDelivered) this.#goodbye.delivered();
     const before = this.#syncState;
     const hasNeighbours = neighbours.length > 0;
-    if (
-      hasNeighbours === before.hasNeighbours &&
-      isCaughtUp === before.isCaughtUp &&
-      isDelivered === before.isDelivered
-    )
-      return;
+    const isSame = isCaughtUp === before.isCaughtUp && isDelivered === before.isDelivered;
+    if (isSame && hasNeighbours === before.hasNeighbours) return;
     this.#syncState = { hasNeighbours, isCaughtUp, isDelivered };
     this.#tell({ type: 'sync', ...this.#syncState });
   }
@@ -387,7 +384,8 @@ export class GroupCore {
     const wasPending = this.#goodbye.isPending;
     this.#goodbye.heard(from, roll);
     if (wasPending && !this.#goodbye.isPending) this.#tell({ type: 'sync', ...this.#syncState });
-    const data = log !== undefined && this.#members.isIn(from) ? receiptIn(log, this.#our, this.#members) : undefined;
+    const data =
+      log !== undefined && this.#members.isIn(from) ? receiptIn(log, this.#our, this.#members, this.#log) : undefined;
     if (data !== undefined) this.#tell({ type: 'now', passing: { author: from, kind: 'got', number: 0, data } });
   }
 
@@ -399,7 +397,7 @@ export class GroupCore {
 
   /** Call it after a restore from a backup. Our next message gets a number that no lost one can have. */
   restored(): void {
-    this.#save(NEXT_NUMBER, this.#own.restored(this.nowMs));
+    this.#save(NEXT_NUMBER, this.#own.skipTo(this.nowMs));
     this.keepers.askForSecrets();
   }
 
@@ -433,7 +431,8 @@ export class GroupCore {
     const next = this.#own.next(this.#isTimed ? this.nowMs : 0);
     const entry = signedEntry({ ...next, author: this.#our, at: isFirst ? undefined : this.nowMs }, said, this.#sign);
     const { signed: bytes } = entry;
-    this.#kept.take(entry, this.nowMs);
+    const isStored = this.#kept.take(entry, this.nowMs);
+    assert(isStored, 'a device never uses a message number twice');
     if (this.keepers.isAsking) this.keepers.run((keeping) => keeping.hurry(this.nowMs, 'log'));
     const sealed = bytes.length < this.#maxRumorBytes ? this.#ring.seal('said', bytes) : undefined;
     if (sealed !== undefined && sealed.length <= this.#maxRumorBytes) this.#outcome.published.push(['said', sealed]);
@@ -523,11 +522,7 @@ export class GroupCore {
    * is nearly nothing to drop, it only shows what comes while it runs.
    */
   makeRoom(): void {
-    const { smaller } = this.#kept;
-    this.keep(smaller);
-    const isFull = smaller.isFull === true;
-    const reason = `this device is full, so it ${isFull ? 'stores no messages of others' : 'stores fewer messages'}`;
-    this.#tell({ type: 'event', event: { name: 'not-saved', reason } });
+    this.keep(this.#kept.shrink());
   }
 
   share(replicas: ReadonlyMap<string, Replica>): void {
@@ -580,7 +575,11 @@ export class GroupCore {
       changed: (inside) => {
         this.#wereIn ??= inside;
         this.map.replica.recount();
-        return this.#kept.recount();
+        const dropped = this.#kept.recount();
+        // Our messages that a removal deleted count again after a new invite, wherever somebody still has them.
+        const last = dropped.findLast(({ author }) => author === this.#our);
+        if (last !== undefined) this.#save(NEXT_NUMBER, this.#own.skipTo(last.number + 1));
+        return dropped;
       },
       keyChanged: () => void (this.#canReadMore = true),
       introduced: () => this.#now.signs.hasNews(),

@@ -2,6 +2,7 @@
  * The part of a group's core that changes its membership log and its keys: it signs this device's statements, merges
  * those of others, and rotates the key. `membership.ts` decides what the statements mean.
  */
+import { assert } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import type { GroupKeepers } from './group-keepers.ts';
 import type { GroupEvent } from './group.ts';
@@ -71,13 +72,17 @@ export class GroupMembers {
     const isIn = this.#members.isIn(device) && !this.#members.suspended.includes(device);
     if (isIn) return;
     if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
-    this.grant(device, isOwn, name);
+    this.#grant(device, isOwn, name, false);
   }
 
-  /** Signs a grant, also for a device that has one. */
-  grant(device: PeerId, isOwn: boolean, name: string): void {
+  /** Signs a grant for another device of our user, without the user's word. A removal of the device prevails. */
+  claim(device: PeerId, name: string): void {
+    this.#grant(device, true, name, true);
+  }
+
+  #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
     if (!this.#members.mayAdd()) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
-    this.#say(this.#members.letIn(device, isOwn, name, this.#port.now()));
+    this.#say(this.#members.letIn(device, isOwn, name, this.#port.now(), isAutomatic));
   }
 
   /** Why this device cannot remove these, if it cannot. The last removal that it can sign is kept for leaving. */
@@ -105,6 +110,7 @@ export class GroupMembers {
     const inOrder = [...devices].sort((a, b) => Number(a === our) - Number(b === our));
     const last = new Map(inOrder.map((device) => [device, lastMessageOf(device)] as const));
     this.#sayWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
+    assert(!devices.some((device) => this.#members.isIn(device)), 'a removal that was allowed ends its devices');
     if (!this.isIn) keepers.run((keeping) => keeping.hurry(now(), 'roll'));
   }
 
@@ -199,7 +205,7 @@ export class GroupMembers {
         name: 'removal-undone',
         person,
         reason:
-          'the member who removed this person was removed first. The person gets nothing new, and is out again once a member with the right to remove them has been online',
+          'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
     // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.#rotate();
@@ -228,6 +234,10 @@ export class GroupMembers {
 
   #rotate(): void {
     this.#sayWithSecret((makeSecret) => this.#members.renew(makeSecret));
+    assert(
+      !this.#members.isKeyStale || !this.#members.mayRead(this.#port.our),
+      'a new key excludes everybody who is out',
+    );
   }
 
   /** Rotates the key monthly, and when no member who is online has it. */

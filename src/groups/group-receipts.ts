@@ -1,6 +1,6 @@
 /** Sends and reads delivery receipts, for a group's core. `receipts.ts` keeps count of them for the app. */
 import type { PeerId } from '../ids.ts';
-import type { LogSummary } from './log.ts';
+import type { LogSummary, MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
 import { MAX_TELLERS, numbersIn } from './receipts.ts';
 import type { Numbers } from './receipts.ts';
@@ -34,8 +34,15 @@ export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[], sum
 }
 
 /** Reads a neighbour's version vector as a receipt for all our user's devices. `undefined` if it has none. */
-export function receiptIn(summary: unknown, our: PeerId, { members }: Membership): Numbers | undefined {
+export function receiptIn(
+  summary: unknown,
+  our: PeerId,
+  { members }: Membership,
+  log: MessageLog,
+): Numbers | undefined {
   const ours = [...members.values()].filter(({ person }) => person === members.get(our)?.person);
-  const numbers = numbersIn(summary, [our, ...ours.map(({ device }) => device)]);
+  const numbers = numbersIn(summary, [our, ...ours.map(({ device }) => device)], (author, from, to) =>
+    log.hasAny(author, from, to),
+  );
   return Object.values(numbers).some((number) => number > 0) ? numbers : undefined;
 }

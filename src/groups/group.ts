@@ -86,9 +86,10 @@ export interface GroupEvent {
    * - `removed`: somebody removed us.
    * - `unheard`: we are removing a `person` while members are offline who may have seen more of that person than we.
    * - `revoked`: a removal deleted messages or the admission of a `person`, which its author had not seen.
-   * - `removal-undone`: the removal of a `person` stopped counting, because its author had been removed. The person
-   *   gets nothing new, and the node of a member who has the right removes them again.
-   * - `lost-device`: a `person` has lost a device that is in this group, and neither they nor we can remove it.
+   * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed
+   *   devices get nothing new, and the node of a member who has the right removes them again.
+   * - `lost-device`: a lost device of a `person`, or of ours, is in this group, and this node cannot remove it.
+   * - `not-linked`: another device of ours could not be let into this group.
    * - `keeper`: a friend who keeps for the group lost something, or gave something that members did not put there.
    * - `too-large`: shared data, or what you show in a document, are too large for others.
    * - `not-saved`: this device cannot save a document, so the changes are gone when the app ends, unless others have
@@ -106,6 +107,7 @@ export interface GroupEvent {
     | 'revoked'
     | 'removal-undone'
     | 'lost-device'
+    | 'not-linked'
     | 'keeper'
     | 'too-large'
     | 'not-saved'

@@ -54,10 +54,13 @@ export class KeptMessages {
     this.#prune();
   }
 
-  /** What a device without room for all of it can store. */
-  get smaller(): Keep {
+  /** Tells the app that the device is full. @returns what it can still store */
+  shrink(): Keep {
     const bytes = Math.floor(this.#log.bytes * STILL_FITS);
-    return { ...this.#keep, ...(bytes < MIN_KEPT_BYTES ? { isFull: true } : { bytes }) };
+    const isFull = bytes < MIN_KEPT_BYTES || this.#keep.isFull === true;
+    const reason = `this device is full, so it ${isFull ? 'stores no messages of others' : 'stores fewer messages'}`;
+    this.#outcome().news.push({ type: 'event', event: { name: 'not-saved', reason } });
+    return { ...this.#keep, ...(isFull ? { isFull } : { bytes }) };
   }
 
   /** @returns whether the message is stored, and was not before */

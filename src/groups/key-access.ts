@@ -23,7 +23,10 @@ export interface Secrets {
 }
 
 export class KeyAccess {
-  /** Open grants whose removal stopped counting because its author was removed in turn, each with that removal. */
+  /**
+   * Open grants that a removal should have ended, each with that removal. It stopped counting because its author was
+   * removed in turn, or a node signed the grant on its own before it had heard of the removal.
+   */
   readonly undone: ReadonlyMap<Place, Said<Removal>>;
   /** Open grants that the current key excludes, although their removal has not arrived. */
   readonly #announced: ReadonlySet<Place>;
@@ -42,12 +45,13 @@ export class KeyAccess {
     const said = new Statements(creator, doubtful.length === 0 ? [] : census.stored.values());
     const isByOtherPerson = (place: Place, { statement }: Said): boolean =>
       !places.some((one) => one.add === statement.place && personAt(one) === personAt(place));
-    this.undone = new Map(
-      doubtful.flatMap((place) => {
+    this.undone = new Map([
+      ...open.flatMap((place) => overtaken(place, census)),
+      ...doubtful.flatMap((place) => {
         const removal = said.removalsOf(place.add).find((one) => isByOtherPerson(place, one));
         return removal === undefined ? [] : [[place, removal] as const];
       }),
-    );
+    ]);
     this.#announced = new Set(
       doubtful.filter((place) => namedNow.has(tagOf(place)) && said.removalsOf(place.add).length === 0),
     );
@@ -88,6 +92,15 @@ export class KeyAccess {
       )
     );
   }
+}
+
+/** The grant with a removal of its device that its signer had not heard of, if no user asked for the grant. */
+function overtaken(place: Place, { places, counted }: Census): readonly (readonly [Place, Said<Removal>])[] {
+  const add = counted.get(place.add)?.statement;
+  if (add?.type !== 'add' || add.knew === undefined) return [];
+  const ended = places.filter(({ device, ends }) => device === place.device && ends.length > 0);
+  const [last] = ended.flatMap(({ ends }) => ends).sort((a, b) => b.statement.upTo - a.statement.upTo);
+  return ended.length > add.knew ? [[place, last!]] : [];
 }
 
 /** A grant, the grant of its signer, and so on up to the creator. */

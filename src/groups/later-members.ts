@@ -173,8 +173,15 @@ export class LaterMembers implements Membership {
     return this.#all.removal(this.#our, device, upTo, [...unseen, ...earlier]);
   }
 
-  *letIn(device: PeerId, isOwn: boolean, name: string): Iterable<Statement> {
-    yield this.#all.add(this.#our, device, isOwn, name);
+  *letIn(
+    device: PeerId,
+    isOwn: boolean,
+    name: string,
+    _nowMs?: number,
+    isAutomatic: boolean = false,
+  ): Iterable<Statement> {
+    const knew = this.grants.filter((grant) => grant.device === device && !grant.isOpen).length;
+    yield { ...this.#all.add(this.#our, device, isOwn, name), ...(isAutomatic && { knew }) };
   }
 
   *remove(

@@ -2,6 +2,7 @@
  * The messages of a group that this device stores: a numbered log for each device that writes. Pure.
  * One line per author says which messages somebody has. So two members see in one step what either of them lacks.
  */
+import { assert } from '../errors.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 
@@ -120,6 +121,12 @@ export class MessageLog {
   get entries(): readonly Entry[] {
     // Five times as fast as `flatMap`.
     return new Array<Entry>().concat(...[...this.#lines.values()].map(({ entries }) => entries));
+  }
+
+  /** Whether a message of the author with a number in this range is stored. */
+  hasAny(author: PeerId, from: number, to: number): boolean {
+    const entries = this.entriesBy(author);
+    return (entries[placeOf(entries, from)]?.number ?? Infinity) <= to;
   }
 
   /** One author's messages, by number. */
@@ -303,6 +310,8 @@ export class MessageLog {
     this.count += count;
     this.bytes += bytes;
     line.bytes += bytes;
+    assert(line.entries.length <= this.count && line.bytes >= 0, 'the totals of a log cover each of its authors');
+    assert(line.floor <= line.high, 'no message is dropped for good before it is known');
   }
 }
 

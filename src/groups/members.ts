@@ -267,7 +267,7 @@ export class Members {
     const our = this.#placeOf(by);
     if (our === undefined) return [];
     return [...this.access.undone].flatMap(([place, { statement }]) => {
-      const isAbove = lineOf(personAt(place).under).some((one) => personAt(one) === personAt(our));
+      const isAbove = place.device !== by && lineOf(place).some((one) => personAt(one) === personAt(our));
       const { device, keeps, upTo } = statement;
       const ended = this.#census.places.filter((one) => one.device === device && one.ends.length > 0);
       const ends = [place, ...ended].map(({ add }) => add);

@@ -46,7 +46,7 @@ export interface Membership {
   mayRead(device: PeerId): boolean;
   /** True if a device that is out may have the current key, so that nothing new may be encrypted with it. */
   readonly isKeyStale: boolean;
-  /** Members whose removal stopped counting because its author was removed in turn. They may read nothing. */
+  /** Members who were removed, and count again by accident (`key-access.ts`). They may read nothing. */
   readonly suspended: readonly PeerId[];
   /** Whether a removal names that grant, which nobody may have seen. */
   isRevoked(grant: string): boolean;
@@ -91,7 +91,8 @@ export interface Membership {
 
   // What this device says. Sign each statement, and merge it before you ask for the next one.
 
-  letIn(device: PeerId, isOwn: boolean, name: string, nowMs: number): Iterable<object>;
+  /** @param isAutomatic no user asked for it, so it gives way to a removal of the device that this node has not seen */
+  letIn(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean): Iterable<object>;
   /**
    * @param devices with the last message of each that counts
    * @param newSecret makes one, and returns its hash

@@ -21,7 +21,7 @@ export class OwnMessages {
   /** The next message sorts after this, although the log may not have our earlier ones back yet. */
   readonly #pastOrder: number;
 
-  /** @param from what {@link restored} returned @param past if this device has left the group before */
+  /** @param from what {@link skipTo} returned @param past if this device has left the group before */
   constructor(our: PeerId, log: MessageLog, from: number = 1, past?: Past) {
     this.#our = our;
     this.#log = log;
@@ -52,11 +52,11 @@ export class OwnMessages {
   }
 
   /**
-   * This device was restored from a backup. No lost message can have a number as high as the time.
+   * Uses no number below this one. After a restore that is the time, since no lost message can have one so high.
    * @returns the number to save
    */
-  restored(nowMs: number): number {
-    this.#from = Math.max(this.#from, nowMs);
+  skipTo(number: number): number {
+    this.#from = Math.max(this.#from, number);
     return this.#from;
   }
 }

@@ -17,15 +17,23 @@ export function numbersOf(data: unknown): Numbers {
   ) as Numbers;
 }
 
-/** The same from the summary of a log. Each line begins with what is gone, the last number, and the first gap. */
-export function numbersIn(summary: unknown, authors: readonly PeerId[]): Numbers {
+/**
+ * The same from the summary of a log. Each line has what is gone, the last number, and the gaps.
+ * @param matters whether a gap has messages. One that the author skipped, as after a restore, has none
+ */
+export function numbersIn(
+  summary: unknown,
+  authors: readonly PeerId[],
+  matters: (author: PeerId, from: number, to: number) => boolean = () => true,
+): Numbers {
   const lines = isRecord(summary) ? summary : {};
-  const numberOf = (line: unknown): number => {
-    const [, high, gap] = Array.isArray(line) ? (line as readonly unknown[]) : [];
-    const last = typeof gap === 'number' ? gap - 1 : high;
-    return typeof last === 'number' ? last : 0;
+  const numberOf = (author: PeerId, line: unknown): number => {
+    if (!Array.isArray(line) || !line.every((one) => typeof one === 'number')) return 0;
+    const [, high = 0, ...gaps] = line;
+    const first = gaps.findIndex((from, i) => i % 2 === 0 && matters(author, from, gaps[i + 1] ?? from));
+    return first < 0 ? high : gaps[first]! - 1;
   };
-  return Object.fromEntries(authors.map((author) => [author, numberOf(lines[author])]));
+  return Object.fromEntries(authors.map((author) => [author, numberOf(author, lines[author])]));
 }
 
 export class Receipts {

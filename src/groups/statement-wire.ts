@@ -25,8 +25,18 @@ const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
 const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === LETTER_KEY_BYTES));
 
+// Nodes that do not know `knew` and `out` count a statement whatever these hold, so we must, too.
 const known = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('add'), place, count, device, isOwn: z.boolean(), name, isKey: z.optional(z.boolean()) }),
+  z.object({
+    type: z.literal('add'),
+    place,
+    count,
+    device,
+    isOwn: z.boolean(),
+    name,
+    isKey: z.optional(z.boolean()),
+    knew: z.catch(z.optional(count), undefined),
+  }),
   z.object({
     type: z.literal('remove'),
     place,
@@ -44,7 +54,6 @@ const known = z.discriminatedUnion('type', [
     count,
     hash,
     replaces: z.array(hash).check(z.maxLength(MAX_REPLACED)),
-    // Nodes that do not know this field count the statement whatever it holds, so we must, too.
     out: z.catch(z.optional(z.custom<Uint8Array>(isBytes)), undefined),
   }),
 ]) satisfies z.ZodMiniType<Statement, unknown>;

@@ -22,6 +22,8 @@ export interface Add extends Origin {
   readonly name: string;
   /** It is no device, but a key that can let one in: that of a link or of a backup. */
   readonly isKey?: boolean | undefined;
+  /** Set if a node signed it without its user's word: how many ended grants of the device it knew. */
+  readonly knew?: number | undefined;
 }
 
 /** Ends places of a device. Members remove themselves to leave. */

@@ -4,6 +4,7 @@
  */
 import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rxjs';
 import type { Clock } from '../clock.ts';
+import type { HearsayError } from '../errors.ts';
 import { after } from '../groups/after.ts';
 import { credentialsOf, idOfGroup } from '../groups/credentials.ts';
 import type { Credentials } from '../groups/credentials.ts';
@@ -56,6 +57,11 @@ export interface Opened {
 /** How long to wait for the members of a group before merging a private one into it, in ms: as long as a newcomer. */
 const VISIT_MS = 5_000;
 
+const FAILURES = {
+  'lost-device': 'a device that you removed is still in this group',
+  'not-linked': 'a device of yours could not be let into this group',
+} as const;
+
 export class MyGroups {
   readonly #port: MyGroupsPort;
   readonly #notes: Notes;
@@ -63,6 +69,7 @@ export class MyGroups {
   /** Ids of groups that were open since our devices last changed. If the app closes one, it stays closed. */
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<AnyHandle>();
+  readonly #lastReports = new WeakMap<AnyHandle, string>();
   /** Ids of the groups that were here when we last looked. */
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
@@ -115,7 +122,7 @@ export class MyGroups {
   /** Lets devices into a group. Whoever calls this has the user's word, so they may have been removed before. */
   async letInto(group: AnyHandle, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
-    // A device that is still missing is let in by the next `settle` of any of our devices.
+    // If a device is still missing, the next `settle` lets it in, or reports why it cannot.
     await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
   }
 
@@ -336,13 +343,36 @@ export class MyGroups {
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.shell!.rules);
     if (missing.length + apart.length + lost.length === 0) return true;
     // A lost device goes at once.
-    if (lost.length > 0) await this.removeFrom(group, id, lost);
+    if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
     const present = this.#mine.inside.filter((device) => members.isIn(device));
     const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
     if (turn > patience) return false;
-    await this.letInto(group, missing);
-    for (const device of apart) await group.command((core) => core.membership.grant(device, true, name));
+    const claimed = group.command((core) => {
+      // The log may have grown while this waited for the disk.
+      const now = differencesIn(core.members, our, wanted, [], group.shell!.rules);
+      for (const device of [...now.missing, ...now.apart])
+        if (core.members.mayAdd()) core.membership.claim(device, name);
+    });
+    await this.#reported(group, 'not-linked', claimed);
+    const isLeftOut = missing.some((device) => !group.shell!.members.isIn(device));
+    if (isLeftOut) this.#report(group, 'not-linked', 'the group is full, or you have let in as many as you may');
     return true;
+  }
+
+  /** Nobody waits for `settle`, so a refusal becomes an event of the group. */
+  async #reported(group: AnyHandle, name: keyof typeof FAILURES, change: Promise<void>): Promise<void> {
+    try {
+      await change;
+    } catch (error) {
+      if (!group.isClosed) this.#report(group, name, (error as Error).message);
+      if ((error as HearsayError).code !== 'HEARSAY_REFUSED') throw error;
+    }
+  }
+
+  #report(group: AnyHandle, name: keyof typeof FAILURES, why: string): void {
+    const reason = `${FAILURES[name]}: ${why}`;
+    if (this.#lastReports.get(group) !== reason) group.warn({ name, reason });
+    this.#lastReports.set(group, reason);
   }
 }

@@ -229,3 +229,22 @@ test('somebody who left, and is invited by a member who has not heard of it, get
       ['before', 'back'],
     ]);
 });
+
+test('somebody whose message a removal deleted does not use its number again after a new invite', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await ann.stop();
+  await bob.say('unseen');
+  for (const one of [bob, cat]) await one.stop();
+  await ann.start();
+  await world.until(ann.trip.remove(bob.id));
+  await bob.start();
+  await world.settle();
+  await bob.join(ann);
+  await bob.say('back');
+  expect(bob.trip.history.at(-1)!.reached).toEqual([ann.id]);
+  await cat.start();
+  await world.settle();
+  for (const { texts } of [ann, bob, cat]) expect(texts).toEqual(['unseen', 'back']);
+  expect(cat.eventNames).toEqual([]);
+});

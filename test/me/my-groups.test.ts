@@ -92,3 +92,24 @@ test('a link works on a device whose clock is two hours ahead', async () => {
   });
   expect(phone.node.me.devices).toHaveLength(2);
 });
+
+test('a device that was off does not let in again one that was linked and removed meanwhile', async () => {
+  const world = new Timed();
+  const [bob, laptop] = await world.group('Bob', 'Ann');
+  const old = await laptop.link();
+  await old.stop();
+  const phone = await laptop.link();
+  await world.until(laptop.trip.remove(phone.id));
+  await world.settle();
+  // Only the list of devices reaches the old one, and not the group's log.
+  for (const one of [bob, phone]) await one.stop();
+  await world.until(laptop.trip.close());
+  await old.start();
+  await world.settle();
+  expect(old.people).toEqual(['Ann: 3', 'Bob: 1']);
+  await bob.start();
+  await world.settle();
+  await phone.start();
+  await bob.say('not for the phone');
+  expect([bob.people, phone.texts]).toEqual([['Ann: 2', 'Bob: 1'], []]);
+});
