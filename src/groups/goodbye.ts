@@ -1,5 +1,6 @@
 /** Tracks whether another member has the statement by which this device left a group. */
 import type { PeerId } from '../ids.ts';
+import type { Keeper } from './group.ts';
 import type { Membership } from './membership.ts';
 import { asRecord, isRecord } from './summaries.ts';
 
@@ -11,6 +12,9 @@ export class Goodbye {
   /** Members who have it. One who leaves, too, passes it on only if it knows of that, so it stops counting. */
   readonly #takers = new Set<PeerId>();
 
+  /** The group's keepers, as the core last reported them. */
+  keepers: readonly Keeper[] = [];
+
   constructor(our: PeerId, members: Membership) {
     [this.#our, this.#members] = [our, members];
   }
@@ -21,6 +25,11 @@ export class Goodbye {
     if ([...this.#takers].some((taker) => this.#members.isIn(taker))) return false;
     if (members.get(this.#our)?.isIn !== false || this.#members.isRemoved(this.#our)) return false;
     return [...members.values()].some(({ device, isIn }) => isIn && !this.#members.isSpare(device));
+  }
+
+  /** Whether a keeper has everything. A former member does not count: those who take it for one do not ask it. */
+  get isKept(): boolean {
+    return this.keepers.some(({ id, hasAll }) => hasAll && !this.#members.members.has(id));
   }
 
   /** A neighbour is being sent the membership statements that it lacks. */

@@ -257,6 +257,7 @@ export class GroupCore {
     // Nothing of a refused event leaves.
     if (this.#outcome.refused === undefined) this.#synced();
     this.#kept.tell();
+    for (const news of this.#outcome.news) if (news.type === 'keepers') this.#goodbye.keepers = news.keepers;
     for (const peer of this.#packets.waiting.keys()) this.#packets.send(peer);
     return this.#outcome;
   }
@@ -487,7 +488,7 @@ export class GroupCore {
 
   /** False while this device has left, and neither a member nor a keeper has that news and all else that it sent. */
   get isGoodbyeTaken(): boolean {
-    return (!this.#goodbye.isPending && this.#sync.isDelivered) || this.keepers.hasAll;
+    return (!this.#goodbye.isPending && this.#sync.isDelivered) || this.#goodbye.isKept;
   }
 
   /** Saves values for the app. `undefined` deletes one. */
