@@ -78,3 +78,9 @@ test('files that are here are saved before one that is missing, also under a nam
     ),
   );
 });
+
+test('saving says how many files it leaves out', async () => {
+  const files = filesOf(() => Promise.reject(new Error('not here')));
+  for (let i = 0; i < 103; i += 1) files.hear(photo);
+  expect((await save(files))[0]).toBe('/save takes the latest 100 files, and leaves out 3.');
+});

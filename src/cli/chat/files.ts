@@ -27,6 +27,8 @@ export function textOf(data: unknown): string {
 export class ReceivedFiles {
   readonly #room: Room;
   #unsaved: readonly Attachment[] = [];
+  /** The number of files that made room for newer ones since the last `/save`. */
+  #forgotten = 0;
   /** Files that a `/save` is waiting for. */
   readonly #awaited = new Set<Attachment>();
 
@@ -37,6 +39,7 @@ export class ReceivedFiles {
   /** @returns whether the message has any */
   hear(data: unknown): boolean {
     const files = attachmentsIn(data);
+    this.#forgotten += Math.max(0, this.#unsaved.length + files.length - MAX_FILES);
     this.#unsaved = [...this.#unsaved, ...files].slice(-MAX_FILES);
     return files.length > 0;
   }
@@ -50,6 +53,9 @@ export class ReceivedFiles {
     const files = this.#unsaved;
     this.#unsaved = [];
     if (files.length + this.#awaited.size === 0) return tell('There is no new file.');
+    if (this.#forgotten > 0)
+      tell(`/save takes the latest ${MAX_FILES} files, and leaves out ${this.#forgotten}.`, true);
+    this.#forgotten = 0;
     const save = async (file: Attachment): Promise<void> => {
       try {
         tell(`Saved ${await copyTo(folder, file.name, await this.#room.find(file))}`);

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Attachment } from '../../files/attachment.ts';
 import type { Message } from '../lines.ts';
-import { addressOf, progress } from './state.ts';
+import { addressOf, problem, progress } from './state.ts';
 import { bytes } from './words.ts';
 
 /** As with files that load by themselves. */
@@ -89,7 +89,8 @@ function useAddress(group: string, of: Attachment, isWanted: boolean): string | 
         if (isOver) end();
         else found(one);
       },
-      () => undefined, // Its progress says why.
+      // Its progress does not tell a full disk from an absent friend.
+      (error: Error) => void (isOver || (problem.value = error.message)),
     );
     return () => {
       isOver = true;
