@@ -5,7 +5,8 @@ import type { StillThere } from '../me/me.ts';
 
 /** A sentence for an event that the user should see at once. `undefined` for those that belong in a log. */
 export function eventText({ name, person }: GroupEvent, people: readonly Person[]): string | undefined {
-  const who = people.find(({ devices }) => person !== undefined && devices.includes(person))?.name ?? 'somebody';
+  const found = people.find(({ devices }) => person !== undefined && devices.includes(person));
+  const who = found?.name ?? 'somebody';
   switch (name) {
     case 'removed':
       return 'Somebody removed you. You keep what is here, and get nothing new.';
@@ -16,7 +17,9 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
     case 'removal-undone':
       return `The member who removed ${who} was removed first, so that person is listed again for now, and gets nothing new.`;
     case 'lost-device':
-      return `A device that ${who} has lost can still read along. Ask the member who let it in to remove it.`;
+      return `A device that ${person === undefined || found?.me === true ? 'you have' : `${who} has`} lost can still read along. Ask the member who let it in to remove it.`;
+    case 'not-linked':
+      return 'Another device of yours could not be let in, so it does not get these messages.';
     default:
       return undefined;
   }
