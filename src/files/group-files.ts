@@ -1,5 +1,6 @@
 /** Stands for the files of a group until the first one comes. Then it loads the code for them. Shell. */
 import { catchError, defer, distinctUntilChanged, EMPTY, from as eventually, switchMap } from 'rxjs';
+import type { Observable } from 'rxjs';
 import { primitives } from '../crypto/index.ts';
 import { expect, HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
@@ -8,7 +9,7 @@ import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { gone, takenBack } from './file-errors.ts';
 import type { Files } from './files.ts';
-import type { FilesPort, GroupFile, LoadOptions } from './port.ts';
+import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './port.ts';
 import type { FileSource } from './file-store.ts';
 import { sourceOf } from './source.ts';
 
@@ -89,7 +90,7 @@ export class GroupFiles {
     const attachment = attachmentOf(data);
     if (attachment === undefined)
       throw new HearsayError('HEARSAY_BAD_DATA', { field: 'attachment', rule: 'to come from `attach`', value: data });
-    const { file, size, type } = attachment;
+    const { file, size, name, type, key } = attachment;
     const open = async (): Promise<Files> => {
       const files = await this.#open();
       // A member that has not updated may still have it.
@@ -97,14 +98,12 @@ export class GroupFiles {
       return files;
     };
     return {
-      ...attachment,
-      progress$: defer(() => eventually(open())).pipe(
-        switchMap((files) => files.progress(file)),
-        distinctUntilChanged(
-          (a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from && a.isUnavailable === b.isUnavailable,
-        ),
-        catchError(() => EMPTY),
-      ),
+      file,
+      size,
+      name,
+      type,
+      key,
+      progress$: defer(() => progressOf(open(), file)),
       blob: async (options) => (await open()).blob(file, type, signalOf(options)),
       url: async (options) => (await open()).url(file, type, signalOf(options)),
       path: async (options) => (await (await open()).whole(file, signalOf(options))).pathOf(file) ?? notInPages(),
@@ -257,6 +256,16 @@ export class GroupFiles {
     );
     return opening;
   }
+}
+
+function progressOf(opening: Promise<Files>, file: string): Observable<FileProgress> {
+  return eventually(opening).pipe(
+    switchMap((files) => files.progress(file)),
+    distinctUntilChanged(
+      (a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from && a.isUnavailable === b.isUnavailable,
+    ),
+    catchError(() => EMPTY),
+  );
 }
 
 function signalOf(options: LoadOptions | undefined): AbortSignal | undefined {

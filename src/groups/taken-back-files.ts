@@ -42,7 +42,7 @@ export class TakenBackFiles {
 
   /** Whether the attachment was in a message that was taken back, and nothing else names its file. */
   has({ file, key }: Attachment): boolean {
-    return this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key);
+    return this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key);
   }
 
   /** The files that are still to be deleted on this device. Call `done` once they are. */
