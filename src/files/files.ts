@@ -216,7 +216,9 @@ export class Files {
       await firstValueFrom(here, { defaultValue: undefined });
     }
     const bytes = Math.min(CHUNK_BYTES - at, sizeOf(file) - place);
-    const found = await this.#store.read(file, chunk, at, bytes).catch(() => undefined);
+    const failed = (cause: unknown): undefined =>
+      this.#isClosed || !this.#has(file, chunk) ? undefined : notRead(cause);
+    const found = await this.#store.read(file, chunk, at, bytes).catch(failed);
     if (found !== undefined) return found;
     throw gone(file);
   }

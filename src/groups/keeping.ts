@@ -217,6 +217,7 @@ export class Keeping {
       // If our clock was set back, the time is far away.
       if (job !== undefined && (nowMs >= job.untilMs || nowMs < job.untilMs - PUT_PATIENCE_MS)) {
         chain.job = undefined;
+        if (job.type === 'put') this.#missed(chain);
         this.#rest(chain, nowMs);
       }
       this.#settle(shelf, chain, nowMs, true);
@@ -343,6 +344,7 @@ export class Keeping {
     const [last, tip, , bytes, isCut] = stateOf(shelf, chain);
     if (refused !== undefined) {
       chain.job = undefined;
+      this.#missed(chain);
       if (refused === 'closed') shelf.isClosed = true;
       // If somebody was faster, we have heard of it by now.
       else if (refused !== 'behind' || tip === job.after) this.#rest(chain, nowMs);
@@ -534,7 +536,7 @@ export class Keeping {
     const isFirst = summary !== null && !hasBegun(stateOf(shelf, chain));
     const isNews = difference !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!isNews) return this.#reached(chain);
-    if (shelf.isClosed || !this.#mayPut(shelf)) return;
+    if (shelf.isClosed || !this.#mayPut(shelf)) return this.#missed(chain);
     const bytes = difference ?? NOTHING;
     // As a rule the keeper still has what we added last.
     const isKnown = claimed === undefined || claimed === summary;
@@ -543,6 +545,7 @@ export class Keeping {
     if (news.length < bytes.length) {
       // The keeper lost what we put there, or says so. Or somebody lacks it.
       chain.claimed = undefined;
+      this.#missed(chain);
       return this.#rest(chain, nowMs);
     }
     const whole = this.#wholeFor(shelf, chain, replica);
@@ -557,7 +560,7 @@ export class Keeping {
       after: '',
       place: START,
     };
-    if (partsIn(job.bytes) > MAX_PARTS) return;
+    if (partsIn(job.bytes) > MAX_PARTS) return this.#missed(chain);
     this.#putNext(shelf, chain, job, nowMs);
   }
 
@@ -589,7 +592,7 @@ export class Keeping {
     const place: Progress = isEmpty ? [last, after] : [last + 1, this.#port.hashOf(item)];
     const isSaid = isLast && isSure;
     const sealed = isSaid ? chain.sealed.seal(this.#port.encode([place[1], summary])) : NOTHING;
-    if (sealed.length > MAX_SUMMARY_BYTES) return;
+    if (sealed.length > MAX_SUMMARY_BYTES) return this.#missed(chain);
     Object.assign(job, { sent: sent + 1, after, place, untilMs: nowMs + PUT_PATIENCE_MS });
     chain.job = job;
     this.#port.put(shelf.keeper, {
@@ -605,6 +608,11 @@ export class Keeping {
 
   #reached(chain: Chain, summary: unknown = chain.summary): void {
     Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
+  }
+
+  /** The keeper lacks something that we have, whoever wrote it, and does not get it now. */
+  #missed(chain: Chain): void {
+    chain.isDone = false;
   }
 
   /** We do not ask more friends than necessary, and prefer those who keep for the group already. */

@@ -156,7 +156,9 @@ class Keeper {
         return given === undefined ? refuse('bad-form') : this.#post(given, bowl);
       }
       default: {
-        const taken = this.#letters.take(bowl.src, numbers.safeParse(data).data ?? []);
+        const given = numbers.safeParse(data).data;
+        if (given === undefined) return refuse('bad-form');
+        const taken = this.#letters.take(bowl.src, given);
         if (taken.length > 0) keepNewest(this.#readers.add(bowl.src), LETTER_LIMITS.maxLetters);
         await this.#write(taken);
         return [];

@@ -255,3 +255,12 @@ test('whoever still reads a file when the group closes, leaves none open', async
   await place.close();
   await finding;
 });
+
+test('a stream of a file that the disk cannot read fails as the store, and not as a file that is gone', async () => {
+  const place = await store();
+  const files = new Files(place, new Member().port);
+  const { file } = await files.attach(new Uint8Array(9), {});
+  place.read = () => Promise.reject(new Error('EIO'));
+  await expect(files.read(file, 0)).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  await files.close();
+});

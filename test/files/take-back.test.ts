@@ -162,3 +162,15 @@ test('a keeper deletes the file, also if it was taken back while the keeper was 
   await cat.close();
   expect(await devices.keptBytes('cat')).toBeLessThan(10_000);
 });
+
+test('a keeper of release 9ff840f keeps files, and its refusal to delete one keeps nobody online', async () => {
+  const devices = new Devices();
+  const { ann, hers, his } = await devices.pair();
+  await befriend(await devices.start('cat', await versionOf(SECOND)), ann);
+  const id = await share(hers, his, await hers.attach(photo(1)));
+  await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true);
+  await hers.takeBack(id);
+  expect(hers.keepers[0]!.hasAll).toBe(false);
+  expect(await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true)).toMatchObject([{ name: 'cat' }]);
+  expect(ann.reach.offline).toMatch(/You can go offline/);
+});

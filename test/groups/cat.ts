@@ -16,6 +16,8 @@ export class Cat {
   readonly letters: { readonly to: PeerId; readonly bytes: Uint8Array }[] = [];
   /** Members who are no friends of hers. */
   readonly strangers = new Set<Member>();
+  /** She refuses all items. */
+  isFull = false;
   /** Shelves that friends began. */
   readonly #begun = new Set<string>();
 
@@ -24,14 +26,15 @@ export class Cat {
     member.start();
     member.wishes.length = 0;
     member.act((core) => core.keepers.befriend(this.strangers.has(member) ? [] : [CAT]));
-    this.#serve(member);
+    this.serve(member);
     for (const { to, bytes } of this.letters) if (to === member.identity.id) member.act((core) => core.opens(bytes));
-    this.#serve(member);
+    this.serve(member);
     member.act(run);
-    this.#serve(member);
+    this.serve(member);
   }
 
-  #serve(member: Member): void {
+  /** Does what the member has asked for until now. */
+  serve(member: Member): void {
     for (let wish = member.wishes.shift(); wish !== undefined; wish = member.wishes.shift()) this.#do(member, wish);
   }
 
@@ -61,7 +64,7 @@ export class Cat {
     } else if (wish.type === 'put') {
       if (isFriend) this.#begun.add(wish.put.shelf);
       const isAllowed = this.#begun.has(wish.put.shelf);
-      const refused = isAllowed ? this.#shelves.put(member.identity.id, wish.put) : 'forbidden';
+      const refused = this.isFull ? 'full' : isAllowed ? this.#shelves.put(member.identity.id, wish.put) : 'forbidden';
       said((keeping) => keeping.answered(wish.put.shelf, wish.put.chain, refused, nowMs));
     }
   }

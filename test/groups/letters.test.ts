@@ -240,3 +240,16 @@ test('the last member reads what the other one wrote just before leaving', () =>
   cat.visit(ann);
   expect([ann.people.filter(({ isIn }) => isIn).map(({ name }) => name), ann.texts]).toEqual([['Ann'], ['goodbye']]);
 });
+
+test('a keeper that refuses the message of another member no longer has everything', () => {
+  const { circle, cat, members } = apart('Ann', 'Bob');
+  const [ann, bob] = members as [Member, Member];
+  cat.visit(ann, (core) => core.say({ data: 'hello' }));
+  expect(ann.core.keepers.hasAll).toBe(true);
+  for (const member of members) member.connect();
+  bob.say('for Ann alone');
+  cat.isFull = true;
+  circle.pass(5_000);
+  cat.serve(ann);
+  expect([ann.texts, ann.core.keepers.hasAll]).toEqual([['hello', 'for Ann alone'], false]);
+});

@@ -153,6 +153,8 @@ test.each([
   ['put', put(1, { item: new Uint8Array(33_000) })],
   ['put', put(1, { summary: new Uint8Array(31_000) })],
   ['close', 7],
+  ['release', 7],
+  ['took', 'all'],
   ['post', { to: 'nobody', bytes: new Uint8Array(1), shelf: '' }],
   ['post', { to: STRANGER, bytes: new Uint8Array(4_097), shelf: '' }],
 ])('a `%s` of another form is refused (%#)', async (mark, data) => {
