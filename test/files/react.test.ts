@@ -48,6 +48,7 @@ test('a component shows how far a file is, then the file, and then another one',
   await act(async () => void (await (again = await open('ann')).group('trip')));
   await until(() => shown.url !== undefined);
   expect(shown).toMatchObject({ loadedBytes: 700_000, from: 1, error: undefined });
+  expect(shown.isUnavailable).toBeUndefined();
   const blob = await (await fetch(shown.url!)).blob();
   expect([blob.size, blob.type]).toEqual([700_000, 'image/png']);
 

@@ -20,13 +20,15 @@ test('a slow object gets every call of a greeting that is longer than the log of
   const add = (_n: number): Promise<void> | undefined => ((count += 1) === 1 ? released : undefined);
   const app = await bob.run('sum', withGossip({ add }, { methods: { add: z.number() }, replay: false }));
   const lagged = eventsOf(app, 'lagged');
-  await befriend(ann, bob);
+  // It may resolve only when Bob's agent moves again.
+  const met = befriend(ann, bob);
   // The object stands still until the network does.
   for (let quiet = 0, traffic = -1; quiet < 100 || count === 0; traffic = network.traffic) {
     await new Promise(setImmediate);
     quiet = network.traffic === traffic ? quiet + 1 : 0;
   }
   release();
+  await met;
   await until([app], () => count === CALLS || lagged.length > 0);
   expect([count, lagged]).toEqual([CALLS, []]);
 });
