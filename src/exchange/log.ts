@@ -1,6 +1,7 @@
 /**
  * The numbered log of one topic: its newest rumors, their bytes in RAM, and their way into the journal. Pure.
  */
+import { assert } from '../errors.ts';
 import { keepNewest } from '../keep-newest.ts';
 import { giveBack } from '../lent-bytes.ts';
 import { Entries, STAYS, withdraw } from './entries.ts';
@@ -104,6 +105,7 @@ export class RumorLog<Rumor> {
     if (this.entries.position - (this.#write?.from ?? this.entries.taken) > MAX_UNWRITTEN_BYTES)
       throw new RangeError('the disk takes nothing');
     const number = this.#nextNumber();
+    assert(number > this.written, 'a new rumor has a number that none on disk has');
     const second = Math.floor(nowMs / 1_000);
     const noted = this.#port.secondOnDisk(second);
     if (this.#isNumberDue || noted !== this.#second) this.entries.number(number, noted, this.#isPublic);
@@ -160,6 +162,7 @@ export class RumorLog<Rumor> {
       if (number < this.#oldestInRam) this.#freeBytes(slot);
     }
     for (const part of this.#write.parts) giveBack(part.buffer);
+    assert(last >= this.written && last <= this.rumors.last, 'the journal takes rumors in the order of their numbers');
     this.written = last;
     this.#write = undefined;
   }
@@ -295,5 +298,6 @@ export class RumorLog<Rumor> {
       if (slot >= 0) this.#freeBytes(slot);
       this.#oldestInRam += 1;
     }
+    assert(this.#bytesInRam >= 0, 'the bytes of a rumor are freed once');
   }
 }

@@ -2,6 +2,7 @@
  * How far one peer is with the rumors of a topic: what it was sent, what it acknowledged, and what it is still owed.
  * Pure.
  */
+import { assert } from '../errors.ts';
 import { ID_AT, keyOf } from './wire.ts';
 
 /**
@@ -241,6 +242,7 @@ export class Peer {
     if (this.ackDueMs === Infinity) this.ackDueMs = nowMs + ACK_DELAY_MS;
     const isUrgent = this.#acknowledged < this.#urgentTo;
     if (!isFree && !isUrgent && more < ACK_AT && nowMs < this.ackDueMs) return undefined;
+    assert(count <= this.received, 'we acknowledge only what the peer has sent');
     this.#acknowledged = count;
     this.ackDueMs = Infinity;
     return count;
