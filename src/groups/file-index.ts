@@ -154,6 +154,7 @@ export class FileIndex {
 
   /** A change of one copy of a message counts for all. */
   #changesOf(message: string): Entry[] {
+    if (this.#changes.size === 0) return [];
     const copies = this.#copies.at(this.#originOf(message) ?? '');
     const ids = new Set([message, ...copies.filter((copy) => this.#authorOf(copy) === this.#authorOf(message))]);
     return [...ids].flatMap((id) => this.#changes.at(id)).filter((entry) => this.#counts(entry, message));
