@@ -19,6 +19,14 @@ const ELSEWHERE = {
       'groups/fair-share.ts BURST',
       'groups/fair-share.ts A_SECOND',
     ],
+    ['Invites, and removals, that one device can sign in a group', 'groups/statements.ts MAX_SAID'],
+    ['Groups that were left offline, and whose goodbye waits', 'groups/directory-agent.ts MAX_FAREWELLS'],
+    ['Groups that were left, and whose goodbye a device remembers', 'groups/directory-agent.ts MAX_PASTS'],
+    ['Messages that a device repairs after it ran on an old copy', 'groups/forks.ts MAX_COMPARED'],
+    [
+      'Backups of one device that `me.revoke` can end in every group before they are used',
+      'me/revocation.ts MAX_DETAILED',
+    ],
     ['One value in a document. A larger one stays on its device.', 'yjs/document.ts MAX_VALUE_BYTES'],
     ['A difference of your own shared data', 'groups/replicas.ts MAX_PACKED_BYTES'],
   ],
@@ -38,8 +46,19 @@ const ELSEWHERE = {
       'files/group-files.ts LOADED_BYTES',
       'files/attachment.ts MAX_IN_MESSAGE',
     ],
+    [
+      'A file name, in characters and in bytes',
+      'files/attachment.ts MAX_NAME_CHARACTERS',
+      'files/attachment.ts MAX_NAME_BYTES',
+    ],
+    ['Your files in one backup', 'groups/backed-up-files.ts MAX_BACKUP_BYTES'],
+    ['Files that `notKept` lists, and their age', 'groups/kept-files.ts MAX_RECENT', 'groups/kept-files.ts RECENT_MS'],
     ['Members that a file comes from at once', 'files/loading.ts MAX_SOURCES'],
-    ['The latest files of one person at friends who keep', 'groups/kept-files.ts KEPT_BYTES'],
+    [
+      'The latest files of one person at friends who keep, in bytes and in number',
+      'groups/kept-files.ts KEPT_BYTES',
+      'groups/kept-files.ts MAX_KEPT',
+    ],
   ],
   Gossip: [
     ['Hops of a message', 'wrapper/config.ts MAX_HOPS'],
@@ -68,7 +87,7 @@ const ELSEWHERE = {
   ],
   'Friends who keep': [
     [
-      'Everything that a node keeps. Past it, the friend who takes up most loses the oldest items.',
+      'Everything that a node keeps. Past it, the person who takes up most loses the oldest files, then the oldest messages.',
       'keep/keeper-agent.ts SHELF_LIMITS.maxBytes',
     ],
     [
@@ -87,6 +106,7 @@ const ELSEWHERE = {
       'groups/group-keepers.ts MAX_ASKED',
       'groups/keeping.ts MAX_KEEPERS',
     ],
+    ['One letter. More goes into several.', 'keep/wire.ts MAX_LETTER_BYTES'],
     ['Keepers that are friends of other members only', 'groups/group-keepers.ts MAX_TOLD'],
     [
       'Documents of other members that your apps do not open, and the members who keep yours',

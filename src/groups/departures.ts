@@ -2,7 +2,7 @@
 import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { PeerId } from '../ids.ts';
-import { goodbyeTaken$ } from './farewells.ts';
+import { goodbyeTaken$, stayOut } from './farewells.ts';
 import { devicesWith } from './grants.ts';
 import type { GroupCore } from './group-core.ts';
 import type { GroupShell } from './group-shell.ts';
@@ -92,7 +92,7 @@ export class Departures {
   async sayGoodbye(isEverywhere: boolean): Promise<boolean> {
     const group = this.#group;
     const { our } = this.#port;
-    const isIn = (): boolean => group.shell!.members.isIn(our);
+    const isIn = (): boolean => group.people.some(({ me }) => me);
     const devicesNow = (): readonly PeerId[] => {
       const all = this.devicesWith([our]);
       const isLast = all.every((device) => device === our || group.shell!.members.isSpare(device));
@@ -102,21 +102,23 @@ export class Departures {
     if (isIn()) await group.command((core) => core.membership.expectRemovable(devicesNow()));
     if (devicesNow().length > 1) await this.unheard(devicesNow(), true);
     await this.#port.leaves(group.name, devicesNow());
-    let past!: Past;
-    await group.command((core) => {
-      if (isIn()) core.remove(devicesNow());
-      ({ past } = core);
-    });
+    await group.command((core) => core.membership.isIn && core.remove(devicesNow()));
     // Nobody can invite us to a group that is empty.
     if (group.people.length === 0) return true;
+    const { members } = group.shell!;
+    // A grant that is on its way needs a goodbye, too.
+    if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) return true;
+    const out = stayOut(group.shell!, our);
+    const isTaken = await this.isGoodbyeTaken(GOODBYE_MS).finally(() => out.unsubscribe());
+    let past!: Past;
+    await group.command((core) => void ({ past } = core));
     await this.#port.remembers(group.name, past);
-    return this.isGoodbyeTaken(GOODBYE_MS);
+    return isTaken;
   }
 
   /** Waits until somebody has this device's goodbye, if it has left. @returns `false` if nobody has by then */
   async isGoodbyeTaken(withinMs: number): Promise<boolean> {
     const shell = this.#group.shell!;
-    if (!shell.hasLeft) return true;
     const taken$ = goodbyeTaken$(shell, this.#port.clock).pipe(map(() => true));
     return firstValueFrom(merge(taken$, this.#group.after(withinMs).pipe(map(() => false))));
   }

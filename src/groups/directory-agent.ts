@@ -48,6 +48,8 @@ export interface SavedGroup extends Credentials {
   readonly isHidden?: boolean | undefined;
   /** The id of a private group that our user chose to bring along into this one. */
   readonly replaces?: string;
+  /** This device has accepted another link to it, and did not see the grant arrive. */
+  readonly isAwaited?: boolean | undefined;
   /** This device has been in the group before, and left. The directory fills it in. */
   readonly past?: Past;
   /** The node runs on a copy of its directory since we last opened the group. */

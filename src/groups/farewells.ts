@@ -3,8 +3,9 @@
  * keeper has the goodbye and this device's last messages. Then its data are deleted.
  */
 import { filter, firstValueFrom, map, merge, NEVER, ReplaySubject, switchMap } from 'rxjs';
-import type { Observable } from 'rxjs';
+import type { Observable, Subscription } from 'rxjs';
 import type { Clock } from '../clock.ts';
+import type { PeerId } from '../ids.ts';
 import { after } from './after.ts';
 import { idOfGroup } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
@@ -16,6 +17,7 @@ import { TICK_MS } from './presence.ts';
 const QUIET_MS = 250;
 
 export interface FarewellsPort {
+  readonly our: PeerId;
   readonly clock: Clock;
   readonly directory: Directory;
   run(group: SavedGroup): Promise<GroupShell>;
@@ -75,16 +77,28 @@ export class Farewells {
       shell.command((core) => core.tick()).catch(() => undefined);
     };
     tick();
+    const out = stayOut(shell, this.#port.our);
     try {
       const isOver = await firstValueFrom(merge(giveUp$, goodbyeTaken$(shell, clock).pipe(map(() => true))));
       if (!isOver) return;
       await shell.command((core) => core.wipe());
     } finally {
       cancel();
+      out.unsubscribe();
       await shell.close();
     }
     await directory.command({ type: 'farewell-over', id });
   }
+}
+
+/** A goodbye ends the grants that this device knew. For any other that arrives, it signs another one. */
+export function stayOut(shell: GroupShell, our: PeerId): Subscription {
+  return shell.news$.pipe(filter(({ type }) => type === 'all' || type === 'people')).subscribe({
+    // After a failure the goodbye does not count as taken, so the farewell goes on.
+    next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
+    // The caller hears of that from `goodbyeTaken$`.
+    error: () => undefined,
+  });
 }
 
 /** Emits once a member or a keeper has this device's goodbye, and no member has asked for more since a moment. */

@@ -32,6 +32,10 @@ export class FirstMembers extends Roll implements Membership {
     return [...grants.values()];
   }
 
+  get hasLeft(): boolean {
+    return !this.isIn(this.#our) && this.goodbyes.length > 0;
+  }
+
   get goodbyes(): readonly Uint8Array[] {
     const ours = this.statements.filter(({ by }) => by === this.#our);
     return ours.flatMap(({ statement: s, signed }) => (s.type === 'remove' && s.device === this.#our ? [signed] : []));

@@ -23,7 +23,7 @@ export class Goodbye {
   get isPending(): boolean {
     const { members } = this.#members;
     if ([...this.#takers].some((taker) => this.#members.isIn(taker))) return false;
-    if (members.get(this.#our)?.isIn !== false || this.#members.isRemoved(this.#our)) return false;
+    if (!this.#members.hasLeft) return false;
     return [...members.values()].some(({ device, isIn }) => isIn && !this.#members.isSpare(device));
   }
 

@@ -486,9 +486,10 @@ export class GroupCore {
     return this.membership.opens(letter);
   }
 
-  /** False while this device has left, and neither a member nor a keeper has that news and all else that it sent. */
+  /** Whether this device is out, and a member or a keeper has all that it sent, or has shown that no grant waits. */
   get isGoodbyeTaken(): boolean {
-    return (!this.#goodbye.isPending && this.#sync.isDelivered) || this.#goodbye.isKept;
+    const isHeard = this.#members.hasLeft ? !this.#goodbye.isPending : this.#sync.isCaughtUp;
+    return !this.#isIn && ((isHeard && this.#sync.isSettled) || this.#goodbye.isKept);
   }
 
   /** Saves values for the app. `undefined` deletes one. */

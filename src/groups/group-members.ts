@@ -49,7 +49,7 @@ export class GroupMembers {
   /** The secret and the public half of this device's key for letters. */
   #letters: Uint8Array | undefined;
   #letterKey: Uint8Array | undefined;
-  /** Whether this device was a member after the last merge. */
+  /** Whether this device was a member, and not suspended, after the last merge. */
   isIn: boolean;
 
   /** Call it after the saved statements are in `port.members`. */
@@ -58,7 +58,7 @@ export class GroupMembers {
     this.#members = port.members;
     this.#letters = port.saved.get(LETTERS) as Uint8Array | undefined;
     this.#renewal = new Renewal(port.our, port.saved.get(RENEWAL) as Since | undefined);
-    this.isIn = port.members.isIn(port.our);
+    this.isIn = this.#isActive(port.our);
   }
 
   /** Call it every few seconds. */
@@ -69,8 +69,7 @@ export class GroupMembers {
 
   /** @param before devices that came by the same link. If one of them was removed, the link lets in nobody else */
   letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
-    const isIn = this.#members.isIn(device) && !this.#members.suspended.includes(device);
-    if (isIn) return;
+    if (this.#isActive(device)) return;
     if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
     this.#grant(device, isOwn, name, false);
   }
@@ -81,7 +80,7 @@ export class GroupMembers {
   }
 
   #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
-    if (!this.#members.mayAdd()) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
+    if (!this.isIn || !this.#members.mayAdd()) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
     this.#say(this.#members.letIn(device, isOwn, name, this.#port.now(), isAutomatic));
   }
 
@@ -159,7 +158,7 @@ export class GroupMembers {
     const dropped = this.#port.changed(inside);
     outcome().news.push({ type: 'people', people: peopleIn(this.#members) });
     const wasIn = this.isIn;
-    this.isIn = this.#members.isIn(our);
+    this.isIn = this.#isActive(our);
     if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
     if (this.isIn) this.#reportLosses(before, dropped);
     if (this.isIn && !wasIn) this.#introduce();
@@ -174,6 +173,10 @@ export class GroupMembers {
     this.#port.keyChanged();
     this.#save('secrets', ring.secrets(secrets));
     keepers.review();
+  }
+
+  #isActive(device: PeerId): boolean {
+    return this.#members.isIn(device) && !this.#members.suspended.includes(device);
   }
 
   /** A removal keeps only the messages and grants that its author had seen. */
@@ -207,6 +210,8 @@ export class GroupMembers {
         reason:
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
+    // Repeats the removal, if this device has the right.
+    this.#introduce();
     // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.#rotate();
   }
@@ -242,12 +247,12 @@ export class GroupMembers {
 
   /** Rotates the key monthly, and when no member who is online has it. */
   #renew(): void {
-    const { our, ring, sync, keepers, now } = this.#port;
-    const { secrets, members, suspended } = this.#members;
+    const { ring, sync, keepers, now } = this.#port;
+    const { secrets, members } = this.#members;
     const since = this.#renewal.look(secrets.join(), now());
     if (since !== undefined) this.#save(RENEWAL, since);
     const isShared = [...members.values()].filter(({ isIn }) => isIn).length > 1;
-    if (!isShared || !this.isIn || suspended.includes(our)) return;
+    if (!isShared || !this.isIn) return;
     if (this.#renewal.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.#rotate();
   }
 

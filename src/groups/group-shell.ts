@@ -198,12 +198,6 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return this.#core.map.values;
   }
 
-  /** Whether this device is out by its own word. */
-  get hasLeft(): boolean {
-    const { members } = this;
-    return members.members.get(this.#port.our)?.isIn === false && !members.isRemoved(this.#port.our);
-  }
-
   /** Whether a neighbour has said what it has, and all of that is here. */
   get isCaughtUp(): boolean {
     return this.#core.isCaughtUp;

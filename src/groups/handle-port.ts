@@ -26,6 +26,8 @@ export interface HandlePort {
   closes(closing: Promise<void>): void;
   /** Our user leaves the group with these devices. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
+  /** Whether our user has accepted a link to the group, and the grant may not have arrived. */
+  isAwaited(name: string): boolean;
   /** This device has signed its goodbye. */
   remembers(name: string, past: Past): Promise<void>;
   /** Goes on with the rules of today, in the same object. */

@@ -111,6 +111,10 @@ export class LaterMembers implements Membership {
     return this.#all.withOrigins(this.#all.current).map(({ signed }) => signed);
   }
 
+  get hasLeft(): boolean {
+    return this.goodbyes.length > 0 && !this.isRemoved(this.#our);
+  }
+
   get goodbyes(): readonly Uint8Array[] {
     return this.#all.endsOf(this.#our).flatMap(({ by, signed }) => (by === this.#our ? [signed] : []));
   }
@@ -203,7 +207,7 @@ export class LaterMembers implements Membership {
 
   *introduce({ person, name, isOwn }: Profile, _nowMs: number, letterKey: () => Uint8Array): Iterable<Statement> {
     const our = this.#our;
-    if (!this.isIn(our)) return;
+    if (!this.isIn(our) || this.suspended.includes(our)) return;
     const grant = this.#all.toAgree(our, person, isOwn);
     if (grant !== undefined) yield this.#all.agreement(our, grant);
     const key = letterKey();

@@ -82,7 +82,11 @@ export class Members {
   /** Whether the device is out, and did not leave by itself. */
   isRemoved(device: PeerId): boolean {
     const places = this.#census.places.filter((place) => place.device === device);
-    return !this.isIn(device) && places.some(({ ends }) => !ends.some(({ by }) => by === device));
+    // A goodbye names all grants that its device knew, so one that names them all came after any removal.
+    const isLastWord = ({ by, statement }: Said<Removal>): boolean =>
+      by === device && places.every(({ add }) => statement.ends.includes(add));
+    if (this.isIn(device) || places.some(({ ends }) => ends.some(isLastWord))) return false;
+    return places.some(({ ends }) => !ends.some(({ by }) => by === device));
   }
 
   /** What the person is called: the last that one of the devices said, or the one who let the first one in. */

@@ -72,6 +72,8 @@ export interface Membership {
   readonly keyPapers: readonly Uint8Array[];
   /** For each removal that counts, newest first: the signed statements that let its author in, and then the removal. */
   readonly removalPapers: readonly (readonly Uint8Array[])[];
+  /** Whether this device is out by its own word. */
+  readonly hasLeft: boolean;
   /** The signed removals by which this device left. */
   readonly goodbyes: readonly Uint8Array[];
   /** The signed statement with the key for letters to us, after those that let us in. */

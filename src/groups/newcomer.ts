@@ -37,7 +37,9 @@ export class Newcomer {
     const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;
     await handle.joined(HISTORY_MS, isFirstTime);
-    if (handle.shell!.hasLeft) await this.#return(handle, inviter, isFirstTime);
+    if (handle.shell!.members.hasLeft) await this.#return(handle, inviter, isFirstTime);
+    if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell!.isCaughtUp)
+      await this.#directory.change(handle.name, { isAwaited: undefined });
     this.#running.accepted$.next(handle);
     return handle;
   }
@@ -56,7 +58,7 @@ export class Newcomer {
     await handle.departures.isGoodbyeTaken(FAREWELL_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isFirstTime);
-    if (!handle.shell!.hasLeft) return;
+    if (!handle.shell!.members.hasLeft) return;
     // Otherwise the link would open the group from now on, without asking the inviter.
     await this.#directory.change(handle.name, { invite: undefined });
     throw notHeardError();
@@ -66,7 +68,7 @@ export class Newcomer {
     const { person } = welcome;
     const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
     if (known !== undefined) {
-      await this.#directory.change(known, { invite });
+      await this.#directory.change(known, { invite, isAwaited: true });
       return this.#running.open(known, keep, false);
     }
     if (as !== undefined) await this.#expectRoom(as, true);

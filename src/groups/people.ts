@@ -4,20 +4,22 @@ import { claimantOf, isUnanswered } from './grants.ts';
 import type { KnownPerson } from './news.ts';
 import type { Membership } from './membership.ts';
 
-/** Everybody who is, or was, in the group. */
+/** Everybody who is, or was, in the group. A suspended device shows as out, which it is about to be. */
 export function peopleIn(roll: Membership): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
   const claimed = claimedIn(roll);
-  for (const { device, person: own, isIn } of roll.members.values()) {
+  const { suspended } = roll;
+  const isActive = (device: PeerId): boolean => roll.isIn(device) && !suspended.includes(device);
+  for (const { device, person: own } of roll.members.values()) {
     if (roll.isSpare(device)) continue;
     const person = claimed.get(device) ?? own;
     const found = people.get(person) ?? { isIn: false, devices: [] };
     people.set(person, found);
-    found.isIn ||= isIn;
+    found.isIn ||= isActive(device);
     found.devices.push(device);
   }
   return [...people].map(([id, { isIn, devices }]) => {
-    return { id, name: roll.nameOf(id), isIn, devices, inside: devices.filter((device) => roll.isIn(device)) };
+    return { id, name: roll.nameOf(id), isIn, devices, inside: devices.filter(isActive) };
   });
 }
 

@@ -76,7 +76,12 @@ export class RunningGroups {
     const code = await load();
     if (this.#isClosed) return;
     const run = (group: SavedGroup): Promise<GroupShell> => code.runGroup(this.#port, group, this.#everything);
-    this.#farewells ??= new code.Farewells({ clock: this.#port.clock, directory: this.#directory, run });
+    this.#farewells ??= new code.Farewells({
+      our: this.#port.our,
+      clock: this.#port.clock,
+      directory: this.#directory,
+      run,
+    });
     this.#farewells.resume();
   }
 
@@ -207,6 +212,7 @@ export class RunningGroups {
       keepers: this.#port.keepers,
       closes: (closing) => this.#open.closes(handle, closing),
       leaves: async (group, devices) => this.own?.leaves(group, devices),
+      isAwaited: (group) => this.#directory.groups.get(group)?.isAwaited === true,
       remembers: (group, past) => this.#directory.command({ type: 'past', name: group, past }),
       moves: () => this.renew(name),
       left: async (group, isHeard) => {

@@ -197,6 +197,11 @@ export class Sync {
     return [...this.#neighbours.values()].every(({ line, sent }) => line.length + sent === 0);
   }
 
+  /** Whether nothing is on its way, in either direction. */
+  get isSettled(): boolean {
+    return this.#asked.size === 0 && this.isDelivered;
+  }
+
   /** There is a new neighbour. It may have told us already what it has. */
   met(peer: PeerId): void {
     this.#neighbour(peer).isMet = true;

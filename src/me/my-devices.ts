@@ -74,7 +74,14 @@ export class MyDevices implements OwnDevices {
   static async open(port: MyDevicesPort, group: SavedGroup, changed: () => void, isNew: boolean): Promise<MyDevices> {
     const { our, clock, invites, files, keepers } = port;
     const done = (): Promise<void> => Promise.resolve();
-    const ends = { closes: () => undefined, leaves: done, remembers: done, moves: done, left: done };
+    const ends = {
+      closes: () => undefined,
+      leaves: done,
+      remembers: done,
+      isAwaited: () => false,
+      moves: done,
+      left: done,
+    };
     const handle = new GroupHandle('', { our, name: port.name, clock, invites, files, keepers, ...ends });
     await handle.follow(await runGroup(port, group, KEEP));
     return new MyDevices(port, group, handle, changed, isNew);
@@ -170,7 +177,7 @@ export class MyDevices implements OwnDevices {
     this.#isNew = false;
     await this.settled();
     const groups = await this.#groups.openAll();
-    await Promise.all(groups.map(async ({ id, handle }) => handle?.joined(HISTORY_MS, !this.#groups.hasMarks(id))));
+    await Promise.all(groups.map(async ({ handle }) => handle?.joined(HISTORY_MS)));
   }
 
   /** Whether this is the group of devices that has these credentials. */

@@ -137,11 +137,6 @@ export class MyGroups {
     });
   }
 
-  /** Whether any sibling has noted its read marks of that group. */
-  hasMarks(id: string): boolean {
-    return this.#notes.all(stateKey(id, '')).size > 0;
-  }
-
   /**
    * Does what the map says, and notes what is new here.
    * @param patience how often this device has waited for another one to act

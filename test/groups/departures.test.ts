@@ -1,5 +1,6 @@
 /** Removing and leaving end all access. */
 import { expect, test } from '@jest/globals';
+import { filter, firstValueFrom } from 'rxjs';
 import { insideOf } from '../../src/face.ts';
 import { GROUPS } from '../../src/groups/directory-agent.ts';
 import type { GroupHandle } from '../../src/groups/group-handle.ts';
@@ -247,4 +248,38 @@ test('somebody whose message a removal deleted does not use its number again aft
   await world.settle();
   for (const { texts } of [ann, bob, cat]) expect(texts).toEqual(['unseen', 'back']);
   expect(cat.eventNames).toEqual([]);
+});
+
+test('a goodbye also ends a grant that its device had not seen yet', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await bob.stop();
+  await world.until(ann.trip.remove(bob.id));
+  const link = await ann.trip.invite();
+  await ann.stop();
+  await bob.start();
+  await ann.start();
+  // Bob asks for the new grant himself, and leaves before the log has come.
+  const accepted = bob.node.accept(link).catch(() => undefined);
+  await world.until(firstValueFrom(ann.trip.people$.pipe(filter(({ length }) => length === 2))));
+  await ann.stop();
+  await world.until(accepted);
+  await world.until(bob.trip.leave());
+  await ann.start();
+  await world.settle();
+  expect([ann.people, bob.node.groups]).toEqual([['Ann: 1'], []]);
+});
+
+test('somebody who was removed and invited again can leave, with their last words', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await world.until(ann.trip.remove(bob.id));
+  await world.settle();
+  await bob.join(ann);
+  await ann.stop();
+  await bob.say('goodbye');
+  await world.until(bob.trip.leave());
+  await ann.start();
+  await world.settle();
+  expect([ann.people, ann.texts]).toEqual([['Ann: 1'], ['goodbye']]);
 });
