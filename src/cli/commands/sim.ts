@@ -1,5 +1,5 @@
 /** `hearsay sim`: runs a scenario of the simulator and prints its figures. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { Argument, InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import {
@@ -94,10 +94,14 @@ function addPeople(sim: Command, terminal: Terminal): void {
     .option('--dialable <share>', 'doors: share of the nodes that others can dial', parseNumber, dialable);
 }
 
+/** Our choice: 64 bytes for each edge that a graph may have. */
+const MAX_GRAPH_BYTES: number = 128 * 2 ** 20;
+
 function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph'] {
   const name = GRAPH_NAMES.find((known) => known === given);
   if (name !== undefined) return name;
   try {
+    if (statSync(given).size > MAX_GRAPH_BYTES) throw new Error('This file is larger than 128 MiB.');
     const graph = readEdgeList(textOf(readFileSync(given)));
     if (graph.length === 0) throw new Error('This file has no names.');
     const isApart = graph.length > 2 && graph[0]?.length === 1 && graph[1]?.length === 1 && graph[0][0] === 1;

@@ -111,12 +111,15 @@ const CELLS: readonly (readonly [string, RegExp])[] = [
 const WORDS = /(?:"[^"]*"|\S)+/g;
 /** Words in a line without separators: two people with two names each, rather than two people and a remark. */
 const TOO_MANY_WORDS = 4;
+/** Our choices. Twice as many edges exhaust the memory, and much longer lines the stack of the patterns above. */
+const MAX_EDGES = 2_000_000;
+const MAX_LINE_LENGTH = 100_000;
 
 /**
  * Reads a list of edges, as published by SNAP and KONECT or saved by a spreadsheet: two names on each line. Names with
  * spaces need a comma, semicolon or tab between them, or quotes. Ignores further columns, and lines that start with #
  * or %. Nodes are numbered from 0 in the order of their names in the text.
- * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the line.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the line, also past 2,000,000 edges or 100,000 characters in a line
  */
 export function readEdgeList(text: string): FriendGraph {
   const numbers = new Map<string, number>();
@@ -128,11 +131,13 @@ export function readEdgeList(text: string): FriendGraph {
     numbers.set(name, friends.length - 1);
     return friends.length - 1;
   };
+  let edges = 0;
   for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
     if (/^[\s,;"]*([#%]|$)/.test(line)) continue;
     const expect = (holds: boolean, rule: string): void => {
       if (!holds) throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'graph', rule, value: `line ${at + 1}` });
     };
+    expect(line.length <= MAX_LINE_LENGTH, `to have at most ${MAX_LINE_LENGTH} characters in a line`);
     expect(!/[\0\ufffd]/.test(line), 'to be saved as UTF-8');
     expect(!line.replace(QUOTED, '').includes('"'), 'to have both quotes of a name on one line');
     const [one = '', other = ''] = namesIn(line.trim());
@@ -140,7 +145,10 @@ export function readEdgeList(text: string): FriendGraph {
       other !== '',
       'to have two names on each line, with a comma between them if they have spaces, and # before any other text',
     );
-    join(friends, numberOf(one), numberOf(other));
+    const [a, b] = [numberOf(one), numberOf(other)];
+    if (!friends[a]!.has(b)) edges += 1;
+    expect(edges <= MAX_EDGES, `to have at most ${MAX_EDGES} edges`);
+    join(friends, a, b);
   }
   return lists(friends);
 }

@@ -96,6 +96,13 @@ describe('a list of edges', () => {
     ]);
   });
 
+  test('a line of megabytes throws an error with its number, and does not overflow the stack', () => {
+    expect(readEdgeList(`ann,${'b'.repeat(99_000)}`)).toEqual([[1], [0]]);
+    expect(() => readEdgeList(`ann,bob\nann,${'b'.repeat(20_000_000)}`)).toThrow(
+      expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'graph', value: 'line 2' }),
+    );
+  });
+
   test('a line with only one name throws an error with its number', () => {
     expect(() => readEdgeList('ann bob\ncat\n')).toThrow(
       expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'graph', value: 'line 2' }),
