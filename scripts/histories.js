@@ -18,4 +18,6 @@ const file = `${root}build/histories-${process.pid}.js`;
 mkdirSync(`${root}build`, { recursive: true });
 writeFileSync(file, outputFiles[0].contents);
 const { main } = await import(pathToFileURL(file).href).finally(() => rmSync(file));
+// As in `| head`.
+process.stdout.on('error', () => process.exit(1));
 process.exitCode = await main(root, process.argv.slice(2));

@@ -32,7 +32,7 @@ export const CHECKERS = {
     *always({ model }) {
       for (const { device, said, where } of model.reads) {
         const bar = said.bars.find((one) => model.keepsOut(one, device));
-        if (bar !== undefined && device !== said.by && model.roomsFor(said).length === 1)
+        if (bar !== undefined && !said.room.isAbandoned && device !== said.by && model.roomsFor(said).length === 1)
           yield `${device.label} has ${about(said)} in ${where}, whose author knew of the ${bar.kind} by ${bar.by.label}`;
       }
     },
@@ -132,7 +132,11 @@ export const CHECKERS = {
   },
   'nothing-lost': {
     promise: 'A message whose `send` resolved stays, also after crashes and full disks',
-    *settled({ model, opens }) {
+    *settled({ model, opens, strict }) {
+      for (const open of strict.has('unseen-revoked') ? opens.filter((one) => one.isMember && showsAll(one)) : [])
+        for (const said of model.memoryOf(open).shown)
+          if (said.kind === 'message' && !said.takenBack && !messagesIn(open, model).includes(said))
+            yield `${at(open)} has lost ${about(said)}, which it had shown`;
       for (const said of model.said.values()) {
         if (said.kind !== 'message' || said.takenBack !== undefined || !model.stands(said)) continue;
         const open = opens.find(({ device, room }) => device === said.by && room === said.room);
@@ -143,7 +147,10 @@ export const CHECKERS = {
   },
   'taken-back-for-good': {
     promise: 'A message that was taken back goes everywhere, and never shows again',
-    *always({ model, opens }) {
+    *always({ model, opens, strict }) {
+      for (const { device, said, where } of strict.has('text-stays') ? model.reads : [])
+        if (said.takenBack !== undefined && said.takenBack.epoch < model.epoch && model.stands(said.takenBack))
+          yield `${device.label} gets ${about(said)} in ${where}, long after it was taken back`;
       for (const open of opens) {
         const [{ shown, hidden }, all] = [model.memoryOf(open), messagesIn(open, model)];
         for (const said of shown) {
@@ -283,7 +290,8 @@ export function check(world: World, when: 'always' | 'settled'): Violation | und
 function* listedThoughOut({ model, opens }: World, isAtOnce: boolean): Iterable<string> {
   for (const open of opens)
     for (const bar of open.room.bars) {
-      if (!open.isMember || (isAtOnce && (bar.by !== open.device || bar.kind === 'leave'))) continue;
+      if (!open.isMember || open.room.isAbandoned || (isAtOnce && (bar.by !== open.device || bar.kind === 'leave')))
+        continue;
       const back = open.listed.find((device) => model.keepsOut(bar, device));
       if (back !== undefined) yield `${at(open)} lists ${back.label}, despite the ${bar.kind} by ${bar.by.label}`;
     }
@@ -313,7 +321,7 @@ function* siblingsIn(world: World): Iterable<readonly [Device, Device]> {
   for (const device of world.running)
     for (const { id, isThis } of device.node!.me.devices) {
       const other = world.find(id);
-      if (!isThis && other?.node !== undefined) yield [device, other];
+      if (!isThis && other?.node !== undefined && !world.model.relinked.has(device.person)) yield [device, other];
     }
 }
 

@@ -2,13 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { EXEMPTIONS } from './exemptions.ts';
+import type { ExemptionName } from './exemptions.ts';
 import type { Step } from './history.ts';
 import { MUTANTS } from './mutants.ts';
 import { Pool } from './pool.ts';
 import type { Job, Result } from './worker.ts';
 
 const USAGE = `Usage: node scripts/histories.js [options]
-  --seeds 1-10000,20000   the histories to run (default 1-100)
+  --seeds 1-100,4-994/10  the histories to run (default 1-100); /10 takes every tenth, which all have one theme
   --processes 2           how many run at once (default: one for each core)
   --shrink                shrinks each failing history, and prints it as a test
   --first                 stops after the first failing history
@@ -31,9 +33,19 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function seedsIn(ranges: string): readonly number[] {
   return ranges.split(',').flatMap((range) => {
-    const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? [];
+    const [, first, last = first, every = 1] = /^(\d{1,9})(?:-(\d{1,9})(?:\/([1-9]\d*))?)?$/.exec(range) ?? [];
     if (!(Number(first) <= Number(last))) throw new RangeError(`"${range}" is no range of seeds.`);
-    return Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => Number(first) + i);
+    return Array.from(
+      { length: (Number(last) - Number(first)) / Number(every) + 1 },
+      (_, i) => Number(first) + i * Number(every),
+    );
+  });
+}
+
+function exemptionsIn(names: string | undefined): readonly ExemptionName[] {
+  return (names?.split(',') ?? []).map((name) => {
+    if (!(name in EXEMPTIONS)) throw new RangeError(`The exemptions are ${Object.keys(EXEMPTIONS).join(', ')}.`);
+    return name as ExemptionName;
   });
 }
 
@@ -49,13 +61,13 @@ class Summary {
   cpuMs = 0;
   readonly failed: { seed: number; checker: string; text: string }[] = [];
   readonly counts: Record<string, number> = {};
-  checkers: Result['checkers'] = {};
+  readonly checkers: Result['checkers'] = {};
 
   add({ seed, steps, cpuMs, counts, violation, checkers }: Result): void {
     this.histories += 1;
     this.steps += steps.length;
     this.cpuMs += cpuMs;
-    this.checkers = checkers;
+    Object.assign(this.checkers, checkers);
     for (const [name, count] of Object.entries(counts)) this.counts[name] = (this.counts[name] ?? 0) + count;
     if (violation !== undefined) this.failed.push({ seed, ...violation });
   }
@@ -74,6 +86,22 @@ class Summary {
   }
 }
 
+const closing = (pool: Pool) => (error: unknown) => {
+  pool.close();
+  throw error;
+};
+
+/** A history whose process died or hung counts as one that failed. */
+function brokenOff(seed: number, { message }: Error): Result {
+  const nothing = { steps: [], trace: '', counts: {}, members: [], kinds: [], lines: [], checkers: {}, cpuMs: 0 };
+  return { ...nothing, seed, violation: { checker: 'the simulator', text: message } };
+}
+
+function printResult({ seed, lines, violation, test }: Result): void {
+  lines.forEach(print);
+  if (violation !== undefined) print(test ?? `seed ${seed}: ${violation.checker}: ${violation.text}`);
+}
+
 async function run(root: string, values: Values, name: string | undefined): Promise<Summary> {
   const mutant = name === undefined ? undefined : MUTANTS[name];
   if (name !== undefined && mutant === undefined)
@@ -85,30 +113,33 @@ async function run(root: string, values: Values, name: string | undefined): Prom
     shrinks: values.shrink === true,
     isLogged: values.log === true,
     ignored: [...(values.ignore?.split(',') ?? []), ...(mutant?.ignored ?? [])],
-    strict: values.strict?.split(',') ?? [],
+    strict: exemptionsIn(values.strict),
     ...(values.steps !== undefined && { steps: stepsIn(values.steps) }),
   };
-  const [pool, summary] = [await Pool.open(root, mutant?.changes), new Summary()];
+  const summary = new Summary();
+  const real = await Pool.open(root);
+  const pool = mutant === undefined ? real : await Pool.open(root, mutant.changes).catch(closing(real));
+  const runSeed = async (seed: number): Promise<Result> => {
+    if (mutant === undefined) return pool.run({ ...job, seed });
+    const result = await pool.run({ ...job, seed, shrinks: false });
+    if (result.violation?.checker !== mutant.checker) return result;
+    const { violation } = await real.run({ ...job, seed, shrinks: false, steps: result.steps });
+    if (violation?.checker === mutant.checker)
+      return { ...result, violation: { ...violation, checker: 'also without the mutant' } };
+    return job.shrinks === true ? pool.run({ ...job, seed }) : result;
+  };
+  const isOver = (): boolean =>
+    values.first === true && summary.failed.some(({ checker }) => checker === (mutant?.checker ?? checker));
   const work = async (): Promise<void> => {
     for (const seed of seeds) {
-      if (values.first === true && summary.failed.some(({ checker }) => checker === (mutant?.checker ?? checker)))
-        return;
-      const result = await pool.run({ ...job, seed }).catch((error: Error) => error);
-      if (result instanceof Error) {
-        summary.histories += 1;
-        summary.failed.push({ seed, checker: 'the simulator', text: result.message });
-      } else summary.add(result);
-      if (values.json === true) continue;
-      if (result instanceof Error) print(result.message);
-      else {
-        result.lines.forEach(print);
-        if (result.violation !== undefined)
-          print(result.test ?? `seed ${seed}: ${result.violation.checker}: ${result.violation.text}`);
-      }
+      if (isOver()) return;
+      const result = await runSeed(seed).catch((error: Error) => brokenOff(seed, error));
+      summary.add(result);
+      if (values.json !== true) printResult(result);
     }
   };
   await Promise.all(Array.from({ length: processes }, work));
-  pool.close();
+  for (const one of [pool, real]) one.close();
   summary.print(values);
   return summary;
 }

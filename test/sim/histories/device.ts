@@ -44,6 +44,8 @@ export class Killed extends Error {}
 export interface Traits {
   /** Always on, in no group, and reachable from every island. */
   readonly isKeeper?: boolean;
+  /** It keeps for the groups of its friends, as a keeper does. Tabs do not. */
+  readonly keeps?: boolean;
   /** `keep.messages` of its groups. */
   readonly keep?: number;
   /** `latest` of its groups. */
@@ -125,6 +127,7 @@ export class Device {
       listen: this.address,
       transports: [],
       direct: false,
+      keep: this.traits.keeps ?? this.traits.isKeeper ?? false,
       clock: {
         now: () => clock.now() + this.clockAheadMs,
         after: (delayMs, run) => clock.after(delayMs, () => process.isAlive && machine.guarded(run)),

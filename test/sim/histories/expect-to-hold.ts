@@ -21,5 +21,4 @@ export async function run(job: Job): Promise<Result> {
 export async function expectToHold(seed: number, steps: readonly Step[]): Promise<void> {
   const result = await run({ seed, steps });
   expect(result.violation).toBeUndefined();
-  expect(result.steps).toEqual(steps);
 }

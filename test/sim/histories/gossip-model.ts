@@ -25,12 +25,14 @@ class Past {
   /** The epoch in which the friendship with each device last changed. */
   readonly changed = new Map<Device, number>();
   readonly configs: Partial<GossipConfig>[] = [];
+  readonly blocked = new Set<Device>();
   hops = HOPS;
   /** The epoch in which the app was last changed, stopped or put back. */
   disturbed = -1;
 
   allowed(side: 'hear' | 'tell', whom: GossipConfig['hear']): boolean {
-    return this.configs.some((config) => config[side] === whom);
+    // A label names some of the targets.
+    return this.configs.some((config) => (typeof config[side] === 'object' ? 'targets' : config[side]) === whom);
   }
 }
 
@@ -39,6 +41,7 @@ export class GossipModel {
   /** Of the rumor that was published last. */
   lastId: string | undefined;
   readonly #model: Model;
+  readonly #blockers = new Set<Device>();
   readonly #pasts = new Map<Device, Past>();
 
   constructor(model: Model) {
@@ -74,7 +77,12 @@ export class GossipModel {
     });
     app.published$.subscribe(({ id }) => (this.lastId = id));
     app.changed$.subscribe(() => model.emitted(device, 'changed$', 0));
-    app.received$.subscribe(() => model.emitted(device, 'received$', 0));
+    app.received$.subscribe(({ src, by }) => {
+      model.emitted(device, 'received$', 0);
+      const blocked = [...this.blockedBy(device)].find(({ id }) => id === src || id === by);
+      if (blocked !== undefined && !model.wasPutBack(device))
+        model.broke('gossip-audience', `${device.label} has blocked ${blocked.label}, and hears it`);
+    });
     app.relayed$.subscribe(() => model.emitted(device, 'relayed$', 0));
     app.events$.subscribe(({ name }) => {
       model.log(`${device.label}'s app: ${name}`);
@@ -89,8 +97,8 @@ export class GossipModel {
     const devicesOf = (ids: readonly string[]): Device[] => ids.flatMap((id) => world.find(id) ?? []);
     const isSteady = (a: Device, b: Device): boolean => {
       const { changed, disturbed, configs } = this.#pastOf(a);
-      const isPlain = configs.every(({ hops, pass }) => hops !== 0 && pass === false);
-      return (changed.get(b) ?? epoch) < epoch && disturbed < epoch && isPlain && !changed.has(a);
+      const isPlain = configs.every(({ hops, pass, tell }) => hops !== 0 && pass === false && typeof tell === 'string');
+      return (changed.get(b) ?? epoch) < epoch && disturbed < epoch && isPlain && !this.#blockers.has(a);
     };
     const owed = devicesOf(by.node!.pals.mutuals()).filter((other) => isSteady(by, other) && isSteady(other, by));
     const { hops, configs } = this.#pastOf(by);
@@ -107,6 +115,17 @@ export class GossipModel {
     };
     this.tips.set(text, tip);
     return tip;
+  }
+
+  blockedBy(device: Device): Set<Device> {
+    return this.#pastOf(device).blocked;
+  }
+
+  /** A device is about to block or unblock somebody. */
+  beforeBlock(by: Device, whom: Device): void {
+    this.#blockers.add(by);
+    this.forget(by);
+    for (const one of this.blockedBy(by)) if (one.person === whom.person) this.blockedBy(by).delete(one);
   }
 
   /** From now on, nothing that was published so far is owed to this device, or by it. */

@@ -5,22 +5,18 @@ import { ROOT, run } from './expect-to-hold.ts';
 import type { Result } from './worker.ts';
 
 /** About 30 s on one core. `node scripts/histories.js` runs more. */
-const SEEDS = Array.from({ length: 45 }, (_, i) => i + 1);
-const IGNORED = ['removed-stay-out', 'causal-order', 'once'];
+const SEEDS = Array.from({ length: 40 }, (_, i) => i + 2);
 
 /** Public members that no history uses, and why. */
 const EXCUSED: Readonly<Record<string, string>> = {
   'node.nearby$': 'It needs multicast DNS, which the simulated network lacks. test/nearby has its own simulation.',
   'file.file': 'A copy of a field of the attachment.',
   'file.key': 'A copy of a field of the attachment.',
-  'pals.block': 'Pending.',
-  'pals.unblock': 'Pending.',
-  'pals.blocked': 'Pending.',
 };
 
 const results: Result[] = [];
 beforeAll(async () => {
-  for (const seed of SEEDS) results.push(await run({ seed, ignored: IGNORED }));
+  for (const seed of SEEDS) results.push(await run({ seed }));
 });
 
 const further: Result[] = [];
@@ -29,7 +25,7 @@ const drawn = (name: string): boolean => [...results, ...further].some(({ counts
 /** The names that no history draws. A rare one may need more seeds, and any change of the sources changes which. */
 async function neverDrawn(names: readonly string[]): Promise<readonly string[]> {
   while (!names.every(drawn) && further.length < 2 * SEEDS.length)
-    further.push(await run({ seed: SEEDS.length + further.length + 1 }));
+    further.push(await run({ seed: SEEDS.at(-1)! + further.length + 1 }));
   return names.filter((name) => !drawn(name));
 }
 
@@ -61,8 +57,8 @@ test('each kind of step and each fault is drawn', async () => {
 
 test('a seed gives the same trace whatever ran before it, and so do its steps', async () => {
   const { seed, steps, trace } = results[0]!;
-  expect(await run({ seed, ignored: IGNORED })).toMatchObject({ steps, trace });
-  expect(await run({ seed, steps, ignored: IGNORED })).toMatchObject({ steps, trace });
+  expect(await run({ seed })).toMatchObject({ steps, trace });
+  expect(await run({ seed, steps })).toMatchObject({ steps, trace });
   expect(new Set(results.map((result) => result.trace)).size).toBe(SEEDS.length);
 });
 

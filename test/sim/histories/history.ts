@@ -4,6 +4,7 @@
  */
 import { seededRandom } from '../../../src/random.ts';
 import { check } from './checkers.ts';
+import type { ExemptionName } from './exemptions.ts';
 import type { Violation } from './model.ts';
 import { DEVICES } from './steps/devices.ts';
 import { FAULTS } from './steps/faults.ts';
@@ -28,7 +29,7 @@ export type Step = { [N in Name]: readonly [N, Parameters<Kinds[N]['run']>[1], p
 
 export interface Options {
   /** Exemptions that do not apply. */
-  readonly strict?: readonly string[];
+  readonly strict?: readonly ExemptionName[];
   /** Checkers that do not count. */
   readonly ignored?: readonly string[];
   readonly isLogged?: boolean;
@@ -55,6 +56,88 @@ const PAUSES_MS: readonly (readonly number[])[] = [
 ];
 /** Without these, little else can happen. */
 const BASICS: readonly string[] = ['send', 'open', 'join', 'start', 'freeDisk'];
+
+/** What a history is mostly about. Its lists are what it draws from, in place of the usual ones. */
+interface Theme {
+  /** Weights on top of the usual ones. */
+  readonly favours: Partial<Record<Name, number>>;
+  readonly people?: readonly number[];
+  readonly moreDevices?: readonly number[];
+  readonly keepers?: readonly number[];
+  readonly groups?: readonly number[];
+}
+
+/** The last digit of a seed picks one. */
+const THEMES: readonly Theme[] = [
+  { favours: {} },
+  // Members come and go.
+  {
+    favours: { join: 5, remove: 8, leave: 3, invite: 2, accept: 3, partition: 4, heal: 3, stop: 5 },
+    people: [3, 3, 4],
+  },
+  // Several devices.
+  {
+    favours: { link: 6, lose: 4, close: 6, remove: 4, join: 5, leave: 2, stop: 12, start: 4, add: 2 },
+    people: [2],
+    moreDevices: [1, 2, 3],
+  },
+  // Backups.
+  {
+    favours: { backup: 8, restore: 8, revoke: 2, remove: 4, leave: 3, lose: 2, destroy: 1 },
+    people: [2],
+    moreDevices: [2, 3],
+  },
+  // Most are offline most of the time.
+  {
+    favours: { stop: 40, visit: 10, start: 4, remove: 6, leave: 1 },
+    people: [3, 3, 4],
+    moreDevices: [0, 0, 1],
+    keepers: [1],
+  },
+  // Long absences.
+  {
+    favours: { absence: 3, visit: 10, stop: 6, sleep: 1, takeTurns: 1, keepApart: 4 },
+    people: [2, 2, 3],
+    moreDevices: [0, 0, 1],
+    keepers: [1, 1, 1, 2],
+  },
+  // Files.
+  {
+    favours: { sendPhoto: 50, awaitKeeper: 25, loadPhoto: 20, takeBack: 2, keepApart: 5, stop: 3 },
+    people: [2, 2, 3],
+    moreDevices: [0, 0, 1],
+    keepers: [0, 1, 1, 1],
+  },
+  // A chat on bad lines and disks.
+  {
+    favours: {
+      markRead: 8,
+      edit: 4,
+      takeBack: 4,
+      partition: 4,
+      heal: 4,
+      loseFrames: 3,
+      crashAtWrite: 4,
+      fillDisk: 1,
+      copyDirectory: 1,
+      putCopyBack: 2,
+    },
+    people: [2, 2, 3],
+  },
+  // Groups of the same name.
+  {
+    favours: { open: 12, join: 8, send: 8, link: 2, stop: 3, partition: 2, keepApart: 3, leave: 2 },
+    people: [2],
+    moreDevices: [1, 2],
+    groups: [2, 3],
+    keepers: [0, 0, 0, 1],
+  },
+  // Apps.
+  {
+    favours: { publish: 20, configure: 3, befriend: 5, part: 3, meet: 2, block: 1, restartApp: 2, stop: 4, settle: 1 },
+    people: [3, 4],
+  },
+];
 
 /** Runs the history of a seed, or these steps in the world of that seed. It ends at the first violation. */
 export async function runHistory(seed: number, given: readonly Step[] | undefined, options: Options): Promise<History> {
@@ -95,13 +178,14 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
 function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   const dice = new Dice(world, seededRandom(`history ${world.seed}`));
   const pauses = dice.pick(PAUSES_MS)!;
-  const weights = drawWeights(dice);
+  const theme = THEMES[world.seed % THEMES.length]!;
+  const weights = drawWeights(dice, theme);
   const total = weights.reduce((sum, [, weight]) => sum + weight, 0);
   const drawn = function* (name: Name): Iterable<Step> {
     const args = KINDS[name].draw(dice);
     if (args !== undefined) yield [name, args, dice.pick(pauses)] as Step;
   };
-  yield* opening(dice);
+  yield* opening(dice, theme);
   const length = done.length + MIN_STEPS + dice.below(11);
   while (done.length < length) {
     // If all devices are gone, somebody buys one.
@@ -109,46 +193,66 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     let left = (dice.below(2 ** 30) / 2 ** 30) * total;
     yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
   }
-  if (world.isApart || dice.oneIn(4)) yield* drawn('takeTurns');
+  if (world.isApart || 'absence' in theme.favours || dice.oneIn(6)) yield* drawn('takeTurns');
   yield ['settle', { n: 100_000 }];
 }
 
-/** Each seed leaves out some kinds of steps, and favours a few. */
-function drawWeights(dice: Dice): readonly (readonly [Name, number])[] {
-  const share = dice.pick([3, 5, 8]);
+/** Each seed leaves out some kinds of steps, and favours a few, and those of its theme. */
+function drawWeights(dice: Dice, { favours }: Theme): readonly (readonly [Name, number])[] {
+  const share = dice.pick(Object.keys(favours).length === 0 ? [5, 8] : [1, 2, 5]);
   return (Object.keys(KINDS) as Name[]).map((name) => {
     const isIn = dice.below(10) < share || BASICS.includes(name);
-    return [name, isIn ? KINDS[name].weight * dice.pick([1, 1, 1, 1, 3, 3, 10]) : 0];
+    const weight = isIn ? KINDS[name].weight * dice.pick([0.3, 0.3, 1, 1, 1, 3]) : 0;
+    return [name, weight + (favours[name] ?? 0) * dice.pick([0, 0.5, 1, 1, 1, 2, 2])];
   });
 }
 
 /** People, keepers, second devices and a first group. */
-function* opening(dice: Dice): Iterable<Step> {
-  dice.groups = dice.pick([1, 1, 2, 3]);
-  const people = PEOPLE.slice(0, dice.pick([2, 2, 2, 3, 3, 3, 3, 4]));
-  dice.maxUsers = people.length + dice.pick([0, 1, 1, 1, 2, 2, 3]);
-  const keepers = ['Kim', 'Lee'].slice(0, dice.pick([0, 0, 1, 1, 1, 2]));
-  const [isSmall, isFriendly] = [dice.oneIn(5), !dice.oneIn(4)];
-  if (dice.oneIn(3)) yield ['runTips', SETTLING.runTips.draw(dice)!];
+function* opening(dice: Dice, theme: Theme): Iterable<Step> {
+  dice.groups = dice.pick(theme.groups ?? [1, 1, 1, 2])!;
+  const people = PEOPLE.slice(0, dice.pick(theme.people ?? [2, 2, 3, 3, 3, 4]));
+  dice.maxUsers = people.length + dice.pick(theme.moreDevices ?? [0, 1, 1, 2])!;
+  const keepers = ['Kim', 'Lee'].slice(0, dice.pick(theme.keepers ?? [0, 0, 0, 1, 1, 2]));
+  const [isSmall, isFriendly, keepsNothing] = [dice.oneIn(5), !dice.oneIn(4), !dice.oneIn(4)];
+  if ('publish' in theme.favours || dice.oneIn(8)) yield ['runTips', SETTLING.runTips.draw(dice)!];
   for (const device of people) {
     const limit = isSmall && dice.oneIn(2) ? dice.pick([{ keep: 3 }, { keep: 8 }, { latest: 3 }]) : {};
-    yield ['add', { device, ...limit }];
+    yield ['add', { device, ...limit, ...(!keepsNothing && { keeps: true }) }];
   }
+  yield* befriendKeepers(dice, keepers, people, isFriendly);
+  yield* secondDevices(dice, theme, people);
+  yield* firstGroup(dice, people);
+  if (dice.oneIn(3)) yield ['settle', {}];
+  if ('keepApart' in theme.favours ? !dice.oneIn(3) : keepers.length > 0 && dice.oneIn(5)) yield ['keepApart', {}];
+}
+
+/** @param isFriendly whether everybody is a friend of each keeper */
+function* befriendKeepers(
+  dice: Dice,
+  keepers: readonly string[],
+  people: readonly string[],
+  isFriendly: boolean,
+): Iterable<Step> {
   for (const whom of keepers) {
     yield ['add', { device: whom, isKeeper: true }];
     for (const by of people) if (by === 'Ann' || isFriendly || dice.oneIn(2)) yield ['befriend', { by, whom }];
   }
+}
+
+function* secondDevices(dice: Dice, theme: Theme, people: readonly string[]): Iterable<Step> {
   for (const by of people)
-    if (dice.oneIn(4) && dice.nextLabel(by) !== undefined) yield ['link', { by, device: `${by}2` }];
+    if (dice.oneIn('link' in theme.favours ? 2 : 4) && dice.nextLabel(by) !== undefined)
+      yield ['link', { by, device: `${by}2` }];
+}
+
+function* firstGroup(dice: Dice, people: readonly string[]): Iterable<Step> {
   yield ['open', { by: 'Ann', group: 'trip' }];
   const inside = ['Ann'];
   for (const who of people.slice(1))
-    if (!dice.oneIn(5)) {
+    if (!dice.oneIn(6)) {
       yield ['join', { by: dice.oneIn(2) ? 'Ann' : dice.pick(inside)!, group: 'trip', who }, 300];
       inside.push(who);
     }
-  if (dice.oneIn(2)) yield ['settle', {}];
-  if (keepers.length > 0 && dice.oneIn(2)) yield ['keepApart', {}];
 }
 
 function describe(world: World): readonly string[] {

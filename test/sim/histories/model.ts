@@ -79,6 +79,7 @@ interface Cut {
   readonly room: Room | undefined;
   /** The device that did it, whose own acts stand. */
   readonly by: Device | undefined;
+  readonly step: number;
   readonly epoch: number;
 }
 
@@ -112,6 +113,8 @@ export class Room {
   readonly muters = new Set<string>();
   /** For each person, the messages that some device of theirs has marked as read. */
   readonly marked = new Map<string, Set<Said>>();
+  /** Its last member has left, so nobody can tell those who are out and do not know it. */
+  isAbandoned = false;
 
   constructor(founder: string) {
     this.founder = founder;
@@ -151,6 +154,8 @@ export class Model {
   /** What happened, for somebody who looks into one history. */
   lines: string[] | undefined;
   readonly said = new Map<string, Said>();
+  /** People with a device that gave up its siblings for others. It then cannot tell those that it had removed. */
+  readonly relinked = new Set<string>();
   readonly rooms = new Map<string, Room>();
   readonly gossip: GossipModel = new GossipModel(this);
   /** What devices got to see since the checkers last ran. */
@@ -205,7 +210,7 @@ export class Model {
   /** @param whom a person, or one device */
   cut(whom: string | Device, room?: Room, by?: Device): void {
     const hits = (device: Device): boolean => device === whom || device.person === whom;
-    this.#cuts.push({ hits, room, by, epoch: this.epoch });
+    this.#cuts.push({ hits, room, by, step: this.step, epoch: this.epoch });
   }
 
   bar(act: Act, kind: Bar['kind'], whom: string | Device, listed: readonly Device[]): Bar {
@@ -319,11 +324,15 @@ export class Model {
 
   // What follows.
 
-  /** Whether nothing that the model knows of can have overruled or undone an act. */
-  stands({ by, room, step, epoch, outcome }: Act): boolean {
+  /**
+   * Whether nothing that the model knows of can have overruled or undone an act.
+   * @param outlivesAuthor no later removal of its author overrules it
+   */
+  stands({ by, room, step, epoch, outcome }: Act, outlivesAuthor: boolean = false): boolean {
     if (outcome !== 'done' || this.#undone.get(by)?.some(([from, to]) => from < step && step < to)) return false;
     const line = [...this.#lineOf(by, room)];
-    return !this.#cuts.some(
+    const cuts = this.#cuts.filter((cut) => !outlivesAuthor || cut.by === undefined || cut.step < step);
+    return !cuts.some(
       (cut) => cut.epoch === epoch && (cut.room ?? room) === room && cut.by !== by && line.some(cut.hits),
     );
   }
@@ -334,6 +343,12 @@ export class Model {
     return this.#cuts.some((cut) => cut.epoch >= fromEpoch && isThere(cut) && cut.hits(device));
   }
 
+  /** Whether somebody else may have put this device out of any group, without its knowing. */
+  mayBeOut(device: Device): boolean {
+    const line = [...this.rooms.values()].flatMap((room) => [...this.#lineOf(device, room)]);
+    return this.#cuts.some((cut) => cut.epoch === this.epoch && cut.by !== device && [device, ...line].some(cut.hits));
+  }
+
   wasPutBack(device: Device): boolean {
     return this.#undone.has(device);
   }
@@ -342,10 +357,7 @@ export class Model {
   keepsOut(bar: Bar, device: Device): boolean {
     if (device.person !== bar.person || (bar.device ?? device) !== device || bar.isLifted) return false;
     if (bar.room.admissionsOf(bar.person).some(({ step }) => step > bar.step)) return false;
-    // Only what a remover has seen of a device still counts, so its removals can be undone.
-    return this.world.strict.has('removal-undone')
-      ? bar.outcome === 'done' && !this.wasPutBack(bar.by)
-      : this.stands(bar);
+    return this.stands(bar, this.world.strict.has('removal-undone') && bar.kind === 'remove');
   }
 
   hasHeard(open: Open, bar: Bar): boolean {

@@ -33,10 +33,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'key-before-removal': {
     fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
     changes: [
+      change('groups/key-mail.ts', '...newestOf(members.removalPapers), '),
       change('groups/later-members.ts', 'this.isIn(device) && this.#all.access.mayRead(device)', 'this.isIn(device)'),
     ],
     checker: 'removed-read-nothing',
-    seed: 1,
+    seed: 654,
   },
   'leaver-reads-on': {
     fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
@@ -49,7 +50,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A removal misses the key of a backup that was restored before',
     changes: REMOVES_ONLY_WHAT_SHOWS,
     checker: 'removed-stay-out',
-    seed: 1,
+    seed: 43,
   },
   'sleeping-phone': {
     fault: 'A device that was off counts as another person, and lets its removed sibling in again',
@@ -63,7 +64,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       ),
     ],
     checker: 'removed-stay-out',
-    seed: 1,
+    seed: 168,
   },
   'lost-device-stays': {
     fault: '`me.remove` skips a group that the app has closed, and reports success',
@@ -77,7 +78,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ],
     checker: 'removed-stay-out',
     ignored: ['one-person'],
-    seed: 1,
+    seed: 42,
   },
   'absence-splits': {
     fault: 'Letters expire after 30 days, and nobody answers one that lacks a key',
@@ -96,7 +97,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       change('groups/key-mail.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
-    seed: 1,
+    seed: 15,
   },
   'notes-leak': {
     fault: 'A private group merges into a friend’s group of the same name',
@@ -106,26 +107,26 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ],
     checker: 'only-members-read',
     ignored: ['private-stays-private'],
-    seed: 1,
+    seed: 158,
   },
   'stale-handle': {
     fault: 'A device that is linked after a group was closed does not get into it',
     changes: [CACHES_HANDLES],
     checker: 'one-person',
-    seed: 1,
+    seed: 422,
   },
   'left-group-returns': {
     fault: 'A group returns to a device that has made a backup, and left it',
     changes: [NO_NOTE_OF_LEAVE],
     checker: 'left-stays-away',
     ignored: ['calls-take-effect'],
-    seed: 1,
+    seed: 63,
   },
   'keeper-drops-largest': {
     fault: 'A full keeper drops the largest file, not the oldest',
     changes: [change('keep/shelves.ts', 'chains.get(FILE_CHAIN)!.wholeMs', '-bytesOf(chains.get(FILE_CHAIN))')],
     checker: 'files-arrive',
-    seed: 1,
+    seed: 236,
   },
   'unread-by-position': {
     fault: 'Unread is a position in the history, so a late message is never unread',
@@ -133,12 +134,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       change(
         'groups/personal.ts',
         'return this.#port.history.othersWhere(({ author, number }) => number > (this.#marks?.[keyOf(author)] ?? 0));',
-        `const areRead = [];
-        const all = this.#port.history.othersWhere(({ author, number }) => areRead.push(number <= (this.#marks?.[keyOf(author)] ?? 0)));
-        return all.slice(areRead.lastIndexOf(true) + 1);`,
+        `const { history } = this.#port;
+        const isRead = ({ id }) => Object.entries(this.#marks ?? {}).some(([author, last]) => id.startsWith(author) && Number(/\\d+$/.exec(id)) <= last);
+        return history.messages.slice(history.messages.findLastIndex(isRead) + 1).filter(({ from }) => !from.me);`,
       ),
     ],
     checker: 'unread',
-    seed: 1,
+    seed: 97,
   },
 };

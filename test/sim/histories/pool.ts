@@ -28,6 +28,9 @@ const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datach
 /** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos. */
 const KEEPER_LIMITS = /^src\/(keep\/keeper-agent|groups\/kept-files)\.ts$/;
 
+/** A history takes a second, and a shrink a minute. */
+const PATIENCE_MS = 15 * 60_000;
+
 function simulated(root: string, changes: readonly Change[]): Plugin {
   const machine = (name: string) => ({ path: join(root, 'test/sim/histories/machine', `${name}.ts`) });
   return {
@@ -91,8 +94,13 @@ export class Pool {
     ];
     const child = this.#idle.pop() ?? fork(join(this.#folder, 'worker.js'), { execArgv });
     return new Promise((resolve, reject) => {
-      const died = (): void => reject(new Error(`The process for seed ${job.seed} died.`));
+      const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE_MS);
+      const died = (): void => {
+        clearTimeout(timer);
+        reject(new Error(`The process for seed ${job.seed} died, or hung. Does a node loop without waiting?`));
+      };
       child.once('exit', died).once('message', (answer: Result | { error: string }) => {
+        clearTimeout(timer);
         this.#idle.push(child.off('exit', died));
         if ('error' in answer) reject(new Error(`The simulator failed with seed ${job.seed}: ${answer.error}`));
         else resolve(answer);

@@ -5,6 +5,7 @@ import { Wires } from '../../../src/sim/town/wires.ts';
 import type { AppKind } from './apps.ts';
 import { Device, Killed } from './device.ts';
 import type { Open, Traits } from './device.ts';
+import type { ExemptionName } from './exemptions.ts';
 import { machine } from './machine/machine.ts';
 import { Model } from './model.ts';
 import type { BackupFile, Invitation } from './model.ts';
@@ -33,7 +34,7 @@ export class World {
   /** The members of the API, as the running objects have them. */
   readonly members = new Set<string>();
   /** Names of the exemptions that do not apply in this run. */
-  readonly strict: ReadonlySet<string>;
+  readonly strict: ReadonlySet<ExemptionName>;
   /** The checkers that do not count in this run. */
   readonly ignored: ReadonlySet<string>;
   /** Links and backups that people have made, by their numbers. */
@@ -45,7 +46,7 @@ export class World {
   isApart = false;
   #meeting: readonly Device[] = [];
 
-  constructor(seed: number, strict: readonly string[], ignored: readonly string[]) {
+  constructor(seed: number, strict: readonly ExemptionName[], ignored: readonly string[]) {
     [this.seed, this.strict, this.ignored] = [seed, new Set(strict), new Set(ignored)];
     machine.reset(seed, (error) => this.model.broke('no-crash', `an error that nobody catches: ${textOf(error)}`));
     // On a grid of 20 ms, so that there are few moments to visit.

@@ -1,5 +1,6 @@
 /** Steps of a person with several devices, and with backups. */
 import type { StillThere } from '../../../../src/me/me.ts';
+import { at } from '../checkers.ts';
 import type { Device, Traits } from '../device.ts';
 import type { Act } from '../model.ts';
 import type { World } from '../world.ts';
@@ -49,18 +50,26 @@ export const DEVICES = {
       const known = world.find(args.device);
       const device = known ?? world.add(args.device);
       if (device.isGone) return;
+      const isDoubtful = by.isAiling || world.model.mayBeOut(by);
+      const inGroups = [...by.open.values()].filter(({ isMember }) => isMember);
       await world.stop(device);
       device.parent ??= by;
       for (const { bars } of world.model.rooms.values())
         for (const bar of bars)
           bar.isLifted ||= known !== undefined && bar.person === by.person && bar.device !== undefined;
       // It gives up the devices that it had.
-      if (known !== undefined && world.model.wasCut(known)) world.model.cut(by.person);
+      if (known !== undefined && world.model.wasCut(known)) {
+        world.model.cut(by.person);
+        world.model.relinked.add(by.person);
+      }
       const { is } = await world.meet(by, device, () =>
         world.outcomeOf(device, () => device.start({ link: made.value })),
       );
-      if (is === 'done' && !world.model.wasCut(by))
-        expectEffect(world, by, 'a link', () => by.node!.me.devices.some(({ id }) => id === device.id));
+      if (is !== 'done' || by.node === undefined || isDoubtful) return;
+      expectEffect(world, by, 'a link', () => by.node!.me.devices.some(({ id }) => id === device.id));
+      const lacking = inGroups.find((open) => open.isMember && !open.listed.includes(device));
+      if (known === undefined && lacking !== undefined)
+        world.model.broke('one-person', `${device.label} was linked, and is not in ${at(lacking)}`);
     },
   ),
 

@@ -158,11 +158,11 @@ export const FAULTS = {
     },
   }),
 
-  /** From now on, members only ever meet at a keeper. */
+  /** From now on, members only ever meet at a keeper, if there is one. */
   keepApart: kind({
     weight: 0.7,
     isFault: true,
-    draw: ({ world }) => (world.isApart || world.users.length === world.devices.length ? undefined : {}),
+    draw: ({ world }) => (world.isApart ? undefined : {}),
     async run(world) {
       world.isApart = true;
       world.rewire();

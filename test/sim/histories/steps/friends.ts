@@ -14,6 +14,7 @@ const CONFIGS: readonly [Partial<GossipConfig>, ...Partial<GossipConfig>[]] = [
   { hear: 'anybody', tell: 'anybody' },
   { hear: 'mutuals', tell: 'mutuals' },
   { hops: 2, pass: true },
+  { tell: { label: 'family' } },
 ];
 
 const hasTips = ({ tips }: Device): boolean => tips !== undefined;
@@ -82,6 +83,24 @@ export const FRIENDS = {
       if (other === undefined) return false;
       if ((await world.try(by, () => pals.part(other.id))).is === 'done')
         expectEffect(world, by, 'part', () => !pals.people().some(({ devices }) => devices.includes(other.id)));
+      return undefined;
+    },
+  ),
+
+  block: onDevice(
+    0.4,
+    (dice) => {
+      const args = drawOther(dice, dice.world.users);
+      return args && { ...args, on: !dice.oneIn(3) };
+    },
+    async (world, by, { whom, on }) => {
+      const [{ gossip }, other, { pals }] = [world.model, world.find(whom), by.node!];
+      if (other === undefined) return false;
+      gossip.beforeBlock(by, other);
+      if ((await world.try(by, () => (on ? pals.block(other.id) : pals.unblock(other.id)))).is !== 'done')
+        return undefined;
+      if (on) gossip.blockedBy(by).add(other);
+      expectEffect(world, by, 'block', () => pals.blocked().includes(other.id) === on);
       return undefined;
     },
   ),

@@ -59,6 +59,12 @@ function coversAll({ model }: World, open: Open, person: string, devices: readon
   return person !== open.room.founder && admissions.every(isSeen);
 }
 
+/** Whether only the founder has let somebody in, and is out. */
+function isOrphan({ room, listed, isMember }: Open, { person }: Device): boolean {
+  const isByFounder = room.admissionsOf(person).every(({ inviter }) => inviter.person === room.founder);
+  return isMember && isByFounder && !listed.some((one) => one.person === room.founder);
+}
+
 export const MEMBERS = {
   /** Opens a group: a new one, one that is closed, or one that is hidden. */
   open: onDevice(
@@ -145,6 +151,8 @@ export const MEMBERS = {
       const isWhole = target.person !== device.person && coversAll(world, open, target.person, devices);
       const act = model.act(device, room);
       const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now }));
+      if (outcome.is === 'refused' && world.strict.has('founder-gone') && isOrphan(open, target))
+        model.broke('calls-take-effect', `nobody can remove ${whom}, since the founder has left`);
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
         return undefined;
       act.outcome = outcome.is;
@@ -167,11 +175,14 @@ export const MEMBERS = {
       const isPlain = places.filter(({ epoch }) => epoch === model.epoch).length <= 1;
       const isWhole =
         isOnly || (options.everywhere === true && places.length + Number(room.founder === device.person) === 1);
+      room.isAbandoned ||= isMember && open.listed.every((one) => (options.everywhere ? ours : [device]).includes(one));
       model.cut(device.person, room, device);
       act.outcome = (await world.try(device, () => group.leave(options))).is;
       if (isMember && isPlain) model.bar(act, 'leave', isWhole ? device.person : device, isWhole ? ours : [device]);
       model.memoriesOf(device).delete(room);
-      if (act.outcome === 'done') expectEffect(world, device, 'leave', () => !device.node!.groups.includes(name));
+      // A group of a sibling may take the name at once.
+      if (act.outcome === 'done' && isOnly)
+        expectEffect(world, device, 'leave', () => !device.node!.groups.includes(name));
     },
   ),
 

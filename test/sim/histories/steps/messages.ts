@@ -10,9 +10,9 @@ import type { World } from '../world.ts';
 import { expectEffect, inGroup } from './step.ts';
 import type { Dice } from './step.ts';
 
-/** A fifth of what a keeper holds in the simulator: the latest files up to this size stay, whoever else uses it. */
+/** A fifth of a simulated keeper: a person's latest files up to this size stay, whoever else uses it. */
 const KEPT_BYTES = 96 * 1_024;
-const WAYS = ['blob', 'stream', 'path', 'url'] as const;
+const WAYS = ['blob', 'stream', 'url'] as const;
 
 const numbered = (dice: Dice) => dice.inGroup(() => ({ n: dice.number() }));
 const numberOf = ({ token }: Said): number => Number(/\d+/.exec(token)![0]);
@@ -60,9 +60,11 @@ function sourceOf(world: World, open: Open, said: Said): string | undefined {
       [...other.device.disk.folders.values()].some((files) => files.get(file)?.isWhole),
   );
   if (holder !== undefined) return holder.device.label;
-  const photos = [...world.model.said.values()].filter(({ photo }) => photo !== undefined);
+  const photos = [...world.model.said.values()].filter(({ by, photo }) => photo && by.person === said.by.person);
   for (const [keeper, step] of said.keptAt) {
-    const newer = photos.filter(({ keptAt }) => (keptAt.get(keeper) ?? Infinity) >= step);
+    const newer = photos.filter((one) =>
+      one.by === said.by ? one.step >= said.step : (one.keptAt.get(keeper) ?? Infinity) >= step,
+    );
     const isLatest = newer.reduce((sum, { photo }) => sum + photo!.bytes.length, 0) <= KEPT_BYTES;
     const isThere = group.keepers.some(({ id }) => id === keeper.id) && !keeper.isAiling && !keeper.wasFull;
     if (isLatest && isThere && world.nowMs - said.atMs < 28 * DAY) return `the keeper ${keeper.label}`;
@@ -71,8 +73,7 @@ function sourceOf(world: World, open: Open, said: Said): string | undefined {
 }
 
 async function contentOf(file: GroupFile, way: (typeof WAYS)[number]): Promise<Buffer> {
-  if (way === 'path' || way === 'url') await file.path();
-  if (way === 'path' || way === 'url') URL.revokeObjectURL(await file.url());
+  if (way === 'url') URL.revokeObjectURL((await Promise.all([file.url(), file.path()]))[0]);
   if (way !== 'stream') return Buffer.from(await (await file.blob()).arrayBuffer());
   const pieces: Uint8Array[] = [];
   for await (const piece of file.stream()) pieces.push(piece);
@@ -99,6 +100,8 @@ export async function load(world: World, open: Open, said: Said, way: (typeof WA
       `${file.name} ${file.type}` !== 'view.png image/png'
     )
       world.model.broke('files-arrive', `${at(open)} got another file than that of ${about(said)}`);
+    // A film that was watched makes room again.
+    if (way === 'stream' && said.by !== open.device) await world.try(open.device, () => file.delete());
     return;
   }
   if (source !== undefined && open.device.node !== undefined && sourceOf(world, open, said) !== undefined)
@@ -196,9 +199,22 @@ export const MESSAGES = {
     await world.try(open.device, changed);
   }),
 
+  /** Waits for "You can go offline", for a while. */
+  awaitKeeper: inGroup(
+    0.5,
+    (dice) =>
+      dice.inGroup(
+        () => ({}),
+        ({ group }) => group.keepers.some(({ hasAll }) => !hasAll),
+      ),
+    async (world, { group }) => {
+      for (let i = 0; i < 20 && group.keepers.some(({ hasAll }) => !hasAll); i += 1) await world.pass(SECOND / 2);
+    },
+  ),
+
   sendPhoto: inGroup(
     2,
-    (dice) => dice.inGroup(() => ({ n: dice.number(), kiB: dice.pick([1, 20, 40, 40, 60, 90]) })),
+    (dice) => dice.inGroup(() => ({ n: dice.number(), kiB: dice.pick([1, 30, 30, 45, 45, 60, 90]) })),
     async (world, open, { n, kiB }) => {
       const bytes = Buffer.alloc(kiB * 1_024, `photo ${n} `);
       const about = { name: 'view.png', type: 'image/png' };

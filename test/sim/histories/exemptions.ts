@@ -1,0 +1,35 @@
+/**
+ * What the checkers let pass, since a mend would make members count differently from nodes of release 9ff840f.
+ * `--strict <name>` checks it all the same.
+ */
+export interface Exemption {
+  readonly limit: string;
+  readonly checker: string;
+  /** A seed whose history then fails. Any change of the sources or the steps may need another. */
+  readonly seed: number;
+}
+
+export const EXEMPTIONS = {
+  'founder-gone': {
+    limit: 'Once the founder has left, nobody can remove those whom she let in',
+    checker: 'calls-take-effect',
+    seed: 1,
+  },
+  'unseen-revoked': {
+    limit: 'A removal deletes the messages that its author had not seen, also for members who had them',
+    checker: 'nothing-lost',
+    seed: 1,
+  },
+  'removal-undone': {
+    limit: 'A removal stops counting if its author is removed by somebody who had not seen it',
+    checker: 'removed-stay-out',
+    seed: 1,
+  },
+  'text-stays': {
+    limit: 'The text of a message that was taken back stays on disks, and reaches those of newcomers',
+    checker: 'taken-back-for-good',
+    seed: 1,
+  },
+} as const satisfies Record<string, Exemption>;
+
+export type ExemptionName = keyof typeof EXEMPTIONS;

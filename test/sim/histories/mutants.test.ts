@@ -1,0 +1,151 @@
+/**
+ * Brings back one old fault at a time. The steps are what `--mutant <name> --shrink` made of the seed that found it.
+ * They fail with the fault, and hold without it.
+ */
+import { expect, test } from '@jest/globals';
+import { expectToHold, ROOT } from './expect-to-hold.ts';
+import type { Step } from './history.ts';
+import { MUTANTS } from './mutants.ts';
+import { Pool } from './pool.ts';
+
+const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
+  'key-before-removal': [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['add', { device: 'Dan' }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Dan' }],
+    ['stop', { device: 'Ann' }],
+    ['start', { device: 'Ann' }],
+    ['stop', { device: 'Ann' }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Dan', now: true }],
+    ['settle', { n: 100000 }],
+  ],
+  'backup-returns': [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['backup', { by: 'Bob', file: 1 }],
+    ['restore', { device: 'Bob2', file: 1 }, 3000],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: false }],
+    ['restore', { device: 'Bob4', file: 1 }, 1000],
+  ],
+  'sleeping-phone': [
+    ['add', { device: 'Ann', keep: 8 }],
+    ['add', { device: 'Bob', keep: 3 }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['leave', { by: 'Bob', group: 'trip', everywhere: true }],
+    ['settle', { n: 100000 }],
+  ],
+  'lost-device-stays': [
+    ['add', { device: 'Bob', keeps: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Bob2', group: 'trip' }, 3000],
+    ['close', { by: 'Bob', group: 'trip', opensAgain: true }],
+    ['lose', { by: 'Bob', device: 'Bob2', now: false }],
+  ],
+  'absence-splits': [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['befriend', { by: 'Bob', whom: 'Kim' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['absence', { visitors: [], everyDays: 22, times: 1 }],
+    ['absence', { visitors: ['Bob'], everyDays: 25, times: 3 }],
+    ['takeTurns', { n: 1300 }],
+  ],
+  'notes-leak': [
+    ['add', { device: 'Ann', keep: 8, keeps: true }],
+    ['add', { device: 'Bob', latest: 3, keeps: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['keepApart', {}],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'home' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Ann2', as: 'trip' }],
+    ['join', { by: 'Ann2', group: 'home', who: 'Bob2', as: 'home' }],
+    ['open', { by: 'Bob', group: 'home' }],
+    ['send', { by: 'Bob', group: 'home', n: 10 }],
+    ['settle', { n: 100000 }],
+  ],
+  'stale-handle': [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['close', { by: 'Bob', group: 'trip', opensAgain: true }],
+    ['stop', { device: 'Bob2' }],
+    ['link', { by: 'Bob', device: 'Bob3' }],
+  ],
+  'left-group-returns': [
+    ['add', { device: 'Ann' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['backup', { by: 'Ann', file: 2 }],
+    ['leave', { by: 'Ann', group: 'trip' }],
+  ],
+  'keeper-drops-largest': [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['keepApart', {}],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 1, kiB: 45 }],
+    ['sendPhoto', { by: 'Bob', group: 'trip', n: 2, kiB: 45 }],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 9, kiB: 45 }],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 11, kiB: 30 }],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 12, kiB: 45 }, 1000],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 15, kiB: 45 }],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 16, kiB: 45 }, 3000],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 19, kiB: 45 }],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 21, kiB: 45 }, 3000],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 33, kiB: 45 }],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 34, kiB: 90 }, 300],
+    ['takeTurns', { n: 4500 }],
+  ],
+  'unread-by-position': [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['crashAtWrite', { device: 'Ann', write: 2, isWritten: false }, 3000],
+    ['send', { by: 'Bob', group: 'trip', n: 8 }],
+    ['send', { by: 'Bob', group: 'trip', n: 10 }],
+    ['markRead', { by: 'Bob', group: 'trip' }],
+    ['crashAtWrite', { device: 'Bob', write: 4, isWritten: false }],
+    ['backup', { by: 'Bob', file: 17 }],
+    ['start', { device: 'Ann' }],
+    ['send', { by: 'Ann', group: 'trip', n: 18 }],
+    ['settle', { n: 100000 }],
+  ],
+};
+
+/** Other ids and latencies, in case a change of the sources has shifted a race. */
+const WORLDS = 8;
+
+test.each(Object.entries(SHRUNK))('the checkers notice the fault %s', async (name, steps) => {
+  const { changes, checker, ignored = [], seed } = MUTANTS[name]!;
+  const pool = await Pool.open(ROOT, changes);
+  const found: unknown[] = [];
+  try {
+    while (!found.includes(checker) && found.length < WORLDS)
+      found.push((await pool.run({ seed: seed + found.length, steps, ignored })).violation?.checker);
+  } finally {
+    pool.close();
+  }
+  expect(found).toContain(checker);
+  await expectToHold(seed, steps);
+});
