@@ -20,6 +20,7 @@ const ELSEWHERE = {
       'groups/fair-share.ts A_SECOND',
     ],
     ['Invites, and removals, that one device can sign in a group', 'groups/statements.ts MAX_SAID'],
+    ['Take-backs that members remember after the history has dropped them', 'groups/retractions.ts MAX_RETRACTIONS'],
     ['Groups that were left offline, and whose goodbye waits', 'groups/directory-agent.ts MAX_FAREWELLS'],
     ['Groups that were left, and whose goodbye a device remembers', 'groups/directory-agent.ts MAX_PASTS'],
     ['Messages that a device repairs after it ran on an old copy', 'groups/forks.ts MAX_COMPARED'],

@@ -61,16 +61,16 @@ export class Copies {
     return isCopied || this.#copiesOf(entry, entry.origin).some((other) => other < id);
   }
 
-  /** The ids under which a change may name this message. */
+  /** The ids under which a change may name this message. A take-back from a replaced group names its origin. */
   idsOf(id: string, entry: Entry): readonly string[] {
     if (this.#byOrigin.size === 0) return [id];
-    return [id, ...this.#copiesOf(entry, entry.origin), ...[forkedIdOf(entry) ?? []].flat()];
+    return [id, ...this.#copiesOf(entry, entry.origin), ...[forkedIdOf(entry) ?? entry.origin ?? []].flat()];
   }
 
   /** The ids of other entries that may show differently when this one comes, or changes. */
   affectedBy(id: string, entry: Entry | undefined): readonly string[] {
     if (this.#byOrigin.size === 0) return [];
-    const copies = [...(this.#forks.get(id) ?? [])].flatMap((origin) => this.#byOrigin.get(origin)!.entries);
+    const copies = [id, ...(this.#forks.get(id) ?? [])].flatMap((origin) => this.#byOrigin.get(origin)?.entries ?? []);
     const ids = [...copies.map(({ author, number }) => idOf(author, number)), ...(entry ? this.idsOf(id, entry) : [])];
     return ids.filter((other) => other !== id);
   }

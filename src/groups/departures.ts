@@ -72,11 +72,13 @@ export class Departures {
   async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
     const group = this.#group;
     const absent = (): readonly string[] => {
-      if (devices.every((one) => this.#online.has(one)) || group.keepers.some(({ hasAll }) => hasAll)) return [];
+      if (devices.every((one) => this.#online.has(one))) return [];
       const others = group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
       return others.filter(({ online }) => !online).map(({ name }) => name);
     };
-    const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0));
+    // A keeper may have more than this device, but it need not have all that an absent member has.
+    const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
+    const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0 && !isReading()));
     if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
     if (this.#online.has(this.#port.our)) await group.caughtUp(CATCH_UP_MS);
     return absent();
@@ -89,7 +91,7 @@ export class Departures {
   }
 
   /** Signs this device's goodbye. @returns whether somebody has it, or nobody needs it */
-  async sayGoodbye(isEverywhere: boolean): Promise<boolean> {
+  async sayGoodbye(isEverywhere: boolean, isUrgent: boolean): Promise<boolean> {
     const group = this.#group;
     const { our } = this.#port;
     const isIn = (): boolean => group.people.some(({ me }) => me);
@@ -100,7 +102,10 @@ export class Departures {
     };
     // A refused call must not hide the group on our other devices.
     if (isIn()) await group.command((core) => core.membership.expectRemovable(devicesNow()));
-    if (devicesNow().length > 1) await this.unheard(devicesNow(), true);
+    const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
+    const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
+    if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
+    if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => core.membership.isIn && core.remove(devicesNow()));
     // Nobody can invite us to a group that is empty.

@@ -36,6 +36,7 @@ import { Packets } from './packets.ts';
 import { peopleIn } from './people.ts';
 import type { Plan } from './presence.ts';
 import { logReplica, rollReplicas, secretsReplica } from './replicas.ts';
+import { RETRACTIONS } from './retractions.ts';
 import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
 import type { SavedValues } from './saved-group.ts';
 import { isGenuine, Keyring, shortHash, signed } from './seal.ts';
@@ -62,6 +63,7 @@ const AROUND_BYTES = 64;
 export const APP_VALUES = 'app/';
 const FIRST = [ROLL, 'secrets'];
 const SHARED = 'shared/';
+const TOO_LARGE = ' has more than 4 MiB, so members who lack it do not get it';
 /** Where our places at keepers begin, which each group has anew. */
 const KEEPERS = 'keeper';
 
@@ -134,7 +136,8 @@ export class GroupCore {
     [this.#rules, this.#isTimed] = [rules, began === 1];
     this.#members = rules === 1 ? new FirstMembers(our, creator) : new LaterMembers(our, creator);
     this.#log = new MessageLog((author) => this.#members.members.get(author)?.upTo ?? 0);
-    this.#kept = new KeptMessages(our, this.#log, this.#members, rules, keep, () => this.#outcome);
+    const stored = { saved, contexts: this.#contexts, retracted: () => this.#sync.changed([RETRACTIONS]) };
+    this.#kept = new KeptMessages(our, this.#log, this.#members, rules, keep, () => this.#outcome, stored);
     this.#ring = new Keyring(secret, rules);
     this.#goodbye = new Goodbye(our, this.#members);
     this.#outsiders = this.#makeOutsiders();
@@ -182,7 +185,10 @@ export class GroupCore {
     if (keep.isFull !== true) this.keepers.add('log', this.#messages);
     const entries = restore(saved, rules, this.#members, this.#ring, this.#log, this.#kept.blocks);
     this.map = this.#makeMap(credentials, entries);
-    if (rules > 1) for (const sync of [this.#sync, this.keepers]) sync.add(MAP, this.map.replica);
+    for (const sync of rules > 1 ? [this.#sync, this.keepers] : []) {
+      sync.add(MAP, this.map.replica);
+      sync.add(RETRACTIONS, this.#kept.retractions);
+    }
     this.#own = new OwnMessages(our, this.#log, saved.get(NEXT_NUMBER) as number | undefined, profile.past);
     this.#now = this.#makeNow(saved.get(LAST_PASSING) as number | undefined);
     // From now on, neighbours only have to learn of changes.
@@ -211,12 +217,9 @@ export class GroupCore {
 
   /** Everything that the app has to know at its start. */
   get all(): News {
-    const all = this.#log.entries;
-    // To look at each takes longer than everything else at the start.
-    const entries = this.#log.hasLater ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
     return {
       type: 'all',
-      entries,
+      entries: this.#kept.entries,
       people: peopleIn(this.#members),
       map: this.map.values,
       hasMoved: this.#rules === 1 && this.#log.last.some(({ data }) => data === MOVED),
@@ -288,6 +291,7 @@ export class GroupCore {
   left(peer: PeerId): void {
     this.#packets.left(peer);
     this.#goodbye.lost(peer);
+    this.#outsiders.left(peer);
     this.#sync.left(peer, this.nowMs);
     this.#tell({ type: 'lost', device: peer });
   }
@@ -337,13 +341,7 @@ export class GroupCore {
         learned: (peer, summaries) => this.#learned(peer, summaries),
         reviewed: () => void (this.#hasOthers = true),
         tooLarge: (name) =>
-          this.#tell({
-            type: 'event',
-            event: {
-              name: 'too-large',
-              reason: `${name.replace(SHARED, '')} has more than 4 MiB, so members who lack it do not get it`,
-            },
-          }),
+          this.#tell({ type: 'event', event: { name: 'too-large', reason: name.replace(SHARED, '') + TOO_LARGE } }),
       },
       // What was said before the group moved comes ahead of what builds on it.
       this.#rules === 1 ? FIRST : ['more', ...FIRST],

@@ -197,6 +197,11 @@ export class GroupKeepers {
     this.#mail.writeSecrets();
   }
 
+  /** Call it after this device has left. */
+  writeGoodbye(): void {
+    this.#mail.writeGoodbye();
+  }
+
   /**
    * Call it after a restore from a backup. The group may have a newer secret since, and so another shelf. Then members
    * no longer look at the one that we know.

@@ -110,7 +110,9 @@ export class GroupMembers {
     const last = new Map(inOrder.map((device) => [device, lastMessageOf(device)] as const));
     this.#sayWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
     assert(!devices.some((device) => this.#members.isIn(device)), 'a removal that was allowed ends its devices');
-    if (!this.isIn) keepers.run((keeping) => keeping.hurry(now(), 'roll'));
+    if (this.isIn) return;
+    keepers.writeGoodbye();
+    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
   }
 
   /** Ends the grant of a backup that nobody has used. The backup holds the key, so the key rotates. */

@@ -252,9 +252,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * Leaves for good, with this device, which forgets the group. {@link close} only stops the group until the next
    * start. If nobody is online, the node delivers the goodbye and your last messages later. When your last device
    * leaves, your backups lose the group, too.
-   * @param options.everywhere with all your devices and backups, also those that are off
+   * @param options.everywhere with all your devices and backups, also those that are off. That removes them
+   * @param options.now as for {@link remove}, if other devices are removed
    */
-  leave(options?: { readonly everywhere?: boolean }): Promise<void>;
+  leave(options?: { readonly everywhere?: boolean; readonly now?: boolean }): Promise<void>;
   /** Stops the group until you open it again. It is one object for all who opened it. */
   close(): Promise<void>;
   /** Keeps your own kind of shared data in sync: any CRDT. You store it yourself. */

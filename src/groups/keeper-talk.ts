@@ -26,7 +26,7 @@ export class KeeperTalk {
   /** Shelves at members. */
   readonly #inside = new Set<string>();
   /** What ends each open question, with its shelf. */
-  readonly #asked = new Map<() => void, string>();
+  readonly #asked = new Map<() => void, { readonly shelf: string; readonly chain: string }>();
   /** Our own shelf for members. */
   #lent: string | undefined;
 
@@ -54,14 +54,14 @@ export class KeeperTalk {
       case 'drop':
         return this.#port.members.drop(shelf);
       case 'ask':
-        return this.#ask(shelf, (done) =>
+        return this.#ask(shelf, wish.chain, (done) =>
           links.ask(keeper, shelf, wish.chain, (summary) => {
             done();
             said((keeping, nowMs) => keeping.summarized(shelf, wish.chain, summary, nowMs));
           }),
         );
       case 'read':
-        return this.#ask(shelf, (done) =>
+        return this.#ask(shelf, wish.chain, (done) =>
           links.read(keeper, shelf, wish.chain, wish.after, (items, last) => {
             done();
             said((keeping, nowMs) => {
@@ -105,7 +105,7 @@ export class KeeperTalk {
       },
       lost: () => {
         // Nobody answers them any more.
-        for (const [endOne, on] of this.#asked) if (on === shelf && this.#asked.delete(endOne)) endOne();
+        for (const [endOne, on] of this.#asked) if (on.shelf === shelf && this.#asked.delete(endOne)) endOne();
         said((keeping) => keeping.lost(shelf));
       },
       refused: () => said((keeping) => keeping.refused(shelf)),
@@ -118,8 +118,11 @@ export class KeeperTalk {
     });
   }
 
-  #ask(shelf: string, begin: (done: () => void) => () => void): void {
+  /** One question at a time for each chain: a late answer would pass for that to the next question. */
+  #ask(shelf: string, chain: string, begin: (done: () => void) => () => void): void {
+    for (const [endOne, on] of this.#asked)
+      if (on.shelf === shelf && on.chain === chain && this.#asked.delete(endOne)) endOne();
     const end = begin(() => void this.#asked.delete(end));
-    this.#asked.set(end, shelf);
+    this.#asked.set(end, { shelf, chain });
   }
 }

@@ -17,18 +17,21 @@ import type { PeerId } from '../ids.ts';
 import { MAX_SUMMARY_BYTES, PART_BYTES } from '../keep/wire.ts';
 import type { ChainState, Put, ShelfState } from '../keep/wire.ts';
 import { readItem, writeItem } from './chain.ts';
-import type { Item } from './chain.ts';
 import {
   chainIn,
   chainOf,
+  comesNext,
   hasBegun,
   hasSomething,
   isBehind,
   isFinished,
+  isPuttable,
+  MAX_DIFFERENCE,
   partsIn,
   shelfOf,
   START,
   stateOf,
+  summaryAfter,
 } from './shelf.ts';
 import type { Chain, Job, Progress, SealedShelf, Shelf } from './shelf.ts';
 import type { Replica } from './sync.ts';
@@ -76,9 +79,6 @@ const MAX_KEEPERS = 4;
 const MAX_OLD = 4;
 /** Places that we remember (our choice: those of 500 documents at 8 members). */
 const MAX_PLACES = 4_096;
-/** The largest difference: 4 MiB, as between members. */
-const MAX_DIFFERENCE: number = 4 * 2 ** 20;
-const MAX_PARTS: number = MAX_DIFFERENCE / PART_BYTES;
 /** Twice what a keeper sends at once. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 /**
@@ -548,19 +548,20 @@ export class Keeping {
       this.#missed(chain);
       return this.#rest(chain, nowMs);
     }
+    const after = summaryAfter(replica, summary, bytes, ours);
     const whole = this.#wholeFor(shelf, chain, replica);
     const job: Job = {
       type: 'put',
       untilMs: 0,
       bytes: whole ?? bytes,
-      summary: ours,
+      summary: after,
       isSure,
       isWhole: whole !== undefined,
       sent: 0,
       after: '',
       place: START,
     };
-    if (partsIn(job.bytes) > MAX_PARTS) return this.#missed(chain);
+    if (!isPuttable(job)) return this.#missed(chain);
     this.#putNext(shelf, chain, job, nowMs);
   }
 
@@ -670,11 +671,6 @@ export class Keeping {
     chain.faultMs = nowMs;
     return Math.min(MAX_REST_MS, REST_MS * 2 ** chain.faults);
   }
-}
-
-/** There may have been no room for the first items. A whole replica needs none before it. */
-function comesNext({ before = '', isWhole, content }: Item, { after, tip }: Extract<Job, { type: 'read' }>): boolean {
-  return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
 }
 
 /** Names the place in a chain that a member remembers. */

@@ -8,8 +8,11 @@ import type { Entry, MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
 import { MOVED } from './moved.ts';
 import type { Outcome } from './outcome.ts';
+import { Retractions, RETRACTIONS } from './retractions.ts';
+import type { RetractionsPort } from './retractions.ts';
 import { HAS_LATER } from './saved-group.ts';
 import { shortHash } from './seal.ts';
+import { entriesIn, entryOf } from './wire.ts';
 
 /** How much this device stores. */
 export interface Keep {
@@ -24,6 +27,14 @@ const STILL_FITS = 0.8;
 /** It stores at least this many bytes, or nothing (our choice: a message with a small photo). */
 const MIN_KEPT_BYTES: number = 64 * 1_024;
 
+/** The group's saved values, and the contexts of its signatures. */
+interface Stored {
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly contexts: readonly Uint8Array[];
+  /** The tombstones have changed. */
+  retracted(): void;
+}
+
 export class KeptMessages {
   readonly #our: PeerId;
   readonly #log: MessageLog;
@@ -32,17 +43,54 @@ export class KeptMessages {
   readonly #outcome: () => Outcome;
   #keep: Keep;
   readonly blocks: Blocks;
+  readonly retractions: Retractions;
   /** New for the app. */
   #fresh: Entry[] = [];
 
   /** @param outcome what follows from the current event */
-  constructor(our: PeerId, log: MessageLog, members: Membership, rules: number, keep: Keep, outcome: () => Outcome) {
+  constructor(
+    our: PeerId,
+    log: MessageLog,
+    members: Membership,
+    rules: number,
+    keep: Keep,
+    outcome: () => Outcome,
+    { saved, contexts, retracted }: Stored,
+  ) {
     [this.#our, this.#log, this.#members, this.#rules] = [our, log, members, rules];
     [this.#keep, this.#outcome] = [keep, outcome];
     this.blocks = new Blocks({
       get: (author, number) => log.get(author, number),
       save: (key, value) => this.#save(key, value),
     });
+    const isOutsideLog = ({ author, number }: Entry): boolean => log.get(author, number) === undefined;
+    const port: RetractionsPort = {
+      personOf: (device) => members.members.get(device)?.person,
+      read: (list) => entriesIn(list, contexts, rules),
+      save: (list) => {
+        this.#save(RETRACTIONS, list);
+        retracted();
+      },
+      came: (entries) => this.#fresh.push(...entries.filter(isOutsideLog)),
+      evicted: (entries) => this.#tellDropped(entries.filter(isOutsideLog)),
+    };
+    const tombstones = (saved.get(RETRACTIONS) ?? []) as readonly Uint8Array[];
+    this.retractions = new Retractions(
+      port,
+      tombstones.flatMap((signed) => entryOf(signed, rules) ?? []),
+    );
+  }
+
+  /** All that the app may read, tombstones included. Each author's are by number. */
+  get entries(): readonly Entry[] {
+    const all = this.#log.entries;
+    // To look at each takes longer than everything else at the start.
+    const entries = this.#log.hasLater ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
+    const more = this.retractions.entries.filter(({ author, number }) => this.#log.get(author, number) === undefined);
+    if (more.length === 0) return entries;
+    return [...entries, ...more].sort((a, b) =>
+      a.author === b.author ? a.number - b.number : a.author < b.author ? -1 : 1,
+    );
   }
 
   get keep(): Keep {
@@ -140,6 +188,12 @@ export class KeptMessages {
       this.blocks.drop(author, number, forGood);
       if (forGood) this.#save(floorKey(author), number);
     }
+    const tombstones = new Set(this.retractions.keep(entries));
+    this.#tellDropped(entries.filter((entry) => !tombstones.has(entry)));
+  }
+
+  #tellDropped(entries: readonly Entry[]): void {
+    if (entries.length === 0) return;
     const dropped = new Set(entries);
     this.#fresh = this.#fresh.filter((entry) => !dropped.has(entry));
     this.#outcome().news.push({ type: 'dropped', entries });

@@ -112,6 +112,13 @@ export class KeyMail {
     this.#write([...new Set(statements)], secrets, to);
   }
 
+  /** Writes the removals by which this device has left. A shelf can expire, and a letter does not. */
+  writeGoodbye(): void {
+    const { our, members } = this.#port;
+    const ours = members.removalPapers.filter((papers) => authorOf(papers.at(-1)!) === our);
+    this.#write(newestOf(ours), []);
+  }
+
   askForSecrets(): void {
     const { ourPapers } = this.#port.members;
     if (ourPapers.length > 0) this.#write(ourPapers, []);

@@ -306,6 +306,19 @@ export class MessageLog {
     return found;
   }
 
+  /** Our summary without the messages that {@link missing} leaves out. `undefined` if it leaves out none. */
+  summaryAfter(theirs: unknown, maxBytes: number): LogSummary | undefined {
+    const rest = this.missing(theirs, Infinity).slice(this.missing(theirs, maxBytes).length);
+    if (rest.length === 0) return undefined;
+    const summary = { ...this.summary() };
+    for (const { author, number } of rest) {
+      const [floor = 0, high = 0, ...ends] = summary[author]!;
+      const gaps = ends.filter((_, i) => ends[i | 1]! < number);
+      if (number <= high) summary[author] = [Math.min(floor, number - 1), number - 1, ...gaps];
+    }
+    return summary;
+  }
+
   #resize(line: StoredLine, count: number, bytes: number): void {
     this.count += count;
     this.bytes += bytes;

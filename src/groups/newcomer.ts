@@ -36,8 +36,9 @@ export class Newcomer {
     this.#turn = entered.catch(() => undefined);
     const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;
-    await handle.joined(HISTORY_MS, isFirstTime);
-    if (handle.shell!.members.hasLeft) await this.#return(handle, inviter, isFirstTime);
+    const isRead = (): boolean => isFirstTime && !this.#hasSiblingIn(handle);
+    await handle.joined(HISTORY_MS, isRead);
+    if (handle.shell!.members.hasLeft) await this.#return(handle, inviter, isRead);
     if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell!.isCaughtUp)
       await this.#directory.change(handle.name, { isAwaited: undefined });
     this.#running.accepted$.next(handle);
@@ -54,14 +55,20 @@ export class Newcomer {
   }
 
   /** The inviter took this device for a member, and hears its goodbye only now. So we ask for a new grant. */
-  async #return(handle: AnyHandle, inviter: Inviter, isFirstTime: boolean): Promise<void> {
+  async #return(handle: AnyHandle, inviter: Inviter, isRead: () => boolean): Promise<void> {
     await handle.departures.isGoodbyeTaken(FAREWELL_MS);
     await inviter.welcome();
-    await handle.joined(HISTORY_MS, isFirstTime);
+    await handle.joined(HISTORY_MS, isRead);
     if (!handle.shell!.members.hasLeft) return;
     // Otherwise the link would open the group from now on, without asking the inviter.
     await this.#directory.change(handle.name, { invite: undefined });
     throw notHeardError();
+  }
+
+  /** Whether our user has been in the group on another device, whose read marks count then. */
+  #hasSiblingIn({ shell }: AnyHandle): boolean {
+    const siblings = (this.#running.own?.inside ?? []).filter((device) => device !== this.#port.our);
+    return siblings.some((device) => shell!.members.isIn(device) && shell!.members.hasSpoken(device));
   }
 
   async #enter(welcome: Welcome, invite: string, as: string | undefined, keep: Keep): Promise<AnyHandle> {

@@ -7,6 +7,7 @@ import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import { encodePayload } from '../marks/payload.ts';
 import type { Membership } from './membership.ts';
+import { idsOf } from './replicas.ts';
 import { partsOf } from './sync.ts';
 import type { SyncMessage } from './sync.ts';
 
@@ -16,6 +17,9 @@ export const ROLL = 'roll';
 const FAREWELL_TICKS = 2;
 /** Neighbours that may wait, and messages of each (our choice: more than come at one moment). */
 const MAX_WAITING = 16;
+
+/** The longest pause before we tell a removed neighbour again, in ticks (our choice: five minutes). */
+const MAX_PAUSE_TICKS = 64;
 
 export interface OutsidersPort {
   readonly members: Membership;
@@ -30,6 +34,9 @@ export class Outsiders {
   readonly #waiting = new Map<PeerId, readonly SyncMessage[]>();
   /** Neighbours who have left by themselves, with the ticks that are left for their last words. */
   readonly #leaving = new Map<PeerId, number>();
+
+  /** Removed neighbours who have not shown that they know it. With a full disk, one could not save the news. */
+  readonly #untold = new Map<PeerId, { pause: number; ticks: number }>();
 
   constructor(port: OutsidersPort) {
     this.#port = port;
@@ -53,12 +60,24 @@ export class Outsiders {
 
   /** Call it every few seconds. */
   tick(): void {
+    for (const [peer, wait] of this.#untold) {
+      if (!this.#members.isOutside(peer)) this.#untold.delete(peer);
+      else if ((wait.ticks -= 1) <= 0) {
+        wait.ticks = wait.pause = Math.min(MAX_PAUSE_TICKS, 2 * wait.pause);
+        this.#sayWhy(peer);
+      }
+    }
     for (const [peer, ticks] of this.#leaving) {
       this.#leaving.set(peer, ticks - 1);
       if (ticks > 1) continue;
       this.#leaving.delete(peer);
       if (this.#members.isOutside(peer)) this.#turnAway(peer);
     }
+  }
+
+  /** The link to a neighbour has ended. It hears the reasons at the next one. */
+  left(peer: PeerId): void {
+    this.#untold.delete(peer);
   }
 
   /** @returns the part of a message that counts now */
@@ -77,6 +96,8 @@ export class Outsiders {
     keepNewest(this.#waiting, MAX_WAITING);
     if (message.type === 'want') return undefined;
     const { [ROLL]: roll } = message.summaries;
+    const known = new Set(idsOf(roll));
+    if (known.has([...this.#members.papersFor(from).keys()].at(-1) ?? '')) this.#untold.delete(from);
     return roll === undefined ? undefined : { type: 'have', summaries: { [ROLL]: roll } };
   }
 
@@ -96,6 +117,8 @@ export class Outsiders {
 
   /** Says which statements it can ask for. */
   #sayWhy(peer: PeerId): void {
+    if (this.#members.isRemoved(peer) && !this.#untold.has(peer)) this.#untold.set(peer, { pause: 2, ticks: 2 });
+    keepNewest(this.#untold, MAX_WAITING);
     this.#port.tell(peer, { type: 'have', summaries: { [ROLL]: [...this.#members.papersFor(peer).keys()] } });
   }
 

@@ -38,7 +38,7 @@ export function refusalOf(reason: string, name: string): HearsayError {
 export function unheardError(name: string, people: readonly string[]): HearsayError {
   return new HearsayError('HEARSAY_UNREACHABLE', {
     field: 'id',
-    message: `Not everybody in "${name}" is online: ${people.join(', ')}. The removal would delete messages and invites of this person that only they have seen. Try again later, or remove the person all the same with { now: true }.`,
+    message: `Not everybody in "${name}" is online: ${people.join(', ')}. Messages and invites of the removed devices that only they have seen would be deleted. Try again later, or go ahead all the same with { now: true }.`,
     value: people,
   });
 }

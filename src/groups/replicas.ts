@@ -9,7 +9,7 @@ import type { Membership } from './membership.ts';
 import { AUTHOR_BYTES, isGenuine, shortHash } from './seal.ts';
 import type { Keyring } from './seal.ts';
 import { isRecord } from './summaries.ts';
-import type { Replica, SetReplica, VersionedReplica } from './sync.ts';
+import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './sync.ts';
 import { entriesIn, listOf } from './wire.ts';
 
 /** Statements in one difference: more than 256 devices need. Each costs a signature check. */
@@ -76,8 +76,9 @@ export function logReplica(
   contexts: readonly Uint8Array[],
   rules: number,
   take: (entry: Entry) => boolean,
-): VersionedReplica {
+): VersionedReplica & PartialReplica {
   return {
+    summaryAfter: (theirs, maxBytes) => log.summaryAfter(theirs, maxBytes),
     summary: () => log.summary(),
     lacks: (theirs) => log.lacks(theirs),
     missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes))),
@@ -109,13 +110,13 @@ function withAuthors(list: readonly Uint8Array[]): readonly Uint8Array[] {
 }
 
 /** Members say what they have in a list, or what they want in a record. */
-function wantedBy(theirs: unknown): (id: string) => boolean {
+export function wantedBy(theirs: unknown): (id: string) => boolean {
   if (isRecord(theirs)) return (id) => Object.hasOwn(theirs, id);
   const known = new Set(idsOf(theirs));
   return (id) => !known.has(id);
 }
 
-function idsOf(theirs: unknown): readonly string[] {
+export function idsOf(theirs: unknown): readonly string[] {
   if (isRecord(theirs)) return Object.keys(theirs);
   return Array.isArray(theirs) ? theirs.filter((id): id is string => typeof id === 'string') : [];
 }

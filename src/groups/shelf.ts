@@ -2,6 +2,12 @@
 import type { PeerId } from '../ids.ts';
 import { PART_BYTES } from '../keep/wire.ts';
 import type { ChainState } from '../keep/wire.ts';
+import type { Item } from './chain.ts';
+import type { PartialReplica, Replica } from './sync.ts';
+
+/** The largest difference: 4 MiB, as between members. */
+export const MAX_DIFFERENCE: number = 4 * 2 ** 20;
+const MAX_PARTS: number = MAX_DIFFERENCE / PART_BYTES;
 
 /** The group's place at one keeper. Only members can make its keys. */
 export interface SealedShelf {
@@ -180,4 +186,32 @@ export function hasSomething({ states }: Shelf): boolean {
 /** How many items a difference needs. Without one, only the summary changes. */
 export function partsIn(bytes: Uint8Array): number {
   return Math.max(1, Math.ceil(bytes.length / PART_BYTES));
+}
+
+/**
+ * The summary of a chain once it has this difference. That is ours, unless the difference is only a first part.
+ * @returns `undefined` if the replica cannot say
+ */
+export function summaryAfter(
+  replica: Replica | PartialReplica,
+  before: unknown,
+  difference: Uint8Array,
+  ours: unknown,
+): unknown {
+  if (difference.length < MAX_DIFFERENCE / 2) return ours;
+  if ('summaryAfter' in replica) return replica.summaryAfter(before, MAX_DIFFERENCE) ?? ours;
+  return replica.missing(before, 2 * MAX_DIFFERENCE)?.length === difference.length ? ours : undefined;
+}
+
+/** There may have been no room for the first items. A whole replica needs none before it. */
+export function comesNext(
+  { before = '', isWhole, content }: Item,
+  { after, tip }: Extract<Job, { type: 'read' }>,
+): boolean {
+  return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
+}
+
+/** Whether a difference fits a chain, and its summary is known. */
+export function isPuttable({ bytes, summary }: Extract<Job, { type: 'put' }>): boolean {
+  return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
 }

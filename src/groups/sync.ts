@@ -48,6 +48,12 @@ export interface VersionedReplica extends Replica {
   forFirst(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
+/** Can say what a difference adds up to when it had no room for everything. */
+export interface PartialReplica extends Replica {
+  /** @returns the summary of a member who has merged that difference. `undefined` if nothing was left out */
+  summaryAfter(theirs: unknown, maxBytes: number): unknown;
+}
+
 /** Has no summary. A member asks for it with a wish of its own, after {@link Sync.missed}. */
 export interface AskedReplica extends Replica {
   wish(): unknown;

@@ -33,7 +33,9 @@ export async function removeLost(
     const group = await running.openForFriends(name);
     const { members } = group.shell!;
     const devices = group.departures.devicesWith(lost.filter((device) => members.isIn(device)));
-    if (devices.length === 0 || [our, ...inside].some((device) => devices.includes(device))) continue;
+    // A device that has never spoken here may not know of the group.
+    const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasSpoken(device);
+    if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) continue;
     const { person } = members.members.get(devices[0]!)!;
     await group.command((core) => {
       if (core.membership.refusalToRemove(devices) === undefined) core.remove(devices);

@@ -95,7 +95,7 @@ export interface Me {
   readonly backups: readonly SavedBackup[];
   /**
    * Ends a backup, in all your groups, which get new keys. The file still opens, with what it holds, but gets nothing
-   * new. Devices that it made stay, if this one has heard of them.
+   * new. Devices that it made stay if {@link devices} lists them.
    * @param id from {@link backups}
    * @returns each group in which the backup still works. Only an empty list means success
    * @throws HearsayError `HEARSAY_BAD_BACKUP` for any other id

@@ -283,3 +283,33 @@ test('somebody who was removed and invited again can leave, with their last word
   await world.settle();
   expect([ann.people, ann.texts]).toEqual([['Ann: 1'], ['goodbye']]);
 });
+
+test('leaving everywhere with now: false refuses while others may have more of a sibling', async () => {
+  const world = new Timed();
+  const [ann, laptop] = await world.group('Ann', 'Bob');
+  const phone = await laptop.link();
+  for (const one of [ann, phone]) await one.stop();
+  await world.settle();
+  const leaving = world.until(laptop.trip.leave({ everywhere: true, now: false }));
+  await expect(leaving).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['Ann'] });
+  expect([laptop.node.groups, laptop.people]).toEqual([['trip'], ['Ann: 1', 'Bob: 2']]);
+});
+
+test('a goodbye outlasts the shelf at a keeper that nobody visits', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const keeper = await world.device('Keeper', { keep: true });
+  for (const one of [ann, bob]) await one.befriend(keeper);
+  await world.settle();
+  await ann.stop();
+  await world.until(bob.trip.leave());
+  await world.settle();
+  expect(await savedGroupsOf(bob)).toBe(0);
+  await keeper.stop();
+  await world.settle(60 * 86_400_000);
+  await keeper.start({ keep: true });
+  await world.settle();
+  await ann.start();
+  await world.settle();
+  expect(ann.people).toEqual(['Ann: 1']);
+});

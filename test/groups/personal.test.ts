@@ -112,3 +112,60 @@ test('a full history drops a message together with the take-back of another devi
   await world.settle();
   expect(bob.texts).toEqual([...'bcdef']);
 });
+
+test('a take-back that every full history has dropped still reaches a member who was away, and a newcomer', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await ann.open({ keep: { messages: 3 } });
+  await ann.say('regretted');
+  await bob.stop();
+  await ann.trip.takeBack(ann.trip.history[0]!.id);
+  for (const text of 'abcd') await ann.trip.send(text);
+  await ann.stop();
+  for (const one of [ann, bob]) await one.start();
+  await world.settle();
+  await ann.stop();
+  await bob.stop();
+  const cat = await (await world.device('Cat')).join(await bob.start());
+  expect([bob.texts, cat.texts]).toEqual([[...'bcd'], [...'bcd']]);
+});
+
+test('a removal whose author had not seen a take-back does not undo it', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  for (const text of ['regretted', 'stays']) await bob.say(text);
+  await ann.stop();
+  await bob.trip.takeBack(bob.trip.history[0]!.id);
+  await world.settle();
+  for (const one of [bob, cat]) await one.stop();
+  await ann.start();
+  await world.until(ann.trip.remove(bob.id));
+  await cat.start();
+  await world.settle();
+  expect([ann.texts, cat.texts]).toEqual([['stays'], ['stays']]);
+});
+
+test('a take-back in a private group follows the copy that another device has brought along', async () => {
+  const world = new Timed();
+  const [[laptop], [bob]] = [await world.group('Ann'), await world.group('Bob')];
+  const phone = await laptop.link();
+  for (const text of ['regretted', 'stays']) await laptop.say(text);
+  await laptop.stop();
+  await phone.trip.takeBack(phone.trip.history[0]!.id);
+  await phone.stop();
+  await (await laptop.start()).join(bob);
+  await phone.start();
+  await world.settle();
+  for (const { texts } of [laptop, phone, bob]) expect(texts).toEqual(['stays']);
+});
+
+test('joining again on one device marks nothing as read for a device that stayed', async () => {
+  const world = new Timed();
+  const [bob, laptop] = await world.group('Bob', 'Ann');
+  const phone = await laptop.link();
+  await world.until(laptop.trip.leave());
+  await bob.say('unread');
+  await laptop.join(bob);
+  await world.settle();
+  expect([laptop.unread, phone.unread]).toEqual([['unread'], ['unread']]);
+});

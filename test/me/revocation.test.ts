@@ -133,3 +133,33 @@ test('a device that was removed while it was off is let in again by a new link',
   await bob.say('welcome back');
   expect([bob.people, phone.texts, laptop.node.me.devices.length]).toEqual([['Ann: 2', 'Bob: 1'], ['welcome back'], 2]);
 });
+
+test('the inviter removes a lost device from a group that its sibling was let into, and never heard of', async () => {
+  const world = new Timed();
+  const [bob] = await world.group('Bob');
+  const laptop = await world.device('Ann');
+  await laptop.befriend(bob);
+  const phone = await laptop.link();
+  await phone.stop();
+  await laptop.join(bob);
+  for (const one of [laptop, bob]) await one.stop();
+  await phone.start();
+  await world.until(phone.node.me.remove(laptop.id));
+  await bob.start();
+  await world.settle();
+  await laptop.start();
+  await bob.say('after');
+  expect([bob.people, laptop.texts]).toEqual([['Bob: 1'], []]);
+});
+
+test('a keeper that has all of this device does not stand in for an absent member', async () => {
+  const world = new Timed();
+  const [bob, laptop] = await world.group('Bob', 'Ann');
+  const phone = await laptop.link();
+  await laptop.befriend(await world.device('Keeper', { keep: true }));
+  await world.settle();
+  for (const one of [bob, phone]) await one.stop();
+  await world.settle();
+  expect(laptop.trip.keepers).toMatchObject([{ hasAll: true }]);
+  await expect(world.until(laptop.node.me.remove(phone.id))).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
+});

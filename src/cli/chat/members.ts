@@ -51,7 +51,7 @@ export class MemberCommands {
   async #leave(isSure: boolean): Promise<string> {
     if (!isSure) {
       this.#asked = { about: 'leave', isWarned: false };
-      return `All your devices would lose "${this.#room.name}" for good. To go ahead, type /leave again. Ctrl-C only ends this chat.`;
+      return `All your devices would lose "${this.#room.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type /leave again. Ctrl-C only ends this chat.`;
     }
     this.isLeaving = true;
     await this.#room.change({ type: 'leave' }).catch((error: unknown) => {

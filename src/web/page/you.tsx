@@ -126,7 +126,10 @@ function Leave(): VNode | null {
   return (
     <section class="part">
       <h3>{titleOf(group)}</h3>
-      <p>If you leave this conversation, it is gone from all your devices. To come back, you need an invite.</p>
+      <p>
+        If you leave this conversation, it is gone from all your devices. So is anything that you wrote on another one
+        and that has not arrived here. To come back, you need an invite.
+      </p>
       <Sure key={group} question="Leave it" answer="Yes, leave for good" work={() => ask({ do: 'leave', group })} />
     </section>
   );
