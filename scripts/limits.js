@@ -32,6 +32,7 @@ const ELSEWHERE = {
     ['A difference of your own shared data', 'groups/replicas.ts MAX_PACKED_BYTES'],
   ],
   Invites: [
+    ['Characters of a pasted text in which a link is found', 'pals/pasted-link.ts MAX_TEXT_LENGTH'],
     ['People for one invite', 'pals/invite-table.ts MAX_PEOPLE'],
     [
       'How long it works, by default and at most',
@@ -62,6 +63,13 @@ const ELSEWHERE = {
     ],
   ],
   Gossip: [
+    ['Blocked devices', 'pals/blocks.ts MAX_BLOCKED'],
+    ['Subscribers that an app recognises as returning', 'wrapper/saved/known-subscribers.ts MAX_KNOWN_SUBSCRIBERS'],
+    [
+      'Calls of an object between two snapshots, and newest calls that a snapshot leaves out',
+      'wrapper/object/replica.ts SNAPSHOT_EVERY',
+      'wrapper/object/replica.ts SNAPSHOT_LAG',
+    ],
     ['Hops of a message', 'wrapper/config.ts MAX_HOPS'],
     ['Messages of one app that its node can still pass on', 'host/rumors/agent-rumors.ts MAX_RUMORS'],
     ['Old ones among them, for friends who are away', 'exchange/log.ts KEPT_SHARE', 'exchange/peers.ts OWED_SECONDS'],
@@ -116,6 +124,8 @@ const ELSEWHERE = {
     ],
   ],
   'One computer': [
+    ['Characters of a line on standard input', 'cli/text-file.ts MAX_LINE_CHARACTERS'],
+    ['Files of one message that the page shows', 'web/followed-group.ts MAX_FILES'],
     [
       'A turn of one peer, when many keep the node busy. Strangers share one.',
       'transport/links/reading-turns.ts TURN_MS',

@@ -121,10 +121,13 @@ export class Departures {
     return isTaken;
   }
 
-  /** Waits until somebody has this device's goodbye, if it has left. @returns `false` if nobody has by then */
+  /** Waits until a member has this device's goodbye. @returns `false` if none has by then */
   async isGoodbyeTaken(withinMs: number): Promise<boolean> {
     const shell = this.#group.shell!;
-    const taken$ = goodbyeTaken$(shell, this.#port.clock).pipe(map(() => true));
+    const taken$ = goodbyeTaken$(shell, this.#port.clock).pipe(
+      filter((taker) => taker === 'member'),
+      map(() => true),
+    );
     return firstValueFrom(merge(taken$, this.#group.after(withinMs).pipe(map(() => false))));
   }
 }

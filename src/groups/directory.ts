@@ -19,6 +19,8 @@ import type { GroupApp } from './group-app.ts';
 
 export class Directory {
   #app!: GroupApp;
+  /** Names of new groups that are not on disk. The agent shows them at once, and for a while after a failed write. */
+  readonly #unsaved = new Set<string>();
   readonly #changes = new Subject<void>();
   /** Emits when there is another group, or one less. */
   readonly changes$: Observable<void> = this.#changes.asObservable();
@@ -40,7 +42,8 @@ export class Directory {
 
   /** By the names that we gave them. */
   get groups(): ReadonlyMap<string, SavedGroup> {
-    return this.#app.peek('/groups') as ReadonlyMap<string, SavedGroup>;
+    const all = this.#app.peek('/groups') as ReadonlyMap<string, SavedGroup>;
+    return this.#unsaved.size === 0 ? all : new Map([...all].filter(([name]) => !this.#unsaved.has(name)));
   }
 
   /** Groups that this device has left, and whose members have yet to hear of that. */
@@ -61,7 +64,9 @@ export class Directory {
 
   /** @param group `undefined` if we have left it */
   async save(name: string, group: SavedGroup | undefined): Promise<void> {
+    if (!this.groups.has(name)) this.#unsaved.add(name);
     await this.command({ type: 'group', name, group });
+    this.#unsaved.delete(name);
     this.#changes.next();
   }
 

@@ -1,6 +1,6 @@
 /**
- * Groups that this device left while no member could hear it. Each runs on, hidden from the app, until a member or a
- * keeper has the goodbye and this device's last messages. Then its data are deleted.
+ * Groups that this device left while no member could hear it. Each runs on, hidden from the app, until a member has the
+ * goodbye. Its messages are deleted as soon as a member or a keeper has them.
  */
 import { filter, firstValueFrom, map, merge, NEVER, ReplaySubject, switchMap } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
@@ -79,8 +79,15 @@ export class Farewells {
     tick();
     const out = stayOut(shell, this.#port.our);
     try {
-      const isOver = await firstValueFrom(merge(giveUp$, goodbyeTaken$(shell, clock).pipe(map(() => true))));
-      if (!isOver) return;
+      const endOf = (...takers: readonly string[]): Promise<string | boolean> =>
+        firstValueFrom(merge(giveUp$, goodbyeTaken$(shell, clock).pipe(filter((taker) => takers.includes(taker)))));
+      let end = await endOf('member', 'keeper');
+      if (end === 'keeper') {
+        // The members may never ask that keeper, so the goodbye stays.
+        await shell.command((core) => core.keep({ messages: 0, bytes: 0 }));
+        end = await endOf('member');
+      }
+      if (end === false) return;
       await shell.command((core) => core.wipe());
     } finally {
       cancel();
@@ -101,10 +108,13 @@ export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   });
 }
 
-/** Emits once a member or a keeper has this device's goodbye, and no member has asked for more since a moment. */
-export function goodbyeTaken$(shell: GroupShell, clock: Clock): Observable<unknown> {
+/** Emits who has this device's goodbye, once no member has asked for more since a moment. */
+export function goodbyeTaken$(shell: GroupShell, clock: Clock): Observable<'member' | 'keeper'> {
   return shell.news$.pipe(
     filter(({ type }) => type === 'all' || type === 'sync' || type === 'keepers' || type === 'people'),
-    switchMap(() => (shell.isGoodbyeTaken ? after(clock, QUIET_MS) : NEVER)),
+    switchMap(() => {
+      const { goodbye } = shell;
+      return goodbye === undefined ? NEVER : after(clock, QUIET_MS).pipe(map(() => goodbye));
+    }),
   );
 }

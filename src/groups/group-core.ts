@@ -484,10 +484,11 @@ export class GroupCore {
     return this.membership.opens(letter);
   }
 
-  /** Whether this device is out, and a member or a keeper has all that it sent, or has shown that no grant waits. */
-  get isGoodbyeTaken(): boolean {
+  /** For a device that is out: who has all that it sent. A member may also have shown that no grant waits. */
+  get goodbye(): 'member' | 'keeper' | undefined {
+    if (this.#isIn) return undefined;
     const isHeard = this.#members.hasLeft ? !this.#goodbye.isPending : this.#sync.isCaughtUp;
-    return !this.#isIn && ((isHeard && this.#sync.isSettled) || this.#goodbye.isKept);
+    return isHeard && this.#sync.isSettled ? 'member' : this.#goodbye.isKept ? 'keeper' : undefined;
   }
 
   /** Saves values for the app. `undefined` deletes one. */

@@ -203,8 +203,8 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return this.#core.isCaughtUp;
   }
 
-  get isGoodbyeTaken(): boolean {
-    return this.#core.isGoodbyeTaken;
+  get goodbye(): GroupCore['goodbye'] {
+    return this.#core.goodbye;
   }
 
   /** Whether every member has spoken in group protocol v2, and can get letters. */

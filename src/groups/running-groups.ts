@@ -47,6 +47,8 @@ export class RunningGroups {
   /** Groups that we opened for a friend, and not for the app. They keep everything until the app says how much. */
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
+  /** Settle when a {@link visit} is over, by topic. */
+  readonly #visits = new Map<string, Promise<unknown>>();
   #farewells: Farewells | undefined;
   /** Set by `node.me` once this device has others, or a backup. */
   own: OwnDevices | undefined;
@@ -91,9 +93,20 @@ export class RunningGroups {
     return (await this.#farewells?.ended(id, withinMs)) ?? true;
   }
 
-  /** Runs a group that has no name here yet, to look at it. Close it before it gets one. */
-  async visit(group: SavedGroup): Promise<GroupShell> {
-    return (await load()).runGroup(this.#port, group, this.#everything, this.#isOwn);
+  /** Runs a group that has no name here yet, for as long as `look` takes. It can only be opened after that. */
+  visit<T>(group: SavedGroup, look: (shell: GroupShell) => Promise<T>): Promise<T> {
+    const topic = topicOf(group);
+    const visit = async (): Promise<T> => {
+      const shell = await (await load()).runGroup(this.#port, group, this.#everything, this.#isOwn);
+      try {
+        return await look(shell);
+      } finally {
+        await shell.close();
+      }
+    };
+    const visiting = visit().finally(() => this.#visits.delete(topic));
+    this.#visits.set(topic, Promise.allSettled([visiting]));
+    return visiting;
   }
 
   readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
@@ -231,6 +244,7 @@ export class RunningGroups {
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
     // A directory that is letting somebody in saves nothing until this is done, so nothing here may wait for it.
+    await this.#visits.get(topicOf(group));
     const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);
     if (before === undefined) await handle.follow(app);

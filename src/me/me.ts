@@ -30,7 +30,7 @@ export interface StillThere {
    * - `old-rules`: group protocol v1 does not allow it. Once you call `group.renew()`, a lost device is out.
    * - `not-in-group`: this device has no right there, as after leaving. Ask the member who invited you.
    * - `limit`: this device has signed its 127 removals there, or the backup is older than its maker's last 32.
-   * - `failed`: the group could not be opened or written. The node tries again at its next start.
+   * - `failed`: the group could not be opened or written. The node goes on trying, also after a restart.
    */
   readonly reason: 'old-rules' | 'not-in-group' | 'limit' | 'failed';
 }

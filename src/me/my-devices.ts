@@ -45,6 +45,8 @@ const KEEP = { messages: 1, bytes: 1_024 };
  * choice: longer than a statement takes).
  */
 const PATIENCE_MS = 2_000;
+/** The longest pause before a failed step is tried again, in ms (our choice). */
+const MAX_PAUSE_MS = 300_000;
 /** How long a new device waits for everything, in ms: as long as somebody who joins a group. */
 const HISTORY_MS = 5_000;
 
@@ -241,25 +243,32 @@ export class MyDevices implements OwnDevices {
     this.#isDue = true;
     this.#settling = this.#settling.then(async () => {
       this.#isDue = false;
-      // What fails now is tried again after the next change, and at the next start.
-      await this.#settle().catch(() => undefined);
+      const isDone = await this.#settle().catch(() => false);
+      this.#cancelWait();
+      if (isDone || this.#news.closed) this.#patience = 0;
+      else this.#cancelWait = this.#port.clock.after(this.#pauseMs, () => this.#tryAgain());
     });
   }
 
-  async #settle(): Promise<void> {
+  /** Each device gets its turn. After that the cause is a failure, such as a full disk, and the pause doubles. */
+  get #pauseMs(): number {
+    return Math.min(MAX_PAUSE_MS, PATIENCE_MS * 2 ** Math.max(0, this.#patience - this.inside.length));
+  }
+
+  #tryAgain(): void {
+    this.#patience += 1;
+    this.#settleSoon();
+  }
+
+  /** @returns `false` if something has failed, or waits for another device */
+  async #settle(): Promise<boolean> {
     const { our, deviceName } = this.#port;
-    if (this.#isNew || !this.inside.includes(our) || this.#news.closed) return;
+    if (this.#isNew || !this.inside.includes(our) || this.#news.closed) return true;
     if (this.#notes.get(DEVICE + our) !== deviceName) await this.#notes.write({ [DEVICE + our]: deviceName });
     await this.#settleName();
-    await this.#friends.settle().catch(() => undefined);
-    if (await this.#groups.settle(this.#patience)) this.#patience = 0;
-    else if (this.#patience < this.inside.length) {
-      this.#cancelWait();
-      this.#cancelWait = this.#port.clock.after(PATIENCE_MS, () => {
-        this.#patience += 1;
-        this.#settleSoon();
-      });
-    }
+    // A failure with the friends must not hold up the groups.
+    const [friends] = await Promise.allSettled([this.#friends.settle()]);
+    return (await this.#groups.settle(this.#patience)) && friends.status === 'fulfilled';
   }
 
   /** Whichever device changed the name since they agreed has the new one. */

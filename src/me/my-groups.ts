@@ -248,6 +248,8 @@ export class MyGroups {
     const id = idOfGroup(group);
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, idOfGroup(same), group, replaces));
+    // Our user may have accepted a link to it meanwhile.
+    if (this.#here.has(id)) return true;
     if (verdict === 'yes') {
       (await running.replace(name, group, DEFAULT_KEEP)).release();
       await this.#notes.write({ [GROUP + idOfGroup(same!)]: null });
@@ -273,8 +275,8 @@ export class MyGroups {
     if (!this.#isPrivate(local.shell!) || !this.#mine.members.members.has(other.creator)) return 'no';
     // The other device replaces its group with ours.
     if (this.#notes.isSaid(GROUP + ours) && idOfGroup(other) > ours) return 'later';
-    const shell = await running.visit(other);
-    try {
+    if (this.#here.has(idOfGroup(other))) return 'no';
+    return running.visit(other, async (shell) => {
       const known$ = shell.news$.pipe(
         filter(
           (news) =>
@@ -287,9 +289,7 @@ export class MyGroups {
       if (!(await firstValueFrom(merge(known$, late$)))) return 'later';
       const isSame = directory.nameOf((group) => idOfGroup(group) === ours) === name;
       return isSame && this.#isPrivate(shell) && this.#isPrivate(local.shell!) ? 'yes' : 'no';
-    } finally {
-      await shell.close();
-    }
+    });
   }
 
   #isOnlyOurs({ members }: GroupShell): boolean {

@@ -304,7 +304,7 @@ test('a goodbye outlasts the shelf at a keeper that nobody visits', async () => 
   await ann.stop();
   await world.until(bob.trip.leave());
   await world.settle();
-  expect(await savedGroupsOf(bob)).toBe(0);
+  expect(await savedGroupsOf(bob)).toBe(1);
   await keeper.stop();
   await world.settle(60 * 86_400_000);
   await keeper.start({ keep: true });
