@@ -66,9 +66,13 @@ export class GroupMap {
 
   /** The same for a value that nobody waits for: if there is no room, it is left out. */
   note(key: string, value: unknown): void {
+    if (JSON.stringify(this.values.get(key)) !== JSON.stringify(value)) this.noteAll({ [key]: value });
+  }
+
+  /** The same for several values: all of them, or none. */
+  noteAll(values: Readonly<Record<string, unknown>>): void {
     const { our, members, restored, wrote } = this.#port;
-    const isNews = JSON.stringify(this.values.get(key)) !== JSON.stringify(value);
-    if (isNews && members.isIn(our) && this.replica.put({ [key]: value }, restored())) wrote();
+    if (members.isIn(our) && this.replica.put(values, restored())) wrote();
   }
 }
 

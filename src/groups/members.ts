@@ -6,7 +6,7 @@ import { KeyAccess, lineOf } from './key-access.ts';
 import type { Member } from './membership.ts';
 import { hasRoom, personAt, takeCensus } from './rules.ts';
 import type { Census, Place } from './rules.ts';
-import { byAge, MAX_SAID } from './statements.ts';
+import { byAge, MAX_REPLACED, MAX_SAID } from './statements.ts';
 import type { Add, Agreement, NewSecret, Profile, Removal, Said, Statement } from './statements.ts';
 
 /** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */
@@ -290,7 +290,9 @@ export class Members {
 
   /** Replaces all secrets, also those that we lack. So nobody can stop a group by keeping one. */
   newSecret(by: PeerId, hash: string): NewSecret {
-    const replaces = [...this.#earlier.secrets, ...this.#counted<NewSecret>('secret').map(({ id }) => id)];
+    const ids = [...this.current, ...this.#counted<NewSecret>('secret')].map(({ id }) => id);
+    // The current ones come first, since a statement has no room for more.
+    const replaces = [...new Set([...this.#earlier.secrets, ...ids])].slice(0, MAX_REPLACED);
     const out = this.access.outFor(this.#placeOf(by));
     return { type: 'secret', ...this.#origin(by), hash, replaces, ...(out !== undefined && { out }) };
   }

@@ -6,14 +6,13 @@ import { isBytes } from '../is-bytes.ts';
 import { isPersonName } from '../marks/names.ts';
 import { LETTER_KEY_BYTES } from './letters.ts';
 import { authorOf, bodyOf, shortHash } from './seal.ts';
-import { CREATION, MAX_SAID } from './statements.ts';
+import { CREATION, MAX_REPLACED, MAX_SAID } from './statements.ts';
 import type { Said, Statement } from './statements.ts';
 
 /** Everything of a device that a removal can keep, with room to spare. */
 const MAX_KEPT: number = 4 * MAX_SAID;
 /** Places of one device that a removal can end. */
 const MAX_ENDS = 64;
-const MAX_REPLACED = 512;
 /** Statements in bytes: those with long lists, and all others. */
 const MAX_BYTES: number = 32 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;

@@ -75,6 +75,8 @@ export interface Said<S extends Statement = Statement> {
 
 /** Devices that one device can let in or remove, in its life (our choice). */
 export const MAX_SAID = 128;
+/** Secrets that a new one can replace: two for each of 256 devices. */
+export const MAX_REPLACED = 512;
 /**
  * Statements of each type that a place can have: of the last three, the newest, and room for what a removal keeps.
  */

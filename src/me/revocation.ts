@@ -131,8 +131,9 @@ export class Revocation {
       // Its entries in the map end with it. Those that we need are ours from now on.
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, notes.unseenBy([lost], id));
-      const needed = written.filter(([key]) => [GROUP, PAL, BACKUP, BACKUPS].some((kind) => key.startsWith(kind)));
-      core.map.put(Object.fromEntries(needed));
+      // A thief may have filled the map, and that must not stop the removal.
+      for (const kind of [BACKUP, GROUP, BACKUPS, PAL])
+        core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
     });
     return [...(await Promise.all(all.map((group) => this.#removeFrom(group, devices)))).flat(), ...elsewhere];
   }

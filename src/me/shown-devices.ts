@@ -81,13 +81,17 @@ export async function meetDevices(
   if (known === undefined || friend === undefined) return undefined;
   const { inside, removed } = known;
   const lost = removed.filter((device) => before?.removed.includes(device) !== true);
-  if (lost.length > 0 && shown.covered !== undefined) await remove({ lost, inside, covered: shown.covered });
+  const { covered } = shown;
+  const removing = lost.length > 0 && covered !== undefined ? remove({ lost, inside, covered }) : undefined;
+  await Promise.allSettled([removing]);
   learn(known);
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
   // First, so that a lost device goes even if there is no room for others.
   for (const device of lost) if (targets.has(device)) await PalsHandle.drop(pals, device);
   for (const device of inside)
     if (before?.inside.includes(device) !== true && !targets.has(device)) await pals.meet(device, lists);
+  // If a group failed, nothing is saved, and the friend shows the list again at the next link.
+  await removing;
   return [key, known];
 }
 

@@ -157,6 +157,19 @@ describe('friends', () => {
     expect(group.inside).toBe('Ann Bob');
   });
 
+  test('after 128 invites and as many goodbyes, a device can still remove somebody, and leave', () => {
+    const group = groupOf(ANN);
+    group.letIn(ANN, BOB);
+    for (let i = 2; i <= 128; i += 1) {
+      const guest = (1_000 + i).toString(16).padStart(64, '0') as typeof ANN;
+      group.letIn(ANN, guest);
+      group.remove(guest, guest);
+      for (const device of group.toConfirm(ANN)) group.remove(ANN, device);
+    }
+    expect([group.mayAdd(ANN), group.mayRemove(ANN, BOB), group.mayRemove(ANN, ANN)]).toEqual([false, true, true]);
+    expect(group.removalsLeft(ANN)).toBe(64);
+  });
+
   test('a stranger lets nobody in, and a member cannot speak from a place of somebody else', () => {
     const group = groupOf(ANN);
     group.letIn(ANN, BOB);
