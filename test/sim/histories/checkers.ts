@@ -147,10 +147,7 @@ export const CHECKERS = {
   },
   'taken-back-for-good': {
     promise: 'A message that was taken back goes everywhere, and never shows again',
-    *always({ model, opens, strict }) {
-      for (const { device, said, where } of strict.has('text-stays') ? model.reads : [])
-        if (said.takenBack !== undefined && said.takenBack.epoch < model.epoch && model.stands(said.takenBack))
-          yield `${device.label} gets ${about(said)} in ${where}, long after it was taken back`;
+    *always({ model, opens }) {
       for (const open of opens) {
         const [{ shown, hidden }, all] = [model.memoryOf(open), messagesIn(open, model)];
         for (const said of shown) {
@@ -162,7 +159,12 @@ export const CHECKERS = {
         }
       }
     },
-    *settled({ model, opens }) {
+    *settled({ model, opens, strict }) {
+      for (const said of strict.has('text-stays') ? model.said.values() : [])
+        if (said.takenBack?.outcome === 'done')
+          for (const { device } of opens)
+            if ([...device.disk.entries.values()].some((value) => Buffer.from(value).includes(said.token)))
+              yield `${device.label} has ${about(said)} on its disk, though it was taken back`;
       for (const open of opens.filter(({ isMember }) => isMember))
         for (const said of messagesIn(open, model))
           if (said.takenBack?.room === open.room && model.stands(said.takenBack) && !model.wasCut(said.takenBack.by))

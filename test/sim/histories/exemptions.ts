@@ -13,22 +13,22 @@ export const EXEMPTIONS = {
   'founder-gone': {
     limit: 'Once the founder has left, nobody can remove those whom she let in',
     checker: 'calls-take-effect',
-    seed: 1,
+    seed: 381,
   },
   'unseen-revoked': {
     limit: 'A removal deletes the messages that its author had not seen, also for members who had them',
     checker: 'nothing-lost',
-    seed: 1,
+    seed: 51,
   },
   'removal-undone': {
     limit: 'A removal stops counting if its author is removed by somebody who had not seen it',
     checker: 'removed-stay-out',
-    seed: 1,
+    seed: 71,
   },
   'text-stays': {
-    limit: 'The text of a message that was taken back stays on disks, and reaches those of newcomers',
+    limit: 'The text of a message that was taken back stays on the disks of members',
     checker: 'taken-back-for-good',
-    seed: 1,
+    seed: 17,
   },
 } as const satisfies Record<string, Exemption>;
 
