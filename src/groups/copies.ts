@@ -63,7 +63,7 @@ export class Copies {
 
   /** The ids under which a change may name this message. A take-back from a replaced group names its origin. */
   idsOf(id: string, entry: Entry): readonly string[] {
-    if (this.#byOrigin.size === 0) return [id];
+    if (entry.origin === undefined) return [id];
     return [id, ...this.#copiesOf(entry, entry.origin), ...[forkedIdOf(entry) ?? entry.origin ?? []].flat()];
   }
 
@@ -87,9 +87,10 @@ export function forkedIdOf({ author, origin }: Entry): string | undefined {
 }
 
 /**
- * A forked id names two messages. Their author knows which one its changes meant, and says those again for the right
- * copy. A change by another of the person's devices applies to both.
+ * A forked id names two messages, so a change has the hash of the one that it means. Release 9ff840f leaves that out.
+ * The author of the messages says such a change again for the right copy, and one of another device applies to both.
  */
-export function appliesTo(entry: Entry, change: Entry): boolean {
-  return change.author !== entry.author || change.changes?.id !== forkedIdOf(entry);
+export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
+  if (changes?.id !== forkedIdOf(entry)) return true;
+  return changes?.hash === undefined ? author !== entry.author : entry.origin!.includes(SEPARATOR + changes.hash);
 }

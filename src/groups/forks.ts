@@ -149,8 +149,8 @@ export class Forks implements AskedReplica {
     const copies = this.#ours.filter((entry) => forkedIdOf(entry) !== undefined && entry.changes === undefined);
     for (const change of new Set([...forked, ...(copies.length === 0 ? [] : this.#ours)])) {
       if (change.changes === undefined || change.origin !== undefined || copied.has(shortHash(change.signed))) continue;
-      const { id, isTakenBack } = change.changes;
-      const versions = copies.filter((copy) => forkedIdOf(copy) === id);
+      const { id, isTakenBack, hash } = change.changes;
+      const versions = hash === undefined ? copies.filter((copy) => forkedIdOf(copy) === id) : [];
       const number = Number(id.split('/')[1]);
       const ours = this.#port.log.get(this.#port.our, number);
       const isOurs = ours !== undefined && this.#follows(change, ours);

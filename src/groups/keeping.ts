@@ -27,6 +27,7 @@ import {
   isFinished,
   isPuttable,
   MAX_DIFFERENCE,
+  mayLack,
   partsIn,
   shelfOf,
   START,
@@ -487,7 +488,7 @@ export class Keeping {
   #mayGoOn(shelf: Shelf, chain: Chain, replica: Replica, nowMs: number): boolean {
     const isNew = chain.read === START && chain.againMs !== 0 && stateOf(shelf, chain)[0] > 0;
     if (isNew && chain.summary === undefined) this.#ask(shelf, chain, nowMs);
-    else if (!isNew || chain.isOpen || replica.lacks(chain.summary)) this.#read(shelf, chain, nowMs);
+    else if (!isNew || chain.isOpen || mayLack(replica, chain.summary)) this.#read(shelf, chain, nowMs);
     else return true;
     return false;
   }

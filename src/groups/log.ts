@@ -9,8 +9,8 @@ import type { PeerId } from '../ids.ts';
 /** What an author says. A new field belongs here, and into the two functions below. */
 export interface Said {
   readonly data: unknown;
-  /** It says an earlier message of the same person anew, or takes that back. */
-  readonly changes?: { readonly id: string; readonly isTakenBack: boolean } | undefined;
+  /** It says an earlier message of the same person anew, or takes that back. `hash` begins that message's hash. */
+  readonly changes?: { readonly id: string; readonly isTakenBack: boolean; readonly hash?: string } | undefined;
   /** Names the message that this is a copy of. Of one person's copies with the same origin, one shows. */
   readonly origin?: string | undefined;
 }
@@ -23,14 +23,17 @@ export function bodyOf(
   link: Uint8Array,
   ...order: readonly number[]
 ): readonly unknown[] {
-  const change = changes === undefined ? null : [changes.id, changes.isTakenBack];
+  const change = changes === undefined ? null : [changes.id, changes.isTakenBack, ...[changes.hash ?? []].flat()];
   const more = origin === undefined ? (change === null ? [] : [change]) : [change, origin];
   return [number, at, data, link, ...order, ...more];
 }
 
 export function saidIn([, , data, , , changes, origin]: readonly unknown[]): Said {
-  const [id, isTakenBack] = Array.isArray(changes) ? (changes as readonly unknown[]) : [];
-  const said = typeof id === 'string' ? { data, changes: { id, isTakenBack: isTakenBack === true } } : { data };
+  const [id, isTakenBack, hash] = Array.isArray(changes) ? (changes as readonly unknown[]) : [];
+  const said =
+    typeof id === 'string'
+      ? { data, changes: { id, isTakenBack: isTakenBack === true, ...(typeof hash === 'string' && { hash }) } }
+      : { data };
   return typeof origin === 'string' && origin !== '' ? { ...said, origin } : said;
 }
 
@@ -273,13 +276,14 @@ export class MessageLog {
     );
   }
 
-  /** Whether somebody with that summary has a message that we lack. */
-  lacks(theirs: unknown): boolean {
+  /** Whether somebody with that summary has a message that we lack. @param orHad also among those that they pruned */
+  lacks(theirs: unknown, orHad: boolean = false): boolean {
     for (const [author, { floor, high, gaps }] of linesOf(theirs)) {
       const ours = this.#lines.get(author) ?? NOTHING;
       const last = Math.min(high, this.#countsUpTo(author));
       const wanted = [...ours.gaps, [ours.high + 1, last] as const];
-      if (wanted.some(([from, to]) => isLeft([Math.max(from, floor + 1), Math.min(to, last)], gaps))) return true;
+      if (wanted.some(([from, to]) => isLeft([Math.max(from, orHad ? 1 : floor + 1), Math.min(to, last)], gaps)))
+        return true;
     }
     return false;
   }

@@ -78,6 +78,7 @@ export function logReplica(
   take: (entry: Entry) => boolean,
 ): VersionedReplica & PartialReplica {
   return {
+    everLacks: (theirs) => log.lacks(theirs, true),
     summaryAfter: (theirs, maxBytes) => log.summaryAfter(theirs, maxBytes),
     summary: () => log.summary(),
     lacks: (theirs) => log.lacks(theirs),

@@ -215,3 +215,8 @@ export function comesNext(
 export function isPuttable({ bytes, summary }: Extract<Job, { type: 'put' }>): boolean {
   return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
 }
+
+/** Whether a chain may hold something that we lack. It also holds what the author of its summary has pruned since. */
+export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
+  return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
+}

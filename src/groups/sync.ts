@@ -48,10 +48,12 @@ export interface VersionedReplica extends Replica {
   forFirst(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
-/** Can say what a difference adds up to when it had no room for everything. */
+/** A replica whose differences and summaries may be partial. */
 export interface PartialReplica extends Replica {
   /** @returns the summary of a member who has merged that difference. `undefined` if nothing was left out */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;
+  /** Whether a member with this summary has, or had before it pruned, anything that we lack. */
+  everLacks(theirs: unknown): boolean;
 }
 
 /** Has no summary. A member asks for it with a wish of its own, after {@link Sync.missed}. */

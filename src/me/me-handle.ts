@@ -192,6 +192,8 @@ export class MeHandle implements Me {
       });
     const { knock } = await load();
     const { by, name, person, ...credentials } = await knock(this.#port, link, showCode);
+    // Backups from before go on working in their groups, so they have to stay in the list.
+    const backups = this.#mine?.is(credentials) === false ? this.#mine.revocation.notes : {};
     await (this.#mine?.is(credentials) === true && isKnown ? this.#mine.close() : this.#mine?.wipe());
     // Before friends see this device.
     await this.#port.rename(name);
@@ -199,6 +201,7 @@ export class MeHandle implements Me {
     await this.#port.pals.meet(by);
     const mine = await this.#save({ ...credentials, person, invite }, true);
     await mine.joined();
+    if (mine.inside.includes(this.#port.our)) await mine.revocation.adopt(backups);
   }
 
   /** Our user has another name, which the other devices take, too. */

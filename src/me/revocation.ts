@@ -67,6 +67,19 @@ export class Revocation {
       .sort((a, b) => (b.atMs ?? 0) - (a.atMs ?? 0));
   }
 
+  /** The notes of this device's backups that still work, for the map of the devices that it is about to join. */
+  get notes(): Readonly<Record<string, unknown>> {
+    const { our, notes } = this.#port;
+    const noted = this.#noted;
+    const all = this.backups.map(({ id }) => [BACKUPS + id, { ...noted.get(id), by: our }] as const);
+    return { ...Object.fromEntries(all), [BACKUP + our]: notes.get(BACKUP + our) ?? null };
+  }
+
+  /** Takes over the {@link notes} from before this device was linked. */
+  adopt(notes: Readonly<Record<string, unknown>>): Promise<void> {
+    return this.#port.notes.write(notes);
+  }
+
   /** Versions up to data format 5 noted only the last backup of each device, without a time. */
   get #noted(): ReadonlyMap<string, NotedBackup> {
     const { notes, id } = this.#port;

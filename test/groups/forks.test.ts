@@ -53,3 +53,26 @@ test.each([[['x']], [['x', 'y']]])(
     expect(bob.texts).toEqual(ann.texts);
   },
 );
+
+test('a take-back by another device hides only the version that it had', async () => {
+  let phone!: Device;
+  const { world, ann, bob } = await forked(
+    async (one) => {
+      phone = await one.link();
+      await one.say('regretted');
+      await phone.stop();
+    },
+    ['kept'],
+  );
+  await ann.start();
+  await world.settle();
+  for (const one of [ann, bob]) await one.stop();
+  await phone.start();
+  await phone.trip.takeBack(phone.trip.history.at(-1)!.id);
+  await ann.start();
+  await world.settle();
+  expect([ann.texts, phone.texts]).toEqual([
+    ['first', 'kept'],
+    ['first', 'kept'],
+  ]);
+});

@@ -174,3 +174,10 @@ describe('whatever the logs', () => {
     );
   });
 });
+
+test('a gap among messages that a member has pruned is missing from what that member once had', () => {
+  const author = 'a'.repeat(64) as Entry['author'];
+  const log = new MessageLog(() => Infinity);
+  log.add({ author, number: 3, at: 0, order: 3, data: null, link: '', signed: new Uint8Array(1) });
+  expect([log.lacks({ [author]: [2, 3] }), log.lacks({ [author]: [2, 3] }, true)]).toEqual([false, true]);
+});

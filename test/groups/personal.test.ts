@@ -169,3 +169,29 @@ test('joining again on one device marks nothing as read for a device that stayed
   await world.settle();
   expect([laptop.unread, phone.unread]).toEqual([['unread'], ['unread']]);
 });
+
+test('a restored backup does not bring along a message that was taken back before its group was shared', async () => {
+  const world = new Timed();
+  const [[ann], [bob]] = [await world.group('Ann'), await world.group('Bob')];
+  for (const text of ['regretted', 'stays']) await bob.say(text);
+  const backup = await bob.node.me.backup();
+  await bob.trip.takeBack(bob.trip.history[0]!.id);
+  await bob.join(ann);
+  const restored = await world.device('Bob', { backup });
+  await world.settle();
+  for (const { texts } of [ann, bob, restored]) expect(texts).toEqual(['stays']);
+});
+
+test('an edit in a private group follows the copy that another device has brought along', async () => {
+  const world = new Timed();
+  const [[laptop], [bob]] = [await world.group('Ann'), await world.group('Bob')];
+  const phone = await laptop.link();
+  await laptop.say('at six');
+  await laptop.stop();
+  await phone.trip.edit(phone.trip.history[0]!.id, 'at seven');
+  await phone.stop();
+  await (await laptop.start()).join(bob);
+  await phone.start();
+  await world.settle();
+  for (const { texts } of [laptop, phone, bob]) expect(texts).toEqual(['at seven']);
+});

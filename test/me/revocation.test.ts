@@ -163,3 +163,18 @@ test('a keeper that has all of this device does not stand in for an absent membe
   expect(laptop.trip.keepers).toMatchObject([{ hasAll: true }]);
   await expect(world.until(laptop.node.me.remove(phone.id))).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
 });
+
+test('a backup from before a device was linked stays in the list, and can be revoked', async () => {
+  const world = new Timed();
+  const [bob, phone] = await world.group('Bob', 'Ann');
+  const backup = await phone.node.me.backup();
+  const laptop = await world.device('Ann');
+  await phone.stop();
+  await phone.start({ link: await laptop.newLink() });
+  await world.settle();
+  expect(await world.until(laptop.node.me.revoke(laptop.node.me.backups[0]!.id))).toEqual([]);
+  await bob.say('after');
+  const restored = await world.device('Ann', { backup });
+  await world.settle();
+  expect([restored.texts, restored.eventNames, phone.node.me.backups]).toEqual([[], ['removed'], []]);
+});
