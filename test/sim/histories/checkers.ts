@@ -4,7 +4,7 @@
  * the call is made.
  */
 import type { Device, Open } from './device.ts';
-import type { Room, Said, Violation } from './model.ts';
+import type { Bar, Said, Violation } from './model.ts';
 import type { World } from './world.ts';
 
 /** Yields what is wrong. */
@@ -34,6 +34,17 @@ export const CHECKERS = {
         const bar = said.bars.find((one) => model.keepsOut(one, device));
         if (bar !== undefined && !said.room.isAbandoned && device !== said.by && model.roomsFor(said).length === 1)
           yield `${device.label} has ${about(said)} in ${where}, whose author knew of the ${bar.kind} by ${bar.by.label}`;
+      }
+    },
+  },
+  'new-key': {
+    promise: 'Whoever has heard of a removal or a leave never again seals a message with a key from before it',
+    *always({ model, devices }) {
+      for (const { said } of model.reads) {
+        const isOlder = (bar: Bar): boolean => (said.keySince ?? Infinity) < bar.step;
+        const bar = said.bars.find((one) => isOlder(one) && devices.some((device) => model.keepsOut(one, device)));
+        if (bar !== undefined && !said.room.isAbandoned)
+          yield `${about(said)} has a key from before the ${bar.kind} by ${bar.by.label}, of which its author knew`;
       }
     },
   },
@@ -312,10 +323,22 @@ function tipsAt({ tips }: Device): readonly string[] {
   return tips?.list() ?? [];
 }
 
+/** The members of each group. Two devices that began with backups may know nobody who runs, and so never meet. */
 function membersByRoom({ opens }: World): Iterable<readonly Open[]> {
-  const rooms = new Map<Room, Open[]>();
-  for (const open of opens) if (open.isMember) rooms.set(open.room, [...(rooms.get(open.room) ?? []), open]);
-  return rooms.values();
+  const left = new Set(opens.filter(({ isMember }) => isMember));
+  const all: Open[][] = [];
+  for (const first of left) {
+    const members = [first];
+    left.delete(first);
+    for (const one of members)
+      for (const other of left) {
+        const areKnown = one.listed.includes(other.device) || other.listed.includes(one.device);
+        const isRestored = one.device.isRestored && other.device.isRestored;
+        if (other.room === one.room && (areKnown || !isRestored) && left.delete(other)) members.push(other);
+      }
+    all.push(members);
+  }
+  return all;
 }
 
 /** Each running device with each other one that it calls its own. */
@@ -323,6 +346,8 @@ function* siblingsIn(world: World): Iterable<readonly [Device, Device]> {
   for (const device of world.running)
     for (const { id, isThis } of device.node!.me.devices) {
       const other = world.find(id);
+      // A lost device begins anew, and then cannot tell one whose backup knows of no other.
+      if (device.isRestored && other?.wasLost === true) continue;
       if (!isThis && other?.node !== undefined && !world.model.relinked.has(device.person)) yield [device, other];
     }
 }

@@ -64,6 +64,8 @@ export class Device {
   isRestored = false;
   /** It never starts again. */
   isGone = false;
+  /** A sibling has called `me.remove` on it. */
+  wasLost = false;
   wasFull = false;
   disk: Disk = new Disk();
   copy: { readonly disk: Disk; readonly step: number } | undefined;
@@ -184,7 +186,11 @@ export class Device {
   async openAll(): Promise<void> {
     for (const name of this.node?.groups ?? [])
       if (!this.open.has(name) && !this.closed.has(name) && this.node?.groups.includes(name) === true)
-        this.hold(await this.call(this.node.group<Data>(name, { ...this.groupOptions, create: false })));
+        await this.call(this.node.group<Data>(name, { ...this.groupOptions, create: false })).then(
+          (group) => this.hold(group),
+          // The node may be leaving it just now, as a sibling has asked.
+          (error: { code?: string }) => error.code === 'HEARSAY_NOT_A_MEMBER' || Promise.reject(error as Error),
+        );
   }
 
   /** Keeps a group open, and lets the model see all that it emits. */

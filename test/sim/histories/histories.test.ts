@@ -5,7 +5,7 @@ import { ROOT, run } from './expect-to-hold.ts';
 import type { Result } from './worker.ts';
 
 /** About 30 s on one core. `node scripts/histories.js` runs more. */
-const SEEDS = Array.from({ length: 40 }, (_, i) => i + 2);
+const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
 
 /** Public members that no history uses, and why. */
 const EXCUSED: Readonly<Record<string, string>> = {

@@ -83,9 +83,9 @@ const THEMES: readonly Theme[] = [
   },
   // Backups.
   {
-    favours: { backup: 8, restore: 8, revoke: 2, remove: 4, leave: 3, lose: 2, destroy: 1 },
-    people: [2],
-    moreDevices: [2, 3],
+    favours: { backup: 10, restore: 10, revoke: 1, remove: 3, leave: 3, lose: 1, destroy: 0.5 },
+    people: [2, 3, 3],
+    moreDevices: [0, 2, 2, 3],
   },
   // Most are offline most of the time.
   {

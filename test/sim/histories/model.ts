@@ -52,6 +52,7 @@ export interface BackupFile {
   readonly id: string | undefined;
   /** Its revocations, one for each group. */
   readonly revoked: Act[];
+  isUsed?: true;
 }
 
 /** `by` accepted a link. */
@@ -96,6 +97,8 @@ export interface Said extends Act {
   /** Of an edit, the message. */
   original?: Said;
   takenBack?: Act;
+  /** The step since which the key that sealed it was in use. */
+  keySince?: number;
   photo?: { readonly attachment: Attachment; readonly bytes: Buffer };
   /** The keepers of which its author was told that they have all, and the step at which that was. */
   readonly keptAt: Map<Device, number>;
@@ -163,6 +166,9 @@ export class Model {
   /** For each device, the steps whose effects an old copy of its directory has undone. */
   readonly #undone = new Map<Device, (readonly [from: number, to: number])[]>();
   readonly #cuts: Cut[] = [];
+  /** The step at which each key first sealed something. */
+  readonly #keys = new Map<number, number>();
+  #lastSaid: Said | undefined;
   readonly #memories = new Map<Device, Map<Room, Memory>>();
   readonly world: World;
   /** Runs the checkers that have to hold at any time. */
@@ -203,7 +209,7 @@ export class Model {
       after: group.history.flatMap((message) => this.messageOf(message) ?? []),
       keptAt: new Map(),
     };
-    this.said.set(said.token, said);
+    this.said.set(said.token, (this.#lastSaid = said));
     return said;
   }
 
@@ -302,6 +308,15 @@ export class Model {
     this.trace.add(value.length);
     for (let at = bytes.indexOf(TOKEN); at >= 0; at = bytes.indexOf(TOKEN, at + 1))
       this.read(device, bytes.toString('latin1', at, bytes.indexOf(';', at) + 1), 'its disk');
+  }
+
+  /** Notes under which key a message goes to the whole group. Such a plaintext begins with its author's id. */
+  sealed(key: number, plaintext: Uint8Array): void {
+    if (!this.#keys.has(key)) this.#keys.set(key, this.step);
+    const said = this.#lastSaid;
+    if (said?.step !== this.step || said.kind !== 'message') return;
+    const bytes = Buffer.from(plaintext.buffer, plaintext.byteOffset, plaintext.length);
+    if (bytes.toString('hex', 0, 32) === said.by.id && bytes.includes(said.token)) said.keySince = this.#keys.get(key)!;
   }
 
   look(opens: readonly Open[] = this.world.opens): void {

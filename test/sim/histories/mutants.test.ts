@@ -25,25 +25,32 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['remove', { by: 'Bob', group: 'trip', whom: 'Dan', now: true }],
     ['settle', { n: 100000 }],
   ],
+  'leaver-reads-on': [
+    ['add', { device: 'Ann' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann2', group: 'trip' }, 3000],
+    ['leave', { by: 'Ann', group: 'trip' }],
+    ['settle', { n: 100000 }],
+  ],
   'backup-returns': [
     ['add', { device: 'Ann' }],
-    ['add', { device: 'Bob' }],
+    ['add', { device: 'Bob', latest: 3 }],
+    ['add', { device: 'Kim', isKeeper: true }],
     ['open', { by: 'Ann', group: 'trip' }],
     ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['close', { by: 'Bob', group: 'trip', opensAgain: false }],
     ['backup', { by: 'Bob', file: 1 }],
-    ['restore', { device: 'Bob2', file: 1 }, 3000],
-    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: false }],
-    ['restore', { device: 'Bob4', file: 1 }, 1000],
+    ['restore', { device: 'Bob2', file: 1 }, 300],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: true }],
   ],
   'sleeping-phone': [
-    ['add', { device: 'Ann', keep: 8 }],
-    ['add', { device: 'Bob', keep: 3 }],
-    ['add', { device: 'Kim', isKeeper: true }],
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
     ['link', { by: 'Bob', device: 'Bob2' }],
-    ['open', { by: 'Ann', group: 'trip' }],
-    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
-    ['leave', { by: 'Bob', group: 'trip', everywhere: true }],
-    ['settle', { n: 100000 }],
+    ['keepApart', {}],
+    ['open', { by: 'Ann', group: 'home' }],
+    ['join', { by: 'Ann', group: 'home', who: 'Bob2' }],
+    ['remove', { by: 'Ann', group: 'home', whom: 'Bob2', now: true }],
   ],
   'lost-device-stays': [
     ['add', { device: 'Bob', keeps: true }],
@@ -91,9 +98,13 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
   ],
   'left-group-returns': [
     ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
     ['open', { by: 'Ann', group: 'trip' }],
-    ['backup', { by: 'Ann', file: 2 }],
-    ['leave', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat' }],
+    ['backup', { by: 'Cat', file: 13 }],
+    ['leave', { by: 'Cat', group: 'trip' }],
   ],
   'keeper-drops-largest': [
     ['add', { device: 'Ann' }],
@@ -136,7 +147,8 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
 /** Other ids and latencies, in case a change of the sources has shifted a race. */
 const WORLDS = 8;
 
-test.each(Object.entries(SHRUNK))('the checkers notice the fault %s', async (name, steps) => {
+test.each(Object.keys(MUTANTS))('the checkers notice the fault %s', async (name) => {
+  const steps = SHRUNK[name]!;
   const { changes, checker, ignored = [], seed } = MUTANTS[name]!;
   const pool = await Pool.open(ROOT, changes);
   const found: unknown[] = [];

@@ -42,15 +42,15 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'leaver-reads-on': {
     fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
     changes: [NO_NOTE_OF_LEAVE, change('groups/later-members.ts', 'return this.#all.access.isStale;', 'return false;')],
-    checker: 'removed-read-nothing',
+    checker: 'new-key',
     ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],
-    seed: 1,
+    seed: 3,
   },
   'backup-returns': {
     fault: 'A removal misses the key of a backup that was restored before',
     changes: REMOVES_ONLY_WHAT_SHOWS,
     checker: 'removed-stay-out',
-    seed: 43,
+    seed: 243,
   },
   'sleeping-phone': {
     fault: 'A device that was off counts as another person, and lets its removed sibling in again',
@@ -64,7 +64,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       ),
     ],
     checker: 'removed-stay-out',
-    seed: 168,
+    seed: 768,
   },
   'lost-device-stays': {
     fault: '`me.remove` skips a group that the app has closed, and reports success',

@@ -49,6 +49,7 @@ export class World {
   constructor(seed: number, strict: readonly ExemptionName[], ignored: readonly string[]) {
     [this.seed, this.strict, this.ignored] = [seed, new Set(strict), new Set(ignored)];
     machine.reset(seed, (error) => this.model.broke('no-crash', `an error that nobody catches: ${textOf(error)}`));
+    machine.onSeal = (key, plaintext) => this.model.sealed(key, plaintext);
     // On a grid of 20 ms, so that there are few moments to visit.
     const latency = (a: number, b: number): number =>
       20 * (1 + (mix32(seed + 64 * Math.min(a, b) + Math.max(a, b)) % 4));

@@ -24,6 +24,9 @@ class Machine {
   /** Gets the errors that would end a real process. */
   uncaught: (error: unknown) => void = () => undefined;
 
+  /** Sees each encryption. The key is a hash of it. */
+  onSeal: (key: number, plaintext: Uint8Array) => void = () => undefined;
+
   reset(seed: number, uncaught: (error: unknown) => void): void {
     this.time = new VirtualTime(() => this.#idle());
     this.random = seededRandom(`bytes ${seed}`);

@@ -16,9 +16,13 @@ const SIGNATURE_BYTES = 64;
 const digest = (...parts: readonly Uint8Array[]): Buffer => hash('sha256', Buffer.concat(parts), 'buffer');
 
 export function makePrimitives(): Primitives {
+  const inner = { ...makeReal(), ...(process.env['REAL_CRYPTO'] !== '1' && imitations()) };
   return {
-    ...makeReal(),
-    ...(process.env['REAL_CRYPTO'] !== '1' && imitations()),
+    ...inner,
+    seal(key, nonce, plaintext, associated) {
+      machine.onSeal(fold(key, 1), plaintext);
+      return inner.seal(key, nonce, plaintext, associated);
+    },
     randomBytes: (length) => machine.fill(Buffer.alloc(length)),
     scrypt: (password, salt) => Promise.resolve(digest(password, salt)),
   };

@@ -92,6 +92,7 @@ export const DEVICES = {
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
         return undefined;
       model.cut(by.person, undefined, by);
+      lost.wasLost = true;
       if (outcome.is !== 'done') return undefined;
       for (const act of coveredIn(acts, outcome.value)) model.bar(act, 'lose', lost, [lost]);
       expectEffect(world, by, 'me.remove', () => !me.devices.some(({ id }) => id === lost.id));
@@ -143,7 +144,10 @@ export const DEVICES = {
   restore: kind({
     weight: 2,
     draw(dice) {
-      const [file, made] = dice.pick([...dice.world.backups]) ?? [];
+      const all = [...dice.world.backups];
+      // People come back to the file that they know.
+      const [file, made] =
+        dice.pick(all.some(([, one]) => one.isUsed) && dice.oneIn(2) ? all.filter(([, one]) => one.isUsed) : all) ?? [];
       const device = made && dice.nextLabel(made.by.person);
       return device === undefined ? undefined : { device, file: file! };
     },
@@ -151,6 +155,7 @@ export const DEVICES = {
       const made = world.backups.get(args.file);
       if (made === undefined || world.find(args.device) !== undefined) return false;
       const device = Object.assign(world.add(args.device), { parent: made.by, isRestored: true });
+      made.isUsed = true;
       // It knows only what the backup does, which may have ended since.
       world.model.cut(device);
       for (const act of made.revoked) world.model.bar(act, 'revoke', device, [device]).isFirst = false;
