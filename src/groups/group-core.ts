@@ -211,10 +211,6 @@ export class GroupCore {
     return this.#syncState.isCaughtUp;
   }
 
-  get #isIn(): boolean {
-    return this.membership.isIn;
-  }
-
   /** Everything that the app has to know at its start. */
   get all(): News {
     return {
@@ -254,7 +250,7 @@ export class GroupCore {
     this.nowMs = nowMs;
     this.#outcome = { refused: undefined, saves: [], news: [], published: [], told: [], wishes: [] };
     run();
-    if (this.#isIn) this.#forks.act();
+    if (this.membership.isIn) this.#forks.act();
     if (this.#wereIn !== undefined) this.#turn(this.#wereIn);
     this.#wereIn = undefined;
     // Nothing of a refused event leaves.
@@ -296,6 +292,11 @@ export class GroupCore {
     this.#tell({ type: 'lost', device: peer });
   }
 
+  refused(peer: PeerId): void {
+    this.#goodbye.lost(peer);
+    this.#sync.refused(peer);
+  }
+
   delivered(peer: PeerId): void {
     const gifts = this.#packets.delivered(peer);
     for (let i = 0; i < gifts; i += 1) this.#sync.delivered(peer);
@@ -311,7 +312,7 @@ export class GroupCore {
   #hear(from: PeerId, message: SyncMessage): void {
     // Others saw no status of ours. They get it as the answer to their first `here`. A newcomer does not know the
     // members yet.
-    if (message.type === 'hello' && (this.#members.isIn(from) || !this.#isIn))
+    if (message.type === 'hello' && (this.#members.isIn(from) || !this.membership.isIn))
       this.#tell({
         type: 'now',
         passing: { author: from, kind: 'hello', number: 0, data: { status: message.status } },
@@ -353,7 +354,7 @@ export class GroupCore {
       our: this.#our,
       log: this.#log,
       saved: this.#saved,
-      read: (list) => (this.#isIn ? entriesIn(list, this.#contexts, this.#rules) : []),
+      read: (list) => (this.membership.isIn ? entriesIn(list, this.#contexts, this.#rules) : []),
       forked: () => {
         this.restored();
         const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
@@ -423,7 +424,7 @@ export class GroupCore {
 
   /** Those who are online get it at once, if it is small enough. The others get it by differences. */
   say(said: Said): void {
-    if (!this.#isIn) return this.#refuse('not-a-member');
+    if (!this.membership.isIn) return this.#refuse('not-a-member');
     const isFirst = this.#rules === 1;
     if (isFirst && said.changes !== undefined) return this.#refuse('old-rules');
     this.membership.rotateIfStale();
@@ -486,7 +487,7 @@ export class GroupCore {
 
   /** For a device that is out: who has all that it sent. A member may also have shown that no grant waits. */
   get goodbye(): 'member' | 'keeper' | undefined {
-    if (this.#isIn) return undefined;
+    if (this.membership.isIn) return undefined;
     const isHeard = this.#members.hasLeft ? !this.#goodbye.isPending : this.#sync.isCaughtUp;
     return isHeard && this.#sync.isSettled ? 'member' : this.#goodbye.isKept ? 'keeper' : undefined;
   }

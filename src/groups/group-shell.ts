@@ -378,8 +378,9 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     for (const [mark, sealed] of published) this.topic.publish(mark, encodePayload(sealed));
     for (const { to, sealed, isGift } of told)
       this.topic.tell(to, SYNC, encodePayload(sealed), (refused) => {
-        if (refused === 'unreachable') this.left(to);
-        else if (isGift) this.#do((core) => core.delivered(to));
+        if (refused === 'unreachable') return this.left(to);
+        if (refused !== undefined) this.#core.refused(to);
+        if (isGift) this.#do((core) => core.delivered(to));
       });
     for (const wish of wishes) this.#keepers.perform(wish);
   }

@@ -153,6 +153,7 @@ export class Sync {
   readonly #neighbours = new Map<PeerId, Neighbour>();
   /** Replicas that some neighbour may have more of. */
   readonly #open = new Set<string>();
+  readonly #refusing = new Set<PeerId>();
   /** By replica. */
   readonly #asked = new Map<string, Asked>();
   /** The summaries that all neighbours know, or newer ones. */
@@ -245,6 +246,7 @@ export class Sync {
 
   left(peer: PeerId, nowMs: number): void {
     this.#neighbours.delete(peer);
+    this.#refusing.delete(peer);
     this.#port.reviewed();
     for (const [name, asked] of this.#asked) if (asked.peer === peer) this.#release(name);
     this.#askEachForAll();
@@ -284,6 +286,11 @@ export class Sync {
 
   /** Call it every few seconds. */
   tick(nowMs: number): void {
+    for (const peer of this.#refusing) {
+      this.#neighbour(peer).isServed = false;
+      this.met(peer);
+    }
+    this.#refusing.clear();
     for (const [name, { peer, untilMs }] of this.#asked) {
       // If our clock was set back, the time is far away.
       if (nowMs < untilMs && nowMs >= untilMs - PATIENCE_MS) continue;
@@ -308,6 +315,11 @@ export class Sync {
       case 'give':
         return this.#onGive(from, message, nowMs);
     }
+  }
+
+  /** A neighbour did not take a message, as while its disk is full. It gets a new `hello` at the next tick. */
+  refused(peer: PeerId): void {
+    if (this.#neighbours.has(peer)) this.#refusing.add(peer);
   }
 
   /** A message to that neighbour has arrived. */

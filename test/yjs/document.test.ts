@@ -333,6 +333,7 @@ describe('documents of version 0.1.0', () => {
     expect(Object.keys(group.saved('')).sort()).toEqual([
       expect.stringMatching(/^chain\/doc%2Fnotes\//),
       'doc/notes/2024/000000001',
+      'marks',
     ]);
   });
 
