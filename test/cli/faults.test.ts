@@ -127,7 +127,7 @@ describe('bad input', () => {
     ['hops out of range', ['--hops', '16'], 2, /Expected `hops` to be an integer from 0 to 15/],
     ['passing with one hop', ['--pass', 'true', '--hops', '1'], 2, /Expected `pass` to be false/],
     ['an unknown value of --pass', ['--pass', 'maybe'], 2, /Expected true, false or stem/],
-    ['an unknown value of --hear', ['--hear', 'everybody'], 2, /choices are anybody, targets, mutuals/],
+    ['an unknown value of --hear', ['--hear', 'everybody'], 2, /choices are anybody, pals, targets, mutuals/],
     ['a host alias without a port', ['-a', 'ann.example'], 2, /Expected `--port` to be given with --host-alias/],
     ['a directory that is a file', ['-d', file('plain', '')], 1, /HEARSAY_STORE_FAILED/],
     ['a topic that the node itself uses', ['--topic', 'pals'], 1, /HEARSAY_ALREADY_RUNNING/],
