@@ -12,6 +12,7 @@ import type { Job, Result } from './worker.ts';
 const USAGE = `Usage: node scripts/histories.js [options]
   --seeds 1-100,4-994/10  the histories to run (default 1-100); /10 takes every tenth, which all have one theme
   --processes 2           how many run at once (default: one for each core)
+  --minutes 10            begins no history after this time
   --shrink                shrinks each failing history, and prints it as a test
   --first                 stops after the first failing history
   --log                   prints each step, and what each device shows after it
@@ -24,7 +25,7 @@ const USAGE = `Usage: node scripts/histories.js [options]
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const OPTIONS = {
-  ...{ seeds: text, processes: text, steps: text, ignore: text, strict: text, mutant: text },
+  ...{ seeds: text, minutes: text, processes: text, steps: text, ignore: text, strict: text, mutant: text },
   ...{ shrink: flag, first: flag, log: flag, counts: flag, json: flag },
 };
 type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'];
@@ -116,6 +117,8 @@ async function run(root: string, values: Values, name: string | undefined): Prom
     strict: exemptionsIn(values.strict),
     ...(values.steps !== undefined && { steps: stepsIn(values.steps) }),
   };
+  const endMs = Date.now() + Number(values.minutes ?? Infinity) * 60_000;
+  if (!(endMs > Date.now())) throw new RangeError('--minutes takes a number above 0.');
   const summary = new Summary();
   const real = await Pool.open(root);
   const pool = mutant === undefined ? real : await Pool.open(root, mutant.changes).catch(closing(real));
@@ -132,7 +135,7 @@ async function run(root: string, values: Values, name: string | undefined): Prom
     values.first === true && summary.failed.some(({ checker }) => checker === (mutant?.checker ?? checker));
   const work = async (): Promise<void> => {
     for (const seed of seeds) {
-      if (isOver()) return;
+      if (isOver() || Date.now() > endMs) return;
       const result = await runSeed(seed).catch((error: Error) => brokenOff(seed, error));
       summary.add(result);
       if (values.json !== true) printResult(result);

@@ -53,11 +53,11 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['remove', { by: 'Ann', group: 'home', whom: 'Bob2', now: true }],
   ],
   'lost-device-stays': [
-    ['add', { device: 'Bob', keeps: true }],
-    ['link', { by: 'Bob', device: 'Bob2' }],
-    ['open', { by: 'Bob2', group: 'trip' }, 3000],
-    ['close', { by: 'Bob', group: 'trip', opensAgain: true }],
-    ['lose', { by: 'Bob', device: 'Bob2', now: false }],
+    ['add', { device: 'Ann', keep: 8 }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['close', { by: 'Ann', group: 'trip', opensAgain: true }],
+    ['lose', { by: 'Ann', device: 'Ann2', now: true }],
   ],
   'absence-splits': [
     ['add', { device: 'Ann' }],

@@ -78,7 +78,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ],
     checker: 'removed-stay-out',
     ignored: ['one-person'],
-    seed: 42,
+    seed: 52,
   },
   'absence-splits': {
     fault: 'Letters expire after 30 days, and nobody answers one that lacks a key',
