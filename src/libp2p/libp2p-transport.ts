@@ -28,13 +28,13 @@ const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
  * const node = await createNode({ dir: './ann', transports: [libp2pTransport(libp2p)], listen });
  */
 export function libp2pTransport(libp2p: Libp2pNode): Transport {
-  expect(typeof libp2p?.handle === 'function', 'libp2p', 'to be a libp2p node', typeof libp2p);
   // Without this function libp2p starts, and then fails in each connection without a word.
   if (!Reflect.has(Promise, 'withResolvers'))
     throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
       field: 'libp2p',
       message: 'libp2p does not run here. Use Node 22 or newer, or a current browser.',
     });
+  expect(typeof libp2p?.handle === 'function', 'libp2p', 'to be a libp2p node', typeof libp2p);
   return {
     schemes: ['libp2p'],
     listen: (address, onConnection) => listen(libp2p, address, onConnection),
