@@ -217,10 +217,11 @@ export class MessageLog {
           ? ({ entries }: StoredLine): number => entries.length
           : ({ bytes }: StoredLine): number => bytes;
       const lines = largestOf([...people.values()], (each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
-      const largest = largestOf(lines, sizeOf);
-      const oldest = largest.entries.shift()!;
-      raise(largest, Math.max(largest.floor, oldest.number));
-      this.#resize(largest, -1, -bytesOf(oldest));
+      // Of all the person's devices: the largest line may hold nothing but a message that has yet to leave.
+      const line = largestOf(lines, ({ entries }) => -(entries[0]?.order ?? Infinity));
+      const oldest = line.entries.shift()!;
+      raise(line, Math.max(line.floor, oldest.number));
+      this.#resize(line, -1, -bytesOf(oldest));
       dropped.push(oldest);
     }
     return dropped;

@@ -181,3 +181,12 @@ test('a gap among messages that a member has pruned is missing from what that me
   log.add({ author, number: 3, at: 0, order: 3, data: null, link: '', signed: new Uint8Array(1) });
   expect([log.lacks({ [author]: [2, 3] }), log.lacks({ [author]: [2, 3] }, true)]).toEqual([false, true]);
 });
+
+test('a person loses the oldest message of all their devices, also from the one that wrote less', () => {
+  const [laptop, phone] = ['a', 'b'].map((digit) => digit.repeat(64)) as [Entry['author'], Entry['author']];
+  const log = new MessageLog(() => Infinity);
+  const message = { at: 0, data: null, link: '', signed: new Uint8Array(1) };
+  log.add({ ...message, author: phone, number: 1, order: 1 });
+  for (const number of [1, 2]) log.add({ ...message, author: laptop, number, order: number + 1 });
+  expect(log.prune(2, Infinity, () => laptop).map(({ author }) => author)).toEqual([phone]);
+});
