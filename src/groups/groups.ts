@@ -18,7 +18,7 @@ import { noGroupError } from './refusals.ts';
 import { RunningGroups } from './running-groups.ts';
 import type { RunningPort } from './running-groups.ts';
 
-export type GroupsPort = InviterPort & RunningPort & { readonly leaves?: (name: string) => Promise<void> };
+export type GroupsPort = InviterPort & RunningPort;
 
 /** Options of `node.group`. */
 export interface OpenOptions<T = unknown> extends GroupOptions<T> {

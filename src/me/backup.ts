@@ -114,11 +114,6 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
   await writeContent(device, { ...content, saved });
 }
 
-/** The spare key of the backup that a node began with. */
-export async function spareKeyOf({ store }: NodeOnDisk): Promise<PeerId | undefined> {
-  return dataIn(await store.readMeta(SPARE_KEY)) as PeerId | undefined;
-}
-
 /**
  * Lets a device into all groups. Whatever belongs to another one alone stays out.
  * @returns also the id of what `by` says about the device in each group

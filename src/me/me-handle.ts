@@ -209,10 +209,6 @@ export class MeHandle implements Me {
     await this.#mine?.settled();
   }
 
-  async leaves(name: string): Promise<void> {
-    await this.#mine?.leaves(name, [this.#port.our]);
-  }
-
   /** All devices of the friend who has this one, as that friend signed it. */
   devicesOf(peer: PeerId): readonly PeerId[] {
     return this.#friends.get(peer) ?? [peer];
