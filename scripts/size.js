@@ -1,60 +1,93 @@
-// Prints how large hearsay is for a browser, and what that is made of: npm run size
-import { relative } from 'node:path';
+// Prints how much code the smallest pages request until their first message has left, and what it is made of:
+// npm run size.
+import { basename } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 
-/** The limit for each page of PAGES, with gzip, in KB of 1,024 bytes. */
-const MAX_BYTES = 240 * 1024;
-/** The dynamic imports that a page awaits before its first message leaves. It prefetches the others later. */
+/**
+ * Each page takes an invite link from its fragment, and sends one message. `awaits` lists the dynamic imports on that
+ * way; the page prefetches the others later. `maxKb` is the limit with gzip, in KB of 1,024 bytes.
+ */
 const PAGES = {
-  'a page with withGossip': ['src/node/node.ts', 'src/host/rumors/agent-rumors.ts'],
-  'a page with a group': ['src/node/node.ts', 'src/groups/group-code.ts'],
+  'a page with withGossip': {
+    source: `
+      import { createNode, defineMarks, withGossip } from 'hearsay';
+      const marks = defineMarks({ note: String });
+      const notes = withGossip({ onPoke: ({ data }) => marks.invent('note', data) }, { marks, hops: 2 });
+      const node = await createNode({ dir: 'notes' });
+      const app = await node.run('notes', notes);
+      app.received$.subscribe(console.log);
+      await node.pals.redeem(location.hash.slice(1));
+      await app.poke('say', 'hello');`,
+    awaits: ['src/node/node.ts', 'src/host/rumors/agent-rumors.ts'],
+    maxKb: 240,
+  },
+  'a page with a group': {
+    source: `
+      import { createNode } from 'hearsay';
+      const node = await createNode({ dir: 'chat' });
+      const group = await node.accept(location.hash.slice(1));
+      group.messages$.subscribe(console.log);
+      await group.send('hello');`,
+    awaits: ['src/node/node.ts', 'src/groups/group-code.ts'],
+    maxKb: 240,
+  },
 };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const { outputFiles, metafile } = await build({
-  entryPoints: [`${root}src/index.ts`],
-  tsconfig: `${root}tsconfig.browser.json`,
-  absWorkingDir: root,
-  bundle: true,
-  splitting: true,
-  minify: true,
-  format: 'esm',
-  write: false,
-  outdir: 'dist',
-  metafile: true,
-  legalComments: 'none',
-});
-const gzipped = new Map(outputFiles.map(({ path, contents }) => [relative(root, path), gzipSync(contents).length]));
 
-/** The chunks of these entry points, with all that they import statically. */
-function chunksOf(entryPoints) {
-  const chunks = new Set();
-  for (const entry of entryPoints) {
-    const found = Object.entries(metafile.outputs).find(([, { entryPoint }]) => entryPoint === entry);
+/** Bundles a page as an app would. @returns all its chunks, each with whether the first message waits for it */
+async function chunksOf({ source, awaits }) {
+  const { outputFiles, metafile } = await build({
+    stdin: { contents: source, resolveDir: root },
+    alias: { hearsay: `${root}src/index.ts` },
+    tsconfig: `${root}tsconfig.browser.json`,
+    absWorkingDir: root,
+    bundle: true,
+    splitting: true,
+    minify: true,
+    format: 'esm',
+    write: false,
+    outdir: 'dist',
+    entryNames: 'page',
+    metafile: true,
+    legalComments: 'none',
+  });
+  const { outputs } = metafile;
+  const awaited = new Set(['dist/page.js']);
+  for (const entry of awaits) {
+    const found = Object.keys(outputs).find((path) => outputs[path].entryPoint === entry);
     if (found === undefined) throw new Error(`${entry} is not loaded on demand. Update PAGES in scripts/size.js.`);
-    chunks.add(found[0]);
+    awaited.add(found);
   }
-  for (const chunk of chunks)
-    for (const { path, kind } of metafile.outputs[chunk].imports) if (kind === 'import-statement') chunks.add(path);
-  return chunks;
+  for (const chunk of awaited)
+    for (const { path, kind } of outputs[chunk].imports) if (kind === 'import-statement') awaited.add(path);
+  return outputFiles.map(({ path, text }) => {
+    const [name, output] = [basename(path), `dist/${basename(path)}`];
+    return { name, text, inputs: outputs[output].inputs, isAwaited: awaited.has(output) };
+  });
 }
 
-const sizeOf = (chunks) => [...chunks].reduce((sum, chunk) => sum + gzipped.get(chunk), 0);
+/** Minified bytes by package, or by folder of `src`, largest first. */
+function partsOf(chunks) {
+  const parts = new Map();
+  for (const [file, { bytesInOutput }] of chunks.flatMap(({ inputs }) => Object.entries(inputs))) {
+    const [, name = 'src'] = /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file) ?? /^(src\/[^/]+)\//.exec(file) ?? [];
+    parts.set(name, (parts.get(name) ?? 0) + bytesInOutput);
+  }
+  return [...parts].sort(([, a], [, b]) => b - a);
+}
+
+const gzipped = (chunks) => chunks.reduce((sum, { text }) => sum + gzipSync(text).length, 0);
 const print = (bytes, label) => console.log(`${`${(bytes / 1024).toFixed(1)} KB`.padStart(10)}  ${label}`);
 
-const packages = new Map();
-for (const { inputs } of Object.values(metafile.outputs))
-  for (const [file, { bytesInOutput }] of Object.entries(inputs)) {
-    const [, name = 'hearsay'] = /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file) ?? [];
-    packages.set(name, (packages.get(name) ?? 0) + bytesInOutput);
-  }
-for (const [name, bytes] of [...packages].sort(([, a], [, b]) => b - a)) print(bytes, `${name}, minified`);
-for (const [page, entryPoints] of Object.entries(PAGES)) {
-  const bytes = sizeOf(chunksOf(['src/index.ts', ...entryPoints]));
-  print(bytes, `${page}, with gzip, at most ${MAX_BYTES / 1024}`);
-  if (bytes > MAX_BYTES) process.exitCode = 1;
+for (const [name, page] of Object.entries(PAGES)) {
+  const all = await chunksOf(page);
+  const awaited = all.filter(({ isAwaited }) => isAwaited);
+  print(gzipped(awaited), `${name}: ${awaited.length} chunks with gzip, at most ${page.maxKb} KB`);
+  print(gzipped(all), `  all its ${all.length} chunks, with gzip`);
+  for (const [part, bytes] of partsOf(awaited)) if (bytes >= 10 * 1024) print(bytes, `  ${part}, minified`);
+  if (gzipped(awaited) > page.maxKb * 1024) process.exitCode = 1;
 }
-print(sizeOf(gzipped.keys()), 'all chunks, with gzip');

@@ -40,7 +40,7 @@ test('the command runs in a checkout after each build', () => {
   }
 });
 
-test('for a browser, hearsay and all that it needs have at most 240 KB', () => {
+test('the smallest pages with withGossip and with a group stay within their size limits', () => {
   // Ends with an error when it is more.
   expect(execFileSync(process.execPath, ['scripts/size.js'], { cwd: ROOT, encoding: 'utf8' })).toContain('with gzip');
 });

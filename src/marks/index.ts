@@ -1,0 +1,3 @@
+/** The functions of marks that the package exports. */
+export { defineAgent } from './define-agent.ts';
+export { defineMarks } from './define-marks.ts';

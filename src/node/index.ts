@@ -1,0 +1,12 @@
+/** The values that the package exports for every node, whichever apps it runs. */
+export { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../agent.ts';
+export { HearsayError } from '../errors.ts';
+export { isPeerId, peerId } from '../ids.ts';
+export { DEFAULT_LIMITS } from '../limits.ts';
+export { createNode } from './create-node.ts';
+export { bridge } from '../topics/bridge.ts';
+export { verifyAgent } from '../agent-signature.ts';
+export { createIdentity, identityFromSeed, openIdentity } from '../transport/identity.ts';
+export { MemoryNetwork } from '../transport/memory.ts';
+export { rtcTransport } from '../transport/rtc/rtc-transport.ts';
+export { wsTransport } from '../transport/ws/ws-transport.ts';
