@@ -1,9 +1,10 @@
 // Builds the package into dist.
 import { execSync } from 'node:child_process';
-import { chmodSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, chmodSync, readFileSync, rmSync } from 'node:fs';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { bundle } from './bundle.js';
+import { importsOfNode } from './on-demand.js';
 
 const root = new URL('..', import.meta.url);
 // No file of an earlier build must be published.
@@ -13,6 +14,9 @@ try {
   for (const config of ['tsconfig.browser.json', 'tsconfig.build.json'])
     execSync(`tsc -p ${config}`, { cwd: fileURLToPath(root), stdio: 'inherit' });
   await bundle();
+  // After the bundle for Node, whose command loads some parts without a node.
+  for (const [source, line] of await importsOfNode('.js'))
+    appendFileSync(new URL(source.replace(/^src(.*)\.ts$/, 'dist$1.js'), root), line);
   // npm links `hearsay` to this file when it installs, and only then makes it executable.
   const { bin } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));
   for (const file of Object.values(bin)) chmodSync(new URL(file, root), 0o755);

@@ -1,10 +1,12 @@
 // Prints how much code the smallest pages request until their first message has left, and what it is made of:
 // npm run size.
-import { basename } from 'node:path';
+import { readFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { importsOfNode } from './on-demand.js';
 
 /**
  * Each page takes an invite link from its fragment, and sends one message. `awaits` lists the dynamic imports on that
@@ -37,6 +39,16 @@ const PAGES = {
 };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const appended = new Map([...(await importsOfNode('.ts'))].map(([file, line]) => [join(root, file), line]));
+/** Gives the sources the imports that scripts/build.js gives the package. */
+const asBuilt = {
+  name: 'as-built',
+  setup({ onLoad }) {
+    onLoad({ filter: /\.ts$/ }, async ({ path }) =>
+      appended.has(path) ? { contents: (await readFile(path, 'utf8')) + appended.get(path), loader: 'ts' } : undefined,
+    );
+  },
+};
 
 /** Bundles a page as an app would. @returns all its chunks, each with whether the first message waits for it */
 async function chunksOf({ source, awaits }) {
@@ -52,6 +64,7 @@ async function chunksOf({ source, awaits }) {
     write: false,
     outdir: 'dist',
     entryNames: 'page',
+    plugins: [asBuilt],
     metafile: true,
     legalComments: 'none',
   });

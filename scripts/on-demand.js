@@ -1,0 +1,34 @@
+// Tells bundlers that the node is loaded before any of its on-demand parts. esbuild does not work that out. It makes a
+// chunk for each combination of parts that share a file, so a page would request 40 small chunks, and 10 KB more with
+// gzip. Once every part imports the node, the node's files belong to the same combination and form one chunk.
+// The sources cannot hold these imports, because the folders below `src/node` must not depend on it.
+import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const NODE = 'src/node/node.ts';
+
+/**
+ * @param {'.ts' | '.js'} extension of the files that get the lines
+ * @returns for each source file that a page loads on demand, a line to append. The line imports no name from a module
+ *   without side effects, so the program does the same with it.
+ */
+export async function importsOfNode(extension) {
+  const { metafile } = await build({
+    entryPoints: ['src/index.ts'],
+    tsconfig: `${root}tsconfig.browser.json`,
+    absWorkingDir: root,
+    bundle: true,
+    packages: 'external',
+    format: 'esm',
+    write: false,
+    metafile: true,
+  });
+  const parts = Object.values(metafile.inputs)
+    .flatMap(({ imports }) => imports)
+    .filter(({ kind, external, path }) => kind === 'dynamic-import' && !external && path !== NODE);
+  const lineOf = (path) =>
+    `import {} from './${posix.relative(posix.dirname(path), NODE.replace('.ts', extension))}';\n`;
+  return new Map(parts.map(({ path }) => [path, lineOf(path)]));
+}
