@@ -42,6 +42,10 @@ export class AgentNumbers {
     return number;
   };
 
+  get names(): readonly string[] {
+    return [...this.#numbers.keys()];
+  }
+
   find(agent: string): number | undefined {
     return this.#numbers.get(agent);
   }

@@ -152,6 +152,10 @@ export class LevelStore implements Store {
     return damaged;
   }
 
+  get agents(): readonly string[] {
+    return this.#numbers.names;
+  }
+
   get seenCount(): number {
     return this.#seen.size;
   }

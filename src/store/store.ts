@@ -75,6 +75,8 @@ export interface Store {
    * data of a page. Then append the whole state of every agent.
    */
   emptied: () => void;
+  /** The names of all agents and topics that ever ran here. */
+  readonly agents: readonly string[];
   /** @returns `undefined` if no agent of this name ever ran here */
   readAgent(agent: string): Promise<SavedAgent | undefined>;
   /** Reads single values that an agent has saved. @returns `undefined` for those that are not there */
