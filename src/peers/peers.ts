@@ -263,7 +263,7 @@ export class Peers {
     // A carrier whom we know may have opened a door by now.
     this.#addresses.announce([...this.#whereabouts.direct, ...this.#people.doors]);
     this.#whereabouts.settle();
-    for (const address of bootstrap) this.#need(address, 'bootstrap');
+    for (const address of bootstrap) this.need(address, 'bootstrap');
   }
 
   /**
@@ -313,7 +313,7 @@ export class Peers {
    */
   async greet(address: string): Promise<{ readonly peer: PeerId; release(): void }> {
     const peer = await this.#links.connect(address);
-    return { peer, release: this.#need(peer, Symbol('greeting')) };
+    return { peer, release: this.need(peer, Symbol('greeting')) };
   }
 
   /**
@@ -340,7 +340,7 @@ export class Peers {
   /** Keeps links to the nodes at these addresses, which our user named, until the result is called. */
   contact(addresses: readonly string[]): () => void {
     this.#guard.named(addresses);
-    const releases = addresses.map((address) => this.#need(address, Symbol('contact')));
+    const releases = addresses.map((address) => this.need(address, Symbol('contact')));
     return () => releases.forEach((release) => release());
   }
 
@@ -364,7 +364,7 @@ export class Peers {
   }
 
   /** Keeps a link to a peer, or to the node at an address. @returns ends that */
-  #need(target: string, why: Reason): () => void {
+  need(target: string, why: Reason): () => void {
     const peer = isPeerId(target) ? target : parseAddress(target).peer;
     this.#steps.tell({ type: 'Needed', target, peer, why });
     return () => this.#steps.tell({ type: 'Released', target, why });
@@ -499,7 +499,7 @@ export class Peers {
       names: this.#names,
       links: this.#links,
       want: (peer, isWanted) => {
-        if (isWanted) this.#need(peer, 'request');
+        if (isWanted) this.need(peer, 'request');
         else this.#steps.tell({ type: 'Released', target: peer, why: 'request' });
       },
       misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
