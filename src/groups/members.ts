@@ -194,7 +194,8 @@ export class Members {
 
   /** These statements, after all that they need to count for somebody who knows nothing. */
   withOrigins(said: readonly Said[]): readonly Said[] {
-    const { counted } = this.#census;
+    const { counted, places } = this.#census;
+    const overruled = this.statements.filter(({ id, statement }) => statement.type === 'remove' && !counted.has(id));
     const agreements = new Map(this.#counted<Agreement>('agree').map((one) => [one.statement.place, one]));
     const found = new Set<Said>();
     const take = (one: Said | undefined): void => {
@@ -203,6 +204,10 @@ export class Members {
       found.add(one);
       // It speaks for its person.
       take(agreements.get(one.id));
+      // The reader may know a removal of its author, and not the removal which overrules that one.
+      for (const { statement } of overruled as readonly Said<Removal>[])
+        if (statement.ends.includes(one.statement.place))
+          for (const end of places.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
     };
     said.forEach(take);
     return [...found];
