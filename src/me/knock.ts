@@ -31,6 +31,9 @@ export interface Welcome extends Credentials {
   readonly name: string;
 }
 
+/** How long the other device may be unreachable during the question, in ms (our choice: a phone's app wakes up). */
+const ABSENT_MS = 5 * 60_000;
+
 /** @returns the welcome, and the device that made the link */
 export async function knock(
   port: KnockPort,
@@ -44,19 +47,25 @@ export async function knock(
   await connect(addresses, inviter);
   const path = linkPath(readHex(token, 0, token.length), our, deviceName);
   return new Promise((resolve, reject) => {
+    let cancelAbsence: (() => void) | undefined;
     const over = (): void => {
       cancel();
+      cancelAbsence?.();
       watch.end();
     };
     const fail = (code: ErrorCode, message: string): void => {
       over();
       reject(failed(code, message));
     };
+    const gone = (): void =>
+      fail('HEARSAY_UNREACHABLE', 'The other device closed the app. Open it again, and make a new link.');
     const cancel = clock.after(LINK_MS, () =>
       fail('HEARSAY_TIMEOUT', 'Nobody answered on the other device. Make a new link there.'),
     );
     const watch = peers.watch(inviter, place, path, {
       acked: (refused) => {
+        cancelAbsence?.();
+        cancelAbsence = undefined;
         if (refused !== undefined)
           fail(
             'HEARSAY_BAD_INVITE',
@@ -76,8 +85,8 @@ export async function knock(
       },
       rumors: () => undefined,
       // It subscribes again with the next link.
-      lost: () => undefined,
-      kicked: () => fail('HEARSAY_UNREACHABLE', 'The other device closed the app. Open it again, and make a new link.'),
+      lost: () => void (cancelAbsence ??= clock.after(ABSENT_MS, gone)),
+      kicked: gone,
     });
   });
 }
