@@ -24,6 +24,8 @@ type Values = Readonly<Record<string, unknown>>;
 /** The part that all devices of the user share. */
 export interface PersonalState {
   readonly read: Marks;
+  /** See `Personal.#baseline`. `null` until this device knows it. */
+  readonly baseline: Marks | null;
   /** Receipts: by person, the last number that the person has of each of our devices. */
   readonly got: Values;
   readonly mutes: Readonly<Record<PeerId, Mute>>;
@@ -38,6 +40,7 @@ export interface PersonalPort<T> {
 
 /** Keys among the app's values. Data format 5 and earlier have one position in the history under `read`. */
 const [MARKS, POSITION, GOT, MUTED, MUTES] = ['marks', 'read', 'got', 'muted', 'mutes'] as const;
+const BASELINE = 'baseline';
 /** Hex digits of an author's id in the marks, which every device of the user stores for every group. */
 const AUTHOR_DIGITS = 16;
 
@@ -45,6 +48,11 @@ export class Personal<T> {
   readonly #port: PersonalPort<T>;
   #shell!: GroupShell;
   #marks: Marks | undefined;
+  /**
+   * The history from before the user joined, which is not unread. Devices merge it by the lowest number, so one that
+   * joins late does not mark what is unread on the others. `null` on a device that waits for that of a sibling.
+   */
+  #baseline: Marks | null = {};
   #mutes: PersonalState['mutes'] = {};
   muted: ReadonlySet<PeerId> = new Set();
   #hasUnsavedReceipts = false;
@@ -59,29 +67,48 @@ export class Personal<T> {
   restore(shell: GroupShell): void {
     this.#shell = shell;
     this.#marks = this.#saved(MARKS) as Marks | undefined;
+    const baseline = this.#saved(BASELINE) as Marks | null | undefined;
+    this.#baseline = baseline === undefined ? {} : baseline;
     this.#readMutes();
     this.#port.history.restoreReceipts(this.#saved(GOT));
   }
 
-  /** Sets the first marks, if there are none. @param entries all that is stored, each author's by number */
-  begin(entries: readonly Entry[]): void {
+  /**
+   * Sets the first marks, if there are none.
+   * @param entries all that is stored, each author's by number
+   * @param isMember `false` for a device that has yet to get the membership log
+   */
+  begin(entries: readonly Entry[], isMember: boolean = true): void {
     if (this.#marks !== undefined) return;
     const [rank = Infinity, id] = (this.#saved(POSITION) ?? []) as readonly [number?, string?];
     const isRead = ({ author, number, order }: Entry): boolean => order < rank || idOf(author, number) === id;
-    const read = rank === Infinity ? entries : entries.filter(isRead);
-    const marks = Object.fromEntries(read.map(({ author, number }) => [keyOf(author), number]));
-    this.#marks = marks;
+    const marks = Object.fromEntries(entries.filter(isRead).map(({ author, number }) => [keyOf(author), number]));
+    if (rank !== Infinity) this.#marks = marks;
+    else [this.#marks, this.#baseline] = [{}, entries.length > 0 || isMember ? marks : null];
     // If this fails, the next start computes them again.
-    this.#port.command((core) => core.save({ [MARKS]: this.#marks })).catch(() => undefined);
+    this.#save().catch(() => undefined);
   }
 
   get unread(): readonly Message<T>[] {
-    return this.#port.history.othersWhere(({ author, number }) => number > (this.#marks?.[keyOf(author)] ?? 0));
+    const isAfter = (marks: Marks | null | undefined, { author, number }: Pick<Entry, 'author' | 'number'>): boolean =>
+      number > (marks?.[keyOf(author)] ?? 0);
+    return this.#port.history.othersWhere((entry) => isAfter(this.#marks, entry) && isAfter(this.#baseline, entry));
   }
 
   async markRead(): Promise<void> {
-    const all = Object.fromEntries([...this.#port.history.lastNumbers].map(([author, last]) => [keyOf(author), last]));
-    if (await this.#raiseMarks(all)) this.#changes.next();
+    if (await this.#raiseMarks(this.#lastNumbers)) this.#changes.next();
+  }
+
+  /** The user has just joined, so the history up to here is not unread. */
+  async setBaseline(): Promise<void> {
+    this.#baseline = this.#lastNumbers;
+    this.#port.changed([]);
+    await this.#save();
+    this.#changes.next();
+  }
+
+  get #lastNumbers(): Marks {
+    return Object.fromEntries([...this.#port.history.lastNumbers].map(([author, last]) => [keyOf(author), last]));
   }
 
   async mute(person: PeerId, isMuted: boolean, isEverywhere: boolean): Promise<void> {
@@ -106,25 +133,37 @@ export class Personal<T> {
 
   get state(): PersonalState {
     const got = this.#port.history.receipts;
-    return { read: this.#marks ?? {}, got: Object.keys(got).length > MAX_TELLERS ? {} : got, mutes: this.#mutes };
+    const marks = { read: this.#marks ?? {}, baseline: this.#baseline };
+    return { ...marks, got: Object.keys(got).length > MAX_TELLERS ? {} : got, mutes: this.#mutes };
   }
 
   /** Takes in the {@link state} of another device of our user. */
   async merge(state: unknown): Promise<void> {
-    const { read, got, mutes } = isRecord(state) ? state : ({} as Values);
+    const { read, baseline, got, mutes } = isRecord(state) ? state : ({} as Values);
     for (const [person, numbers] of entriesOf(got))
       if (isPeerId(person) && this.#port.history.got(person, numbersOf(numbers))) {
         this.#hasUnsavedReceipts = true;
         this.#port.changed([]);
       }
-    await this.#raiseMarks(
-      Object.fromEntries(entriesOf(read).filter(([, last]) => Number.isSafeInteger(last))) as Marks,
-    );
+    await this.#raiseMarks(marksIn(read));
+    if (isRecord(baseline)) await this.#lowerBaseline(marksIn(baseline));
     const newer = (ours: PersonalState['mutes']): readonly (readonly [PeerId, ...Mute])[] =>
       entriesOf(mutes).flatMap(([person, mute]) =>
         isPeerId(person) && isMute(mute) && rankOf(mute) > rankOf(ours[person]) ? [[person, ...mute] as const] : [],
       );
     if (newer(this.#mutes).length > 0) await this.#setMutes(newer);
+  }
+
+  async #lowerBaseline(theirs: Marks): Promise<void> {
+    const ours = Object.entries(this.#baseline ?? theirs);
+    if (this.#baseline !== null && ours.every(([author, last]) => last <= (theirs[author] ?? 0))) return;
+    this.#baseline = Object.fromEntries(ours.map(([author, last]) => [author, Math.min(last, theirs[author] ?? 0)]));
+    this.#port.changed([]);
+    await this.#save();
+  }
+
+  #save(): Promise<void> {
+    return this.#port.command((core) => core.save({ [MARKS]: this.#marks, [BASELINE]: this.#baseline }));
   }
 
   /** @returns whether any mark rose */
@@ -136,7 +175,7 @@ export class Personal<T> {
     this.#marks = raised;
     this.#port.changed([]);
     try {
-      await this.#port.command((core) => core.save({ [MARKS]: this.#marks }));
+      await this.#save();
     } catch (error) {
       if (this.#marks === raised) this.#marks = before;
       this.#port.changed([]);
@@ -175,6 +214,10 @@ export class Personal<T> {
 
 function keyOf(author: PeerId): string {
   return author.slice(0, AUTHOR_DIGITS);
+}
+
+function marksIn(value: unknown): Marks {
+  return Object.fromEntries(entriesOf(value).filter(([, last]) => Number.isSafeInteger(last))) as Marks;
 }
 
 function entriesOf(value: unknown): readonly (readonly [string, unknown])[] {
