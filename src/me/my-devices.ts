@@ -21,7 +21,7 @@ import type { Welcome } from './knock.ts';
 import type { Device, StillThere } from './me.ts';
 import { MyFriends } from './my-friends.ts';
 import type { MyFriendsPort } from './my-friends.ts';
-import { MyGroups } from './my-groups.ts';
+import { mergedKey, MyGroups } from './my-groups.ts';
 import { DEVICE, leftKey, NAME, Notes } from './notes.ts';
 import { Revocation } from './revocation.ts';
 import { shownDevices } from './shown-devices.ts';
@@ -193,6 +193,14 @@ export class MyDevices implements OwnDevices {
     if (group === undefined || !this.inside.includes(this.#port.our)) return;
     const keys = this.inside.filter((one) => devices.includes(one)).map((one) => leftKey(idOfGroup(group), one));
     await this.#notes.write(Object.fromEntries(keys.map((key) => [key, true])));
+  }
+
+  /** This device gives a private group up for another one, which takes its content. It returns if that was too early. */
+  async merges(name: string): Promise<void> {
+    const { our, directory } = this.#port;
+    const group = directory.groups.get(name);
+    if (group === undefined || !this.inside.includes(our)) return;
+    await this.#notes.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
   }
 
   /** See {@link Me.remove}. */

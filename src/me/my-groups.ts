@@ -57,6 +57,9 @@ export interface Opened {
 /** How long to wait for the members of a group before merging a private one into it, in ms: as long as a newcomer. */
 const VISIT_MS = 5_000;
 
+/** Set beside {@link leftKey} if the device only gave the group up because it took it for private. */
+export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
+
 const FAILURES = {
   'lost-device': 'a device that you removed is still in this group',
   'not-linked': 'a device of yours could not be let into this group',
@@ -166,6 +169,10 @@ export class MyGroups {
     return this.#notes.get(leftKey(id, device)) === true;
   }
 
+  #hasMerged(id: string, device: PeerId): boolean {
+    return this.#notes.get(mergedKey(id, device)) === true;
+  }
+
   #haveAllLeft(id: string): boolean {
     return this.#mine.inside.every((device) => this.#hasLeft(id, device));
   }
@@ -214,14 +221,14 @@ export class MyGroups {
     await this.#forgetLeft(again);
     this.#had = new Set(here.keys());
     for (const [id, [name, group]] of here) {
-      const isLeft = others.some((device) => this.#hasLeft(id, device));
+      const isLeft = others.some((device) => this.#hasLeft(id, device) && !this.#hasMerged(id, device));
       if (isLeft !== (group.isHidden !== undefined))
         await directory.change(name, { isHidden: isLeft ? true : undefined });
     }
   }
 
-  #forgetLeft(ids: readonly string[]): Promise<void> {
-    const keys = ids.flatMap((id) => this.#mine.inside.map((device) => leftKey(id, device)));
+  #forgetLeft(ids: readonly string[], devices: readonly PeerId[] = this.#mine.inside): Promise<void> {
+    const keys = ids.flatMap((id) => devices.flatMap((device) => [leftKey(id, device), mergedKey(id, device)]));
     return this.#notes.write(Object.fromEntries(keys.map((key) => [key, null])));
   }
 
@@ -323,11 +330,20 @@ export class MyGroups {
       await group.leave();
       return true;
     }
+    await this.#recallMerged(group.shell!, id);
     for (const [device, state] of this.#notes.all(stateKey(id, '')))
       if (device !== our) await group.personal.merge(state);
     const isDone = await this.#settleMembers(group, id, patience);
     if (this.#mine.inside.length > 1) await this.#notes.write({ [stateKey(id, our)]: group.personal.state });
     return isDone;
+  }
+
+  /** Our user invited somebody to a group while other devices gave it up as private. So those have to come back. */
+  async #recallMerged(shell: GroupShell, id: string): Promise<void> {
+    const merged = this.#mine.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
+    if (merged.length === 0 || this.#isPrivate(shell)) return;
+    const isBroughtAlong = [...this.#notes.all<NotedGroup>(GROUP).values()].some(({ replaces }) => replaces === id);
+    if (!isBroughtAlong || !this.#isOnlyOurs(shell)) await this.#forgetLeft([id], merged);
   }
 
   /** Makes our devices in a group the same as here. One device is enough for that, so they take turns. */
