@@ -119,7 +119,7 @@ export class Overlays implements LocalSource {
     if (this.#closed) return () => undefined;
     this.#leave(topic);
     const port = this.#topicPort(name, topic, random.fork(`${topic} ${random.below(2 ** 32)}`), changed);
-    const overlay = new TopicOverlay(port, this.#port.overlay);
+    const overlay = new TopicOverlay({ ...port, isPrivate: !isOpen }, this.#port.overlay);
     this.#running.set(topic, { name, overlay, isOpen });
     overlay.start(addresses.own.length === 0 ? 'leaf' : wish, addresses.record);
     for (const [peer, names] of this.#declined) if (names.has(this.#port.names.by(peer, topic))) overlay.hostUp(peer);

@@ -12,6 +12,7 @@ import { pickJoins, pickProbe, probeDelayMs, RARELY, wantsStranger } from '../..
 import type { ContactBook } from '../../overlay/contacts/contact-book.ts';
 import { sample } from '../../overlay/dice.ts';
 import { HyParView } from '../../overlay/hyparview.ts';
+import { PARTING_NONCE } from '../../overlay/messages.ts';
 import type {
   Contact,
   DownReason,
@@ -33,6 +34,8 @@ export interface TopicPort {
   readonly random: Random;
   /** Members outside the views. */
   readonly book: ContactBook;
+  /** Whether only those who were given the topic's name know it, as in a group. */
+  readonly isPrivate?: boolean;
   /** Ms. Never goes back. */
   now(): number;
   /** @returns `false` without a link */
@@ -74,6 +77,8 @@ export class TopicOverlay {
   /** Members that we lost, and have not heard since: the latest. */
   readonly #lost = new Set<PeerId>();
   readonly #inputs: OverlayInput[] = [];
+  /** Neighbours that the current step has brought for the first time. */
+  readonly #newcomers: PeerId[] = [];
   #stepping = false;
 
   constructor(port: TopicPort, choice?: OverlayChoice) {
@@ -164,6 +169,7 @@ export class TopicOverlay {
     try {
       for (let head = this.#inputs.shift(); head !== undefined; head = this.#inputs.shift()) {
         for (const effect of this.#core.step(head, this.#port.now())) this.#perform(effect);
+        for (const peer of this.#newcomers.splice(0)) this.#nameAbsent(peer);
       }
     } finally {
       this.#stepping = false;
@@ -226,8 +232,10 @@ export class TopicOverlay {
       case 'NeighborUp':
         this.#used.add(event.peer);
         this.#outside.delete(event.peer);
-        if (this.#port.book.worked({ peer: event.peer, record: undefined }, this.#port.random))
+        if (this.#port.book.worked({ peer: event.peer, record: undefined }, this.#port.random)) {
           this.#port.bookChanged();
+          if (this.#port.isPrivate === true) this.#newcomers.push(event.peer);
+        }
         return this.#port.changed({ type: 'up', peer: event.peer });
       case 'NeighborDown':
         if (event.reason === 'lost') this.#lose(event.peer);
@@ -241,6 +249,15 @@ export class TopicOverlay {
       default:
         return assertNever(event);
     }
+  }
+
+  /** The views hold no offline member. A newcomer who knew only this node would never find them once it is gone. */
+  #nameAbsent(newcomer: PeerId): void {
+    const { self, random } = this.#port;
+    const absent = this.#known().filter(({ peer, record }) => record !== undefined && !this.#core.isNeighbor(peer));
+    if (absent.length === 0) return;
+    const contacts = sample(absent, MAX_CONTACTS, random);
+    this.#port.send(newcomer, { type: 'ShuffleReply', origin: self, nonce: PARTING_NONCE, contacts });
   }
 
   #learn(contacts: readonly Contact[]): void {
