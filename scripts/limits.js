@@ -70,7 +70,7 @@ const ELSEWHERE = {
       'wrapper/object/replica.ts SNAPSHOT_EVERY',
       'wrapper/object/replica.ts SNAPSHOT_LAG',
     ],
-    ['Hops of a message', 'wrapper/config.ts MAX_HOPS'],
+    ['Hops of a message', 'limits.ts MAX_HOPS'],
     ['Messages of one app that its node can still pass on', 'host/rumors/agent-rumors.ts MAX_RUMORS'],
     ['Old ones among them, for friends who are away', 'exchange/log.ts KEPT_SHARE', 'exchange/peers.ts OWED_SECONDS'],
     [

@@ -1,5 +1,6 @@
 // Prints how much code the smallest pages request until their first message has left, and what it is made of:
-// npm run size.
+//   npm run size [-- --json]
+// With --json it prints the chunks, and test/browser/size.test.ts checks that Chromium requests exactly those.
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import process from 'node:process';
@@ -24,7 +25,7 @@ const PAGES = {
       await node.pals.redeem(location.hash.slice(1));
       await app.poke('say', 'hello');`,
     awaits: ['src/node/node.ts', 'src/host/rumors/agent-rumors.ts'],
-    maxKb: 240,
+    maxKb: 180,
   },
   'a page with a group': {
     source: `
@@ -33,8 +34,8 @@ const PAGES = {
       const group = await node.accept(location.hash.slice(1));
       group.messages$.subscribe(console.log);
       await group.send('hello');`,
-    awaits: ['src/node/node.ts', 'src/groups/group-code.ts'],
-    maxKb: 240,
+    awaits: ['src/node/node.ts', 'src/groups/group-code.ts', 'src/peers/overlays/topic-overlay.ts'],
+    maxKb: 210,
   },
 };
 
@@ -96,11 +97,15 @@ function partsOf(chunks) {
 const gzipped = (chunks) => chunks.reduce((sum, { text }) => sum + gzipSync(text).length, 0);
 const print = (bytes, label) => console.log(`${`${(bytes / 1024).toFixed(1)} KB`.padStart(10)}  ${label}`);
 
-for (const [name, page] of Object.entries(PAGES)) {
-  const all = await chunksOf(page);
+function report(name, all, maxKb) {
   const awaited = all.filter(({ isAwaited }) => isAwaited);
-  print(gzipped(awaited), `${name}: ${awaited.length} chunks with gzip, at most ${page.maxKb} KB`);
+  print(gzipped(awaited), `${name}: ${awaited.length} chunks with gzip, at most ${maxKb} KB`);
   print(gzipped(all), `  all its ${all.length} chunks, with gzip`);
   for (const [part, bytes] of partsOf(awaited)) if (bytes >= 10 * 1024) print(bytes, `  ${part}, minified`);
-  if (gzipped(awaited) > page.maxKb * 1024) process.exitCode = 1;
+  if (gzipped(awaited) > maxKb * 1024) process.exitCode = 1;
 }
+
+const bundles = {};
+for (const [name, page] of Object.entries(PAGES)) bundles[name] = await chunksOf(page);
+if (process.argv.includes('--json')) console.log(JSON.stringify(bundles));
+else for (const [name, { maxKb }] of Object.entries(PAGES)) report(name, bundles[name], maxKb);

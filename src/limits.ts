@@ -169,6 +169,9 @@ export type NodeLimits = Limits & Readonly<typeof FIXED_LIMITS>;
 /** The defaults of {@link NodeLimits}. */
 export const DEFAULT_NODE_LIMITS: NodeLimits = Object.freeze({ ...DEFAULT_LIMITS, ...FIXED_LIMITS });
 
+/** The most hops any app can have (our choice: ten reach 10,000 strangers in the simulator). */
+export const MAX_HOPS = 15;
+
 /** No payload is ever larger than this. */
 export const HARD_MAX_PAYLOAD_BYTES: number = MIB;
 

@@ -1,9 +1,13 @@
-/** The secret with which a node waits at a carrier's door, and the call that others know it by there. */
+/** What a carrier and its callee agree on: the secret with which the callee waits, its call, tags and greetings. */
 import { primitives } from '../crypto/index.ts';
 import type { PeerId } from '../ids.ts';
 import type { Identity } from '../transport/identity.ts';
 
 export const SECRET_BYTES = 16;
+/** Length of the tag by which the callee tells callers apart. It does not show where they are. */
+export const TAG_BYTES = 8;
+/** How often callees who wait hear from us. Home routers forget a silent connection after 30 s or more. */
+export const GREETING_MS = 20_000;
 const CALL_DIGITS = 32;
 
 const encoder = new TextEncoder();

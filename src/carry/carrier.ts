@@ -10,7 +10,7 @@ import { Tally } from '../tally.ts';
 import { hostPrefix } from '../transport/address/address.ts';
 import { callIn } from '../transport/address/door.ts';
 import type { Visitor } from '../transport/transport.ts';
-import { callOf } from './call.ts';
+import { callOf, GREETING_MS, TAG_BYTES } from './call.ts';
 import { CarriedCall } from './carried-call.ts';
 import { callToEnd } from './call-to-end.ts';
 import { WaitingLine } from './waiting-line.ts';
@@ -18,10 +18,6 @@ import { WaitingLine } from './waiting-line.ts';
 /** For whom we carry links: for our user's pals, for anybody who asks, or for nobody. */
 export type Carry = 'pals' | 'anybody' | false;
 
-/** Length of the tag by which the callee tells callers apart. It does not show where they are. */
-export const TAG_BYTES = 8;
-/** How often callees who wait hear from us. Home routers forget a silent connection after 30 s or more. */
-export const GREETING_MS = 20_000;
 /** A door where nobody waits ends after this many greetings: a minute. */
 const IDLE_ROUNDS = 3;
 /** The same for an idle call: three minutes. Peers ping each other after 15 s, and in hidden tabs every two minutes. */

@@ -6,8 +6,7 @@ import { HearsayError } from '../errors.ts';
 import { readHex } from '../ids.ts';
 import { doorAt, waitAt } from '../transport/address/door.ts';
 import type { Connection, Listening, Transport } from '../transport/transport.ts';
-import { callOf } from './call.ts';
-import { GREETING_MS, TAG_BYTES } from './carrier.ts';
+import { callOf, GREETING_MS, TAG_BYTES } from './call.ts';
 import { HandedConnection } from './handed-connection.ts';
 import { READY } from './waiting-line.ts';
 

@@ -3,7 +3,7 @@
  * Pure.
  */
 import { assert } from '../errors.ts';
-import { ID_AT, keyOf } from './wire.ts';
+import { ACK_AT, ACK_DELAY_MS, ID_AT, keyOf } from './wire.ts';
 
 /**
  * Places sent and not acknowledged (our choice: several turns of a busy node). Past it the peer reads too slowly, and
@@ -17,9 +17,6 @@ const WINDOW = 2_048;
 export const MAX_PLACES: number = 2 * WINDOW;
 /** Memory for the places of a quiet subscription. Doubles as needed. */
 const FIRST_PLACES = 64;
-/** This many places are acknowledged at once. Fewer wait for another frame to the peer, or for a second. */
-export const ACK_AT = 256;
-export const ACK_DELAY_MS = 1_000;
 /** A pal's cursor is saved when it has moved this far. After a crash, up to this many rumors are offered again. */
 const SAVE_CURSOR_AT = 64;
 

@@ -25,6 +25,9 @@ export const LOST = 3;
 export const WANT = 4;
 /** The count of places that the subscriber is done with: their rumors are on its disk. */
 export const ACK = 5;
+/** This many places are acknowledged at once. Fewer wait for another frame to the peer, or for a second. */
+export const ACK_AT = 256;
+export const ACK_DELAY_MS = 1_000;
 
 export const HOPS_AT = 1;
 export const SOURCE_AT = 2;

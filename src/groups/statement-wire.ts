@@ -4,6 +4,7 @@ import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
 import { isPersonName } from '../marks/names.ts';
+import { orElse } from '../or-else.ts';
 import { LETTER_KEY_BYTES } from './letters.ts';
 import { authorOf, bodyOf, shortHash } from './seal.ts';
 import { CREATION, MAX_REPLACED, MAX_SAID } from './statements.ts';
@@ -34,7 +35,7 @@ const known = z.discriminatedUnion('type', [
     isOwn: z.boolean(),
     name,
     isKey: z.optional(z.boolean()),
-    knew: z.catch(z.optional(count), undefined),
+    knew: orElse(z.optional(count), undefined),
   }),
   z.object({
     type: z.literal('remove'),
@@ -53,7 +54,7 @@ const known = z.discriminatedUnion('type', [
     count,
     hash,
     replaces: z.array(hash).check(z.maxLength(MAX_REPLACED)),
-    out: z.catch(z.optional(z.custom<Uint8Array>(isBytes)), undefined),
+    out: orElse(z.optional(z.custom<Uint8Array>(isBytes)), undefined),
   }),
 ]) satisfies z.ZodMiniType<Statement, unknown>;
 const KNOWN: ReadonlySet<unknown> = new Set(known.def.options.flatMap(({ shape }) => shape.type.def.values));

@@ -11,6 +11,7 @@ import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
 import { isPersonName } from '../marks/names.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
+import { orElse } from '../or-else.ts';
 import { bodyOf as messageBody, saidIn } from './log.ts';
 import type { Entry, Said } from './log.ts';
 import type { SignedStatement, Statement } from './roll.ts';
@@ -48,7 +49,7 @@ const statement = z.discriminatedUnion('type', [
 ]) satisfies z.ZodMiniType<Statement, unknown>;
 /** A statement of a type that we do not know. */
 const unknown = z.pipe(
-  z.object({ type: z.string(), at: z.catch(natural, 0) }),
+  z.object({ type: z.string(), at: orElse(natural, 0) }),
   z.transform(({ at: time }): Statement => ({ type: 'unknown', at: time })),
 );
 

@@ -13,6 +13,8 @@ import type { Turns } from './turns.ts';
 
 /** The overlays of topics. */
 export interface JoinsOverlays {
+  /** Loads the code that {@link join} needs. */
+  load?(): Promise<void>;
   /** @returns leaves it */
   join(name: string, role: 'member', changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
   /** That neighbour is to give its place to another one. */
@@ -48,6 +50,7 @@ export class OpenTopics {
     const host = this.#port;
     const { our, clock, store, limits, networkId } = host;
     const soon = (): void => this.#turns.soon(topic);
+    await this.#overlays.load?.();
     const values = await Values.read(name, { store, clock, limits, soon });
     if (!isWanted()) throw notRunning(name);
     const events = begin(values);

@@ -15,6 +15,7 @@ import { isBytes } from '../is-bytes.ts';
 import type { PeerId } from '../ids.ts';
 import { isPersonName } from '../marks/names.ts';
 import { decodePayload, encodePayload } from '../marks/payload.ts';
+import { orElse } from '../or-else.ts';
 import { isAddress, isDialable, parseAddress } from '../transport/address/address.ts';
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
@@ -58,7 +59,7 @@ const body = z.object({
   inviter: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === 32)),
   token: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === TOKEN_BYTES)),
   // It stands in error messages. Without it, the link is as good.
-  name: z.catch(z.optional(z.string().check(z.refine(isPersonName))), undefined),
+  name: orElse(z.optional(z.string().check(z.refine(isPersonName))), undefined),
   for: z.optional(z.string()),
 });
 

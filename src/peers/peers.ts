@@ -1,9 +1,9 @@
 /** Everything between this node and the others: links, messages, addresses and overlays. Shell. */
+import { isCodeLocal } from '#platform';
 import { wsTransport } from '#ws';
 import { CARRIER, WISH_WIRE } from '../carry/carrier-agent.ts';
 import type { CarrierPort, DoorWish } from '../carry/carrier-agent.ts';
-import { Carrier } from '../carry/carrier.ts';
-import type { Carry } from '../carry/carrier.ts';
+import type { Carrier, Carry } from '../carry/carrier.ts';
 import { withDoors } from '../carry/with-doors.ts';
 import type { Clock } from '../clock.ts';
 import { DIRECT, WORD_WIRE } from '../direct/direct-agent.ts';
@@ -15,6 +15,7 @@ import type { LocalSource } from '../host/host-port.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
+import { lazily } from '../lazily.ts';
 import type { NodeLimits } from '../limits.ts';
 import type { OverlayChoice } from '../overlay/config.ts';
 import type { PalsEvent } from '../pals/core/types.ts';
@@ -48,6 +49,8 @@ import { UNKNOWN_TYPE } from './wire/messages.ts';
 import { Parcels } from './wire/parcels.ts';
 import { Router } from './wire/router.ts';
 import { TopicNames } from './wire/topic-names.ts';
+
+const loadCarrier = /* @__PURE__ */ lazily(() => import('../carry/carrier.ts'));
 
 /** Peers at addresses that others told us, at most (our choice: those of a hundred groups). */
 const MAX_TOLD = 1_000;
@@ -96,7 +99,8 @@ export class Peers {
   readonly #addresses: Addresses;
   readonly #links: AnyLinks;
   readonly #names: TopicNames;
-  readonly #carrier: Carrier;
+  /** The relay service. A page loads it only if it listens. */
+  #carrier: Carrier | undefined;
   readonly #meetings: Meetings;
   /** Undefined if our user chose transports that cannot do that, perhaps to hide where we are. */
   readonly #meet: Transport['meet'];
@@ -129,7 +133,6 @@ export class Peers {
       allows: (address) => this.#guard.allows(address),
       renewed: (record) => this.#recordRenewed(record),
     });
-    this.#carrier = new Carrier(config.carry, clock, limits);
     this.#whereabouts = new Whereabouts(config, () => {
       this.#announce();
       this.#steps.tell({ type: 'Moved' });
@@ -208,7 +211,9 @@ export class Peers {
   get carrierPort(): CarrierPort {
     return {
       promise: (peer, call) =>
-        this.#whereabouts.listening.length === 0 ? 'forbidden' : this.#carrier.promise(peer, call, this.isPal(peer)),
+        this.#carrier === undefined || this.#whereabouts.listening.length === 0
+          ? 'forbidden'
+          : this.#carrier.promise(peer, call, this.isPal(peer)),
       answered: (peer, refused) => this.#steps.answered(peer, refused),
     };
   }
@@ -244,9 +249,18 @@ export class Peers {
     return this.#links;
   }
 
-  /** Reads the address book. Call this before anything else. */
+  /** Reads the address book, and loads the code that this node needs from the start. Call this before anything else. */
   async open(): Promise<void> {
-    await this.#addresses.load((error) => this.#options.events.emit({ type: 'damaged', error }));
+    const { config, events } = this.#options;
+    await this.#addresses.load((error) => events.emit({ type: 'damaged', error }));
+    if (isCodeLocal) await this.overlays.load();
+    // Before we listen, because pals may dial at once and ask for a door.
+    if (isCodeLocal || config.listen.length > 0) await this.#openCarrier();
+  }
+
+  async #openCarrier(): Promise<void> {
+    const { config, clock } = this.#options;
+    this.#carrier ??= new (await loadCarrier()).Carrier(config.carry, clock, config.limits);
   }
 
   /**
@@ -259,6 +273,8 @@ export class Peers {
       store,
     } = this.#options;
     await this.#whereabouts.listen(this.#links, store);
+    // A page can listen by default only with a transport of its app.
+    if (this.#carrier === undefined && this.#whereabouts.listening.length > 0) await this.#openCarrier();
     if (this.#meet !== undefined && carry !== false) this.#endAnswers = answerAt(this.#whereabouts.listening);
     // A carrier whom we know may have opened a door by now.
     this.#addresses.announce([...this.#whereabouts.direct, ...this.#people.doors]);
@@ -280,7 +296,7 @@ export class Peers {
   }
 
   async close(): Promise<void> {
-    this.#carrier.close();
+    this.#carrier?.close();
     await Promise.all([this.#links.close(), this.#whereabouts.close()]);
     this.#addresses.close();
   }
@@ -359,7 +375,7 @@ export class Peers {
   palChanged(change: PalsEvent): void {
     const { type, peer } = change;
     if (type === 'meet') this.#addresses.befriended();
-    if (type === 'part') this.#carrier.forget(peer);
+    if (type === 'part') this.#carrier?.forget(peer);
     this.#steps.tell({ type: 'PalChanged', change });
   }
 
@@ -388,7 +404,7 @@ export class Peers {
       addressesOf: (peer) => [...new Set([...this.#addresses.of(peer), ...(this.#told.get(peer) ?? [])])],
       vet: (peer, url) => this.#guard.vet(peer, url),
       needOf: (peer) => this.#people.needOf(peer),
-      onVisitor: (visitor) => this.#carrier.visited(visitor),
+      onVisitor: (visitor) => (this.#carrier === undefined ? visitor.refuse() : this.#carrier.visited(visitor)),
       events: this.#lifeOfLinks(),
     });
   }

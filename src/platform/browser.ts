@@ -30,6 +30,9 @@ export function expectFiles(): void {
   return undefined;
 }
 
+/** A page downloads its on-demand code. */
+export const isCodeLocal = false;
+
 /** Leaves the network to the requests that a page needs first (our choice). */
 const PREFETCH_AFTER_MS = 2_000;
 let isPrefetchPlanned = false;

@@ -25,6 +25,9 @@ if (typeof crc32 !== 'function')
 /** Whether a node here is a good place for what others want to keep. */
 export const isLasting = true;
 
+/** Whether on-demand code comes from this machine, so that loading it early costs no download. */
+export const isCodeLocal = true;
+
 /** A call that waits for the next turn of the event loop. */
 export type Turn = NodeJS.Immediate;
 

@@ -6,8 +6,19 @@
  * lacks it asks one of those who offered it, and then the next. Offers are lazy towards a neighbour that has its own
  * link to the author: they wait up to a second, so that they share a frame or become unnecessary.
  */
-import { ACK_AT, ACK_DELAY_MS } from '../exchange/peer.ts';
-import { ACK, FrameReader, FrameWriter, HEAD_BYTES, ID_AT, OFFER, recordOf, RUMOR, WANT } from '../exchange/wire.ts';
+import {
+  ACK,
+  ACK_AT,
+  ACK_DELAY_MS,
+  FrameReader,
+  FrameWriter,
+  HEAD_BYTES,
+  ID_AT,
+  OFFER,
+  recordOf,
+  RUMOR,
+  WANT,
+} from '../exchange/wire.ts';
 import { HALF_ID_BYTES, readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';

@@ -28,8 +28,6 @@ export interface TopicMessage extends Content {
 
 /** As for `repeat` marks: 128 random bits do not collide. */
 const NONCE_BYTES = 16;
-/** A payload has up to 21 bytes besides the message: CBOR heads and a nonce. Rounded up. */
-const OVERHEAD_BYTES = 32;
 
 export type TopicMarks = {
   readonly bytes: (data: unknown) => Uint8Array;
@@ -38,11 +36,6 @@ export type TopicMarks = {
 
 const schemas: TopicMarks = { bytes: checkBytes, 'bytes-again': checkAgain };
 export const topicMarks: Marks<TopicMarks> = defineMarks(schemas);
-
-/** The longest message that fits into a payload, in bytes. */
-export function largestMessage(maxPayloadBytes: number): number {
-  return Math.max(0, maxPayloadBytes - OVERHEAD_BYTES);
-}
 
 /** Adds a nonce, so that the message differs from all earlier ones. */
 export function again(bytes: Uint8Array): Content {

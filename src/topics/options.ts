@@ -1,21 +1,22 @@
 /** Checks the options of `node.join`. */
 import { expect } from '../errors.ts';
+import { MAX_HOPS } from '../limits.ts';
 import type { NodeLimits } from '../limits.ts';
 import { isName, MAX_NAME_BYTES } from '../marks/names.ts';
 import { formatAddress, readAddress } from '../transport/address/address.ts';
-import { MAX_HOPS } from '../wrapper/config.ts';
-import { largestMessage } from './message.ts';
 import type { JoinOptions } from './topic.ts';
 
 /** The options with their defaults, and all addresses as URLs. */
 export type CheckedJoin = Required<JoinOptions>;
 
+/** A payload has up to 21 bytes besides the message: CBOR heads and a nonce. Rounded up. */
+const OVERHEAD_BYTES = 32;
 const KNOWN: readonly string[] = ['name', 'bootstrap', 'hops', 'maxMessageBytes', 'repeat'];
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
 export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLimits): Promise<CheckedJoin> {
   expect(typeof given === 'object' && given !== null, 'options', 'to be an object with a `name`', given);
-  const most = largestMessage(maxPayloadBytes);
+  const most = Math.max(0, maxPayloadBytes - OVERHEAD_BYTES);
   const { name, bootstrap = [], hops = MAX_HOPS, maxMessageBytes = most, repeat = false } = given;
   for (const [field, value] of Object.entries(given))
     expect(KNOWN.includes(field), field, `to be one of the known options: ${KNOWN.join(', ')}`, value);

@@ -3,6 +3,7 @@
  * /lib/gossip.
  */
 import { expect } from '../errors.ts';
+import { MAX_HOPS } from '../limits.ts';
 import { isName } from '../marks/names.ts';
 
 /**
@@ -47,8 +48,7 @@ export const DEFAULT_GOSSIP_CONFIG: GossipConfig = Object.freeze({
   pass: false,
 });
 
-/** The most hops any app can have (our choice: ten reach 10,000 strangers in the simulator). */
-export const MAX_HOPS = 15;
+export { MAX_HOPS };
 
 const WHOS: readonly unknown[] = ['anybody', 'pals', 'targets', 'mutuals'];
 

@@ -4,9 +4,8 @@
 import { fact } from '../agent.ts';
 import type { Bowl, Effect } from '../agent.ts';
 import { HearsayError } from '../errors.ts';
-import { CONFIG_PATH } from '../marks/paths.ts';
+import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../marks/paths.ts';
 import type { GossipConfig } from './config.ts';
-import { GOSSIP_CONFIG_MARK } from './effects/orders.ts';
 
 /**
  * Changes the config, when a handler returns it: `return configure({ hops: 3 })`. The change is saved and applies at

@@ -5,7 +5,14 @@ import { forget, refuse } from '../agent.ts';
 import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../agent.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId, RumorId } from '../ids.ts';
-import { RUMORS_PATH, SOURCE_PATH, TRUST_WIRE, isReserved } from '../marks/paths.ts';
+import {
+  GOSSIP_CONFIG_MARK,
+  GOSSIP_PUBLISH_MARK,
+  RUMORS_PATH,
+  SOURCE_PATH,
+  TRUST_WIRE,
+  isReserved,
+} from '../marks/paths.ts';
 import { configChange, expectNoPass } from './config.ts';
 import type { GossipConfig } from './config.ts';
 import { FORBIDDEN } from './core/audience.ts';
@@ -16,7 +23,7 @@ import { COUNTED, hostEffect } from './effects/host-effects.ts';
 import { innerBowl } from './effects/inner-bowl.ts';
 import { mapEffects } from './effects/map-effects.ts';
 import type { Transform } from './effects/map-effects.ts';
-import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, isPublication, ordersFor, publication } from './effects/orders.ts';
+import { isPublication, ordersFor, publication } from './effects/orders.ts';
 import type { Code } from './effects/orders.ts';
 import type { Body, ShownData } from './rumor/body.ts';
 import { Intake } from './rumor/intake.ts';

@@ -1,9 +1,10 @@
 /** A page that is bundled with code splitting: what it loads when, and what WebCrypto does for its groups. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { createIdentity, createNode } from '../../src/index.ts';
+import { createIdentity, createNode, defineMarks, withGossip } from '../../src/index.ts';
 import type * as library from '../../src/index.ts';
 import { history } from '../groups/friends.ts';
+import { next } from '../support/nodes.ts';
 import { findChromium, openBrowser } from './chromium.ts';
 import type { Browser } from './chromium.ts';
 import { bundleInChunks, serve } from './web-server.ts';
@@ -56,6 +57,47 @@ const inBrowser = (): void => {
       return trip.history.map(({ data }) => data);
     });
     expect(sent).toEqual(['hello']);
+    await tab.close();
+  });
+
+  test('a page that hears anybody loads the overlay then, and joins the topic', async () => {
+    await using ann = await createNode({
+      identity: createIdentity(),
+      store: new MemoryLevel(),
+      listen: 'ws://127.0.0.1:0',
+    });
+    await ann.run('talk', withGossip({}, { marks: defineMarks({ line: String }), hear: 'anybody', tell: 'anybody' }));
+    const neighbor = next(ann.events$, ({ type }) => type === 'neighbor-up');
+    const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
+    const peer = await tab.run(async (bootstrap) => {
+      const bob = await hearsay.createNode({ dir: 'stranger', bootstrap });
+      const marks = hearsay.defineMarks({ line: String });
+      await bob.run('talk', hearsay.withGossip({}, { marks, hear: 'anybody', tell: 'anybody' }));
+      return bob.id;
+    }, ann.addresses);
+    expect(await neighbor).toMatchObject({ topic: 'talk', peer });
+    await tab.close();
+  });
+
+  test('without the code of the overlay, an app reports `overlay-refused` and a group does not open', async () => {
+    server.close();
+    server = await serve(
+      Object.fromEntries(Object.entries(scripts).filter(([path]) => !path.includes('topic-overlay'))),
+    );
+    const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
+    const outcomes = await tab.run(async () => {
+      const bob = await hearsay.createNode({ dir: 'cut-off' });
+      const marks = hearsay.defineMarks({ line: String });
+      const app = await bob.run('talk', hearsay.withGossip({}, { marks, hear: 'anybody' }));
+      const refused = new Promise((resolve) =>
+        app.events$.subscribe(({ name, reason }) => name === 'overlay-refused' && resolve(reason)),
+      );
+      return [await refused, await bob.group('trip').then(() => 'open', String)];
+    });
+    expect(outcomes).toEqual([
+      expect.stringMatching(/did not load.*topic-overlay/),
+      expect.stringMatching(/topic-overlay/),
+    ]);
     await tab.close();
   });
 

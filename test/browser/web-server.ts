@@ -11,6 +11,8 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 export interface WebServer {
   readonly port: number;
+  /** The paths of all requests so far. */
+  readonly requested: readonly string[];
   close(): void;
 }
 
@@ -44,7 +46,9 @@ export async function serve(
   scripts: Readonly<Record<string, string>>,
   tls?: { readonly cert: string; readonly key: string },
 ): Promise<WebServer> {
+  const requested: string[] = [];
   const answer: RequestListener = ({ url = '' }, response) => {
+    requested.push(url);
     const script = scripts[url];
     const found = url === '/' || script !== undefined;
     response.writeHead(found ? 200 : 404, { 'Content-Type': script === undefined ? 'text/html' : 'text/javascript' });
@@ -54,6 +58,7 @@ export async function serve(
   await new Promise<void>((resolve) => server.listen(0, resolve));
   return {
     port: (server.address() as AddressInfo).port,
+    requested,
     close: () => {
       server.close();
       server.closeAllConnections();

@@ -1,7 +1,7 @@
 /** The rules and the costs of carrying links, on a network in memory, with a clock that the test sets. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { callOf } from '../../src/carry/call.ts';
-import { Carrier, GREETING_MS } from '../../src/carry/carrier.ts';
+import { callOf, GREETING_MS } from '../../src/carry/call.ts';
+import { Carrier } from '../../src/carry/carrier.ts';
 import type { Carry } from '../../src/carry/carrier.ts';
 import { waitingAddress, withDoors } from '../../src/carry/with-doors.ts';
 import type { PeerId } from '../../src/ids.ts';

@@ -40,7 +40,8 @@ class SlowHost extends Host {
   }
 }
 
-async function meet() {
+/** Peers that have not been opened. */
+async function assemble() {
   const memory = new MemoryNetwork();
   const clock = new ManualClock(Date.now());
   const identity = createIdentity();
@@ -71,6 +72,11 @@ async function meet() {
     events: new NodeEvents(),
   });
   host.connect(network.router);
+  return { memory, identity, host, network };
+}
+
+async function meet() {
+  const { memory, identity, host, network } = await assemble();
   await network.open();
   await network.start();
   const bob = new HostilePeer(memory.transport('bob'), `memory://ann#${identity.id}`);
@@ -118,4 +124,24 @@ test('a topic may start while the watch of a peer waits for pals', async () => {
   host.running.push(topic);
   host.waiting.splice(0).forEach((done) => done());
   expect(host.asked).toEqual([topic]);
+});
+
+test('watches of overlays wait for their code, and one that ended meanwhile joins nothing', async () => {
+  const { network } = await assemble();
+  const answers: string[] = [];
+  const watch = (name: string): (() => void) =>
+    network.overlays.watch(`/member/${name}`, {
+      acked: (refused) => answers.push(refused ?? name),
+      fact: () => undefined,
+      kicked: () => undefined,
+    });
+  const [endFirst, endSecond] = [watch('first'), watch('second'), watch('third')];
+  endSecond();
+  expect(answers).toEqual([]);
+  await network.overlays.load();
+  expect(answers).toEqual(['first', 'third']);
+  endFirst();
+  expect(network.overlays.topics.map(({ topic }) => topic)).toEqual([topicOf('hearsay', 'third')]);
+  network.leave();
+  await network.close();
 });

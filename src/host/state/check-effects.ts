@@ -7,9 +7,9 @@ import { listOf } from '../../effects.ts';
 import { HearsayError } from '../../errors.ts';
 import { isPeerId, isRumorId } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
+import { MAX_HOPS } from '../../limits.ts';
 import { MAX_NAME_BYTES } from '../../marks/names.ts';
 import { MAX_PATH_BYTES } from '../../marks/paths.ts';
-import { MAX_HOPS } from '../../wrapper/config.ts';
 
 /** The longest timer, in ms: Node's own limit. */
 const MAX_WAIT_MS: number = 2 ** 31 - 1;

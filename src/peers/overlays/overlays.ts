@@ -6,8 +6,10 @@ import { elapsedOn } from '../../clock.ts';
 import type { Clock } from '../../clock.ts';
 import { topicOf } from '../../host/open-topics.ts';
 import type { LocalSource, LocalWatcher } from '../../host/host-port.ts';
+import { assert } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
 import { keepNewest } from '../../keep-newest.ts';
+import { lazily } from '../../lazily.ts';
 import type { NodeLimits } from '../../limits.ts';
 import type { OverlayChoice } from '../../overlay/config.ts';
 import type { Contact, OverlayMessage, Role } from '../../overlay/messages.ts';
@@ -31,8 +33,10 @@ import {
 import type { StrangersMessage, WireOverlayMessage } from './messages.ts';
 import { SharedTimers } from './shared-timers.ts';
 import { Strangers } from './strangers.ts';
-import { TopicOverlay } from './topic-overlay.ts';
-import type { OverlayChange, TopicPort } from './topic-overlay.ts';
+import type { OverlayChange, TopicOverlay, TopicPort } from './topic-overlay.ts';
+
+/** HyParView. A page that only gossips among pals never waits for it. */
+const loadOverlay = /* @__PURE__ */ lazily(() => import('./topic-overlay.ts'));
 
 export interface OverlaysPort {
   readonly self: PeerId;
@@ -93,6 +97,8 @@ export class Overlays implements LocalSource {
   /** Dials under way. */
   readonly #dials = new Map<PeerId, Promise<void>>();
   readonly #now: () => number;
+  /** Set by {@link load}. */
+  #TopicOverlay: typeof TopicOverlay | undefined;
   #closed = false;
 
   constructor(port: OverlaysPort) {
@@ -102,8 +108,18 @@ export class Overlays implements LocalSource {
     this.#timers = new SharedTimers(port.clock, port.random);
   }
 
+  /** Loads the code of overlays. Peers who ask for a topic meanwhile are declined, and asked once we join it. */
+  async load(): Promise<void> {
+    this.#TopicOverlay ??= (await loadOverlay()).TopicOverlay;
+  }
+
+  /** Begins {@link load} beside other downloads. The caller that needs the code reports a failure. */
+  preload(): void {
+    this.load().catch(() => undefined);
+  }
+
   /**
-   * Joins a topic. If others cannot dial us, we join as a leaf.
+   * Joins a topic, after {@link load}. If others cannot dial us, we join as a leaf.
    * @param changed called for each neighbour that comes or goes
    * @param isOpen whether strangers may join
    * @returns says goodbye to the neighbours
@@ -117,9 +133,10 @@ export class Overlays implements LocalSource {
     const { addresses, random } = this.#port;
     const topic = topicOf(this.#port.network, name);
     if (this.#closed) return () => undefined;
+    assert(this.#TopicOverlay !== undefined, 'the code of overlays is loaded before a topic is joined');
     this.#leave(topic);
     const port = this.#topicPort(name, topic, random.fork(`${topic} ${random.below(2 ** 32)}`), changed);
-    const overlay = new TopicOverlay({ ...port, isPrivate: !isOpen }, this.#port.overlay);
+    const overlay = new this.#TopicOverlay({ ...port, isPrivate: !isOpen }, this.#port.overlay);
     this.#running.set(topic, { name, overlay, isOpen });
     overlay.start(addresses.own.length === 0 ? 'leaf' : wish, addresses.record);
     for (const [peer, names] of this.#declined) if (names.has(this.#port.names.by(peer, topic))) overlay.hostUp(peer);
@@ -132,13 +149,28 @@ export class Overlays implements LocalSource {
 
   /**
    * Joins the overlay of an agent's topic while the agent watches `/member/<name>` or `/leaf/<name>`. It gets each
-   * change as a fact. `withGossip` uses it.
+   * change as a fact. `withGossip` uses it. In a page, the answer waits for {@link load}, and is a refusal if that
+   * fails.
    */
   watch(path: string, watcher: LocalWatcher): () => void {
+    if (this.#TopicOverlay === undefined) return this.#watchOnceLoaded(path, watcher);
     const [, role, name] = /^\/(member|leaf)\/(.+)$/s.exec(path) ?? [];
     watcher.acked(name === undefined ? 'no-such-path' : undefined);
     if (name === undefined) return () => undefined;
     return this.join(name, role as Role, (type, peer) => watcher.fact(EFFECT, { type, peer }), true);
+  }
+
+  #watchOnceLoaded(path: string, watcher: LocalWatcher): () => void {
+    let isEnded = false;
+    let leave: (() => void) | undefined;
+    this.load().then(
+      () => (leave = isEnded ? undefined : this.watch(path, watcher)),
+      (error: Error) => isEnded || watcher.acked(`the overlay's code did not load: ${error.message}`, error),
+    );
+    return () => {
+      isEnded = true;
+      leave?.();
+    };
   }
 
   /** Our topics, by their names on the wire. */

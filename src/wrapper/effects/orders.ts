@@ -7,19 +7,13 @@ import type { Bowl, Effect, Effects, FactEffect, Path } from '../../agent.ts';
 import { HearsayError } from '../../errors.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import type { EncodeBehind, MarkCodec } from '../../marks/define-marks.ts';
-import { CONFIG_PATH, SOURCE_PATH, isReserved } from '../../marks/paths.ts';
+import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/paths.ts';
 import { encodeRumor, rumorAround, rumorId } from '../../marks/rumor-bytes.ts';
 import { configChange } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Input } from '../core/messages.ts';
 import type { Body } from '../rumor/body.ts';
 import { Greeting } from './greeting.ts';
-
-/** The mark of facts and pokes that change the config. */
-export const GOSSIP_CONFIG_MARK = 'gossip-config';
-
-/** The mark of the poke behind `app.publish`, whose data are the effect that `marks.invent` returns. */
-export const GOSSIP_PUBLISH_MARK = 'gossip-publish';
 
 /** Replaces an effect of the wrapped agent: an effect for the host, or an input for the core. */
 export type Order = { readonly effect: Effect } | { readonly input: Input<Body> };
