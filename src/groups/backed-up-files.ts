@@ -114,7 +114,7 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
   const devices = [...members.members.values()];
   const index = new FileIndex();
   index.setPeople(devices.map(({ person, device }) => ({ id: person, devices: [device] })));
-  index.restore(log.entries);
+  index.restore(log.entries.concat(log.apps.entries));
   const isPrivate = devices.every(({ person, isIn }) => !isIn || person === index.personOf(our));
   const found = new Map<string, Candidate>();
   const note = (file: string, atMs: number, named?: { readonly name: string }): void =>

@@ -17,6 +17,8 @@ const AT_ONCE = 8;
 export interface BlocksPort {
   get(author: PeerId, number: number): { readonly seenAt?: number; readonly signed: Uint8Array } | undefined;
   save(key: string, value: unknown): void;
+  /** A block was made. */
+  joined?(author: PeerId, index: number): void;
 }
 
 export class Blocks {
@@ -63,6 +65,7 @@ export class Blocks {
       for (const number of numbersOf(index)) this.#port.save(messageKey(author, number), undefined);
       this.#port.save(key, saved);
       this.#blocks.add(key);
+      this.#port.joined?.(author, index);
     }
   }
 
@@ -105,7 +108,8 @@ export function numbersOf(index: number): readonly number[] {
   return numbers;
 }
 
-function indexOf(number: number): number {
+/** The index of the block that a number belongs to. */
+export function indexOf(number: number): number {
   return Math.floor((number - 1) / BLOCK);
 }
 

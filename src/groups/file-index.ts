@@ -5,6 +5,7 @@
 import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { PeerId } from '../ids.ts';
+import { isOfApp } from './app-log.ts';
 import { idOf } from './history.ts';
 import type { Entry } from './log.ts';
 import type { KnownPerson } from './news.ts';
@@ -82,7 +83,7 @@ export class FileIndex {
       .filter(([message]) => this.#authorOf(message) === person && !this.#isTakenBack(message))
       .flatMap(([message, uses]) => {
         const edit = this.#changesOf(message).sort(inOrder).at(-1);
-        return uses.filter(({ entry }) => (edit === undefined ? entry.changes === undefined : entry === edit));
+        return uses.filter(({ entry }) => (edit === undefined ? changeIn(entry) === undefined : entry === edit));
       })
       .sort((a, b) => inOrder(a.entry, b.entry));
   }
@@ -115,8 +116,8 @@ export class FileIndex {
   }
 
   #add(entry: Entry): boolean {
-    const { changes, data } = entry;
-    const attachments = attachmentsIn(data);
+    const changes = changeIn(entry);
+    const attachments = attachmentsIn(entry.data);
     if (changes === undefined && attachments.length === 0) return false;
     const id = idOf(entry.author, entry.number);
     if (this.#indexed.has(id)) return false;
@@ -189,6 +190,11 @@ class Lists<T> extends Map<string, T[]> {
     if (others.length > 0) this.set(key, others);
     else this.delete(key);
   }
+}
+
+/** An app entry only claims to be an edit. Here it is a message of its own. */
+function changeIn(entry: Entry): Entry['changes'] {
+  return isOfApp(entry) ? undefined : entry.changes;
 }
 
 function inOrder(a: Entry, b: Entry): number {

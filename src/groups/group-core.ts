@@ -2,11 +2,11 @@
  * One member's copy of a group. It reads what others send, and decides what to save, to publish and to tell the app.
  * Synchronous. All of it comes from the saved values, so an event that fails loses only itself.
  */
-import type { AgentLimits } from '../agent.ts';
 import { concat } from '../concat.ts';
 import { assert } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
+import { APP_HOLES } from './app-entries.ts';
 import { Broadcasts } from './broadcasts.ts';
 import { contextsOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
@@ -31,6 +31,7 @@ import type { NowPort } from './now.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
 import { MOVED } from './moved.ts';
 import { Outsiders, ROLL } from './outsiders.ts';
+import type { OwnDevice } from './own-device.ts';
 import { OwnMessages } from './own-messages.ts';
 import { Packets } from './packets.ts';
 import { peopleIn } from './people.ts';
@@ -38,22 +39,11 @@ import type { Plan } from './presence.ts';
 import { logReplica, rollReplicas, secretsReplica } from './replicas.ts';
 import { RETRACTIONS } from './retractions.ts';
 import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
-import type { SavedValues } from './saved-group.ts';
 import { isGenuine, Keyring, shortHash, signed } from './seal.ts';
 import { Sync } from './sync.ts';
 import type { Replica, SyncMessage } from './sync.ts';
 import { TOLD, ToldKeepers } from './told-keepers.ts';
 import { entriesIn, entryOf, listOf, signedEntry, syncMessagesOf } from './wire.ts';
-
-/** What a core has to know about its device. */
-export interface OwnDevice {
-  readonly our: PeerId;
-  /** What is saved now. */
-  readonly saved: SavedValues;
-  readonly limits: Pick<AgentLimits, 'maxPayloadBytes'>;
-  /** Signs with the key of the device. */
-  readonly sign: (message: Uint8Array) => Uint8Array;
-}
 
 /** How often we look whether shared data have changed, in ms (our choice: a little less than between ticks). */
 const LOOK_EVERY_MS = 4_000;
@@ -86,6 +76,7 @@ export class GroupCore {
   readonly #messages: Replica;
   readonly keepers: GroupKeepers;
   readonly map: GroupMap;
+  readonly apps: KeptMessages['apps'];
   readonly membership: GroupMembers;
   readonly #goodbye: Goodbye;
   readonly #forks: Forks;
@@ -136,9 +127,9 @@ export class GroupCore {
     [this.#rules, this.#isTimed] = [rules, began === 1];
     this.#members = rules === 1 ? new FirstMembers(our, creator) : new LaterMembers(our, creator);
     this.#log = new MessageLog((author) => this.#members.members.get(author)?.upTo ?? 0);
-    const stored = { saved, contexts: this.#contexts, retracted: () => this.#sync.changed([RETRACTIONS]) };
+    const stored = { ...limits, saved, contexts: this.#contexts, retracted: () => this.#sync.changed([RETRACTIONS]) };
     this.#kept = new KeptMessages(our, this.#log, this.#members, rules, keep, () => this.#outcome, stored);
-    this.#ring = new Keyring(secret, rules);
+    [this.apps, this.#ring] = [this.#kept.apps, new Keyring(secret, rules)];
     this.#goodbye = new Goodbye(our, this.#members);
     this.#outsiders = this.#makeOutsiders();
     this.#sync = this.#makeSync();
@@ -171,15 +162,17 @@ export class GroupCore {
     if (keep.isFull !== true) this.#sync.add('log', this.#messages);
     this.#sync.add('more', more);
     this.#forks = this.#makeForks();
+    const take = (entry: Entry): boolean => this.#kept.take(entry, this.nowMs);
     this.broadcasts = new Broadcasts({
       contexts: this.#contexts,
       rules,
       ring: this.#ring,
       members: this.#members,
-      take: (entry) => this.#kept.take(entry, this.nowMs),
+      take,
       ephemeral: (bytes) => this.#now.heard(bytes, this.nowMs),
     });
     if (rules > 1) this.#sync.add(FORK, this.#forks);
+    if (rules > 1) this.#sync.add(APP_HOLES, this.apps.replica(take));
     this.keepers.add('roll', roll);
     this.keepers.add('more', more);
     if (keep.isFull !== true) this.keepers.add('log', this.#messages);
@@ -407,6 +400,7 @@ export class GroupCore {
     this.membership.rotateIfStale();
     this.#catchUp(this.#now.signs.tick());
     if (this.#ring.current === undefined) this.#sync.missed(['secrets'], this.nowMs);
+    if (this.apps.isRepairDue(this.#sync)) this.#sync.missed([APP_HOLES], this.nowMs);
     this.#outsiders.tick();
     this.#sync.tick(this.nowMs);
     // Changes of shared data that went to those who were online may have missed somebody. Whoever opens a hundred
@@ -429,7 +423,8 @@ export class GroupCore {
     if (isFirst && said.changes !== undefined) return this.#refuse('old-rules');
     this.membership.rotateIfStale();
     const next = this.#own.next(this.#isTimed ? this.nowMs : 0);
-    const entry = signedEntry({ ...next, author: this.#our, at: isFirst ? undefined : this.nowMs }, said, this.#sign);
+    const position = { ...next, author: this.#our, at: isFirst ? undefined : this.nowMs };
+    const entry = signedEntry(position, this.apps.linked(said), this.#sign);
     const { signed: bytes } = entry;
     const isStored = this.#kept.take(entry, this.nowMs);
     assert(isStored, 'a device never uses a message number twice');

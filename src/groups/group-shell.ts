@@ -12,6 +12,7 @@ import { encodePayload, viewBytes } from '../marks/payload.ts';
 import type { Saved } from '../store/store.ts';
 import type { Heard, Topic, TopicEvents } from '../topic/topic.ts';
 import type { Values, ValuesEvents } from '../topic/values.ts';
+import type { AppEntries } from './app-entries.ts';
 import { topicOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
@@ -27,6 +28,8 @@ import type { GossipMark, Outcome } from './outcome.ts';
 const SYNC = 'sync';
 /** The same for questions about files. */
 export const FILE = 'file';
+/** Followed by the name of an app in the group: the name of its agent on this device. */
+export const APP_AGENTS = 'agents/';
 /** Authors whose messages come within this time, in ms, learn at once that we have them (our choice). */
 const THANK_MS = 300;
 /** Calls back once an event is on disk, or says why it is not. */
@@ -45,6 +48,8 @@ export interface GroupShellPort {
   /** Opens a topic, with what is saved under its name. */
   open(name: string, begin: (values: Values) => TopicEvents & ValuesEvents): Promise<Topic>;
   close(name: string): Promise<void>;
+  /** Deletes the saved values and timers of an agent that does not run. */
+  erase(agent: string): Promise<void>;
 }
 
 /**
@@ -164,6 +169,11 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     });
   }
 
+  /** This device. */
+  get our(): PeerId {
+    return this.#port.our;
+  }
+
   /** Which rules the group has. */
   get rules(): number {
     return this.#credentials.rules ?? 1;
@@ -191,6 +201,16 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   /** The membership log. It may be ahead of the disk by the commit that is being written. */
   get members(): Membership {
     return this.#core.members;
+  }
+
+  /** The entries of apps. They may be ahead of the disk, as {@link members} may. */
+  get apps(): AppEntries {
+    return this.#core.apps;
+  }
+
+  /** Deletes what the apps that ever ran in this group have saved on this device. They must have stopped. */
+  async eraseApps(): Promise<void> {
+    for (const agent of Object.values(this.saved(APP_AGENTS))) await this.#port.erase(agent as string);
   }
 
   /** The values of the map that all members share. */

@@ -1,6 +1,8 @@
 /** The messages of a group that this device stores, and what makes room for new ones. */
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
+import { AppEntries } from './app-entries.ts';
+import { isOfApp } from './app-log.ts';
 import { Blocks } from './blocks.ts';
 import { brokenKey } from './forks.ts';
 import { floorKey } from './log.ts';
@@ -31,6 +33,8 @@ const MIN_KEPT_BYTES: number = 64 * 1_024;
 interface Stored {
   readonly saved: ReadonlyMap<string, unknown>;
   readonly contexts: readonly Uint8Array[];
+  /** The most that the group may have on disk. */
+  readonly maxSavedBytes: number;
   /** The tombstones have changed. */
   retracted(): void;
 }
@@ -44,6 +48,7 @@ export class KeptMessages {
   #keep: Keep;
   readonly blocks: Blocks;
   readonly retractions: Retractions;
+  readonly apps: AppEntries;
   /** New for the app. */
   #fresh: Entry[] = [];
 
@@ -55,13 +60,23 @@ export class KeptMessages {
     rules: number,
     keep: Keep,
     outcome: () => Outcome,
-    { saved, contexts, retracted }: Stored,
+    { saved, contexts, maxSavedBytes, retracted }: Stored,
   ) {
     [this.#our, this.#log, this.#members, this.#rules] = [our, log, members, rules];
     [this.#keep, this.#outcome] = [keep, outcome];
     this.blocks = new Blocks({
       get: (author, number) => log.get(author, number),
       save: (key, value) => this.#save(key, value),
+      joined: (author, index) => this.apps.joined(author, index),
+    });
+    this.apps = new AppEntries({
+      our,
+      log,
+      saved,
+      maxSavedBytes,
+      isFull: () => this.#keep.isFull === true,
+      read: (list) => entriesIn(list, contexts, rules),
+      outcome,
     });
     const isOutsideLog = ({ author, number }: Entry): boolean => log.get(author, number) === undefined;
     const port: RetractionsPort = {
@@ -116,14 +131,17 @@ export class KeptMessages {
     const entry = seen(given, nowMs);
     const { author, number, signed: bytes } = entry;
     if (this.#keep.isFull === true && author !== this.#our) {
-      this.#fresh.push(entry);
+      if (!isOfApp(entry)) this.#fresh.push(entry);
       return false;
     }
     const { hasLater } = this.#log;
-    if (!this.#log.add(entry)) return false;
+    const hasRoom = !isOfApp(entry) || author === this.#our || this.apps.hasRoom;
+    if (!this.#log.add(entry, hasRoom)) return false;
+    if (!hasRoom) return true;
     if (this.#log.hasLater && !hasLater) this.#save(HAS_LATER, true);
     this.blocks.save(author, number, [nowMs, bytes]);
-    if (entry.isUnreadable !== true) this.#fresh.push(entry);
+    if (isOfApp(entry)) this.apps.added(entry);
+    else if (entry.isUnreadable !== true) this.#fresh.push(entry);
     if (this.#rules === 1 && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
     this.#compare(this.#log.get(author, number - 1), entry);
     this.#compare(entry, this.#log.get(author, number + 1));
@@ -141,6 +159,7 @@ export class KeptMessages {
 
   /** Tells the app what came with this event. */
   tell(): void {
+    this.apps.tell();
     if (this.#fresh.length > 0) this.#outcome().news.push({ type: 'messages', entries: this.#fresh.splice(0) });
   }
 
@@ -185,11 +204,14 @@ export class KeptMessages {
   #drop(entries: readonly Entry[], forGood: boolean): void {
     if (entries.length === 0) return;
     for (const { author, number } of entries) {
-      this.blocks.drop(author, number, forGood);
+      // A block may hold app entries, which outlive the chat around them.
+      this.blocks.drop(author, number, forGood && !this.#log.apps.lines.has(author));
       if (forGood) this.#save(floorKey(author), number);
     }
-    const tombstones = new Set(this.retractions.keep(entries));
-    this.#tellDropped(entries.filter((entry) => !tombstones.has(entry)));
+    this.apps.revoke(entries.filter(isOfApp));
+    const chat = entries.filter((entry) => !isOfApp(entry));
+    const tombstones = new Set(this.retractions.keep(chat));
+    this.#tellDropped(chat.filter((entry) => !tombstones.has(entry)));
   }
 
   #tellDropped(entries: readonly Entry[]): void {
@@ -208,6 +230,7 @@ export class KeptMessages {
 function seen(given: Entry, seenAt: number): Entry {
   if (given.changes !== undefined || given.origin !== undefined || given.isLater === true || given.size !== undefined)
     return { ...given, seenAt };
-  const { author, number, at, order, data, link, signed } = given;
+  const { author, number, at, order, data, link, signed, previousApp } = given;
+  if (previousApp !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp };
   return { author, number, at, order, data, link, signed, seenAt };
 }

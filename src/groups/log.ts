@@ -5,6 +5,8 @@
 import { assert } from '../errors.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
+import { AppLog, isOfApp } from './app-log.ts';
+import { merged, placeOf, withNumber } from './by-number.ts';
 
 /** What an author says. A new field belongs here, and into the two functions below. */
 export interface Said {
@@ -13,27 +15,33 @@ export interface Said {
   readonly changes?: { readonly id: string; readonly isTakenBack: boolean; readonly hash?: string } | undefined;
   /** Names the message that this is a copy of. Of one person's copies with the same origin, one shows. */
   readonly origin?: string | undefined;
+  /** The number of the author's last app entry before this one, if there is any. See `app-log.ts`. */
+  readonly previousApp?: number | undefined;
 }
 
 /** A message for its author to sign. Others ignore fields that they do not know. */
 export function bodyOf(
   number: number,
   at: number,
-  { data, changes, origin }: Said,
+  { data, changes, origin, previousApp }: Said,
   link: Uint8Array,
   ...order: readonly number[]
 ): readonly unknown[] {
   const change = changes === undefined ? null : [changes.id, changes.isTakenBack, ...[changes.hash ?? []].flat()];
+  if (previousApp !== undefined) return [number, at, data, link, ...order, change, origin ?? null, previousApp];
   const more = origin === undefined ? (change === null ? [] : [change]) : [change, origin];
   return [number, at, data, link, ...order, ...more];
 }
 
-export function saidIn([, , data, , , changes, origin]: readonly unknown[]): Said {
+export function saidIn([number, , data, , , changes, origin, previous]: readonly unknown[]): Said {
   const [id, isTakenBack, hash] = Array.isArray(changes) ? (changes as readonly unknown[]) : [];
-  const said =
+  const plain =
     typeof id === 'string'
       ? { data, changes: { id, isTakenBack: isTakenBack === true, ...(typeof hash === 'string' && { hash }) } }
       : { data };
+  const isLinked =
+    Number.isSafeInteger(previous) && (previous as number) > 0 && (previous as number) < (number as number);
+  const said = isLinked ? Object.assign(plain, { previousApp: previous as number }) : plain;
   return typeof origin === 'string' && origin !== '' ? { ...said, origin } : said;
 }
 
@@ -78,7 +86,7 @@ interface StoredLine extends Line {
   floor: number;
   high: number;
   gaps: readonly Range[];
-  /** By number. */
+  /** The chat, by number. */
   readonly entries: Entry[];
   bytes: number;
 }
@@ -95,6 +103,8 @@ const NOTHING: Line = { floor: 0, high: 0, gaps: [] };
 export class MessageLog {
   readonly #countsUpTo: (author: PeerId) => number;
   readonly #lines = new Map<PeerId, StoredLine>();
+  /** The entries of apps. `count`, `bytes` and `entries` leave them out, and {@link prune} spares them. */
+  readonly apps: AppLog<Entry> = new AppLog<Entry>();
   count = 0;
   bytes = 0;
   #last = 0;
@@ -128,13 +138,13 @@ export class MessageLog {
 
   /** Whether a message of the author with a number in this range is stored. */
   hasAny(author: PeerId, from: number, to: number): boolean {
-    const entries = this.entriesBy(author);
+    const entries = this.#lines.get(author)?.entries ?? [];
     return (entries[placeOf(entries, from)]?.number ?? Infinity) <= to;
   }
 
-  /** One author's messages, by number. */
+  /** One author's messages and app entries, by number. */
   entriesBy(author: PeerId): readonly Entry[] {
-    return this.#lines.get(author)?.entries ?? [];
+    return merged(this.#lines.get(author)?.entries ?? [], this.apps.by(author));
   }
 
   /** The author's last number that we know of. */
@@ -143,50 +153,75 @@ export class MessageLog {
   }
 
   get(author: PeerId, number: number): Entry | undefined {
-    const entries = this.#lines.get(author)?.entries ?? [];
-    const entry = entries[placeOf(entries, number)];
-    return entry?.number === number ? entry : undefined;
+    return withNumber(this.#lines.get(author)?.entries ?? [], number) ?? this.apps.get(author, number);
   }
 
-  /** @returns whether it is new and counts */
-  add(entry: Entry): boolean {
+  /**
+   * @param hasRoom without it, an app entry becomes a hole. Its number is noted, so that the chat behind it can come
+   * @returns whether it is new and counts
+   */
+  add(entry: Entry, hasRoom: boolean = true): boolean {
     const { author, number } = entry;
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
-    if (!Number.isSafeInteger(number) || number < 1 || number > this.#countsUpTo(author) || has(line, number))
-      return false;
+    if (!Number.isSafeInteger(number) || number < 1 || number > this.#countsUpTo(author)) return false;
+    const isApp = isOfApp(entry);
+    // The floor is that of the chat.
+    if (isApp && hasRoom ? this.get(author, number) !== undefined : has(line, number)) return false;
     this.#lines.set(author, line);
     if (number <= line.high) line.gaps = line.gaps.flatMap((gap) => without(gap, number));
     else if (number > line.high + 1) line.gaps = [...line.gaps, [line.high + 1, number - 1]];
     line.high = Math.max(line.high, number);
     if (line.gaps.length > MAX_GAPS) raise(line, line.gaps[0]![1]);
-    line.entries.splice(placeOf(line.entries, number), 0, entry);
     this.hasLater ||= entry.isLater === true;
     this.#last = Math.max(this.#last, entry.order);
-    this.#resize(line, 1, bytesOf(entry));
+    this.apps.fill(author, number);
+    this.#witness(entry);
+    if (!isApp) {
+      line.entries.splice(placeOf(line.entries, number), 0, entry);
+      this.#resize(line, 1, bytesOf(entry));
+    } else if (hasRoom) this.apps.add(entry);
+    else this.apps.lack(author, number);
     return true;
   }
 
-  /** Puts back what was on disk, without a look at it. Call {@link restoreFloor} first. @param entries by number */
-  restore(author: PeerId, entries: readonly Entry[], hasLater: boolean): void {
+  #witness({ author, previousApp }: Entry): void {
+    if (previousApp !== undefined && this.get(author, previousApp) === undefined) this.apps.lack(author, previousApp);
+  }
+
+  /**
+   * Puts back what was on disk, without a look at it. Call {@link restoreFloor} first.
+   * @param entries by number
+   * @param isApp for an author who has written app entries
+   */
+  restore(author: PeerId, entries: readonly Entry[], hasLater: boolean, isApp?: (entry: Entry) => boolean): void {
     const last = this.#countsUpTo(author);
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     const gaps: Range[] = [];
+    const [apps, links]: [Entry[], Entry[]] = [[], []];
     let bytes = 0;
     for (const entry of entries) {
       const { number } = entry;
-      if (number <= line.high || number > last) continue;
+      if (number > last) break;
+      const isChat = isApp?.(entry) !== true;
+      // An entry right behind an app entry names that one, so it need not be read.
+      if (isApp !== undefined && apps.at(-1)?.number !== number - 1) links.push(entry);
+      if (!isChat) apps.push(entry);
+      if (number <= line.high) continue;
       if (number > line.high + 1) gaps.push([line.high + 1, number - 1]);
       line.high = number;
+      if (!isChat) continue;
       line.entries.push(entry);
       bytes += bytesOf(entry);
     }
+    this.apps.restore(author, apps);
     this.#resize(line, line.entries.length, bytes);
     line.gaps = gaps;
     if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
     this.hasLater ||= hasLater;
     // Those of an author are in order.
-    this.#last = Math.max(this.#last, line.entries.at(-1)?.order ?? 0);
+    this.#last = Math.max(this.#last, line.entries.at(-1)?.order ?? 0, apps.at(-1)?.order ?? 0);
     if (line.high > 0) this.#lines.set(author, line);
+    for (const entry of links) this.#witness(entry);
   }
 
   /** Call it before the first {@link add}. The author's messages up to this number were dropped earlier. */
@@ -258,7 +293,7 @@ export class MessageLog {
       line.high = last;
       line.floor = Math.min(line.floor, last);
       line.gaps = line.gaps.filter(([from]) => from <= last).map(([from, to]) => [from, Math.min(to, last)]);
-      dropped.push(...gone);
+      for (const entry of merged(gone, this.apps.dropAfter(author, last))) dropped.push(entry);
     }
     return dropped;
   }
@@ -298,10 +333,10 @@ export class MessageLog {
     const lines = linesOf(theirs);
     const found: Entry[] = [];
     let bytes = 0;
-    for (const [author, { entries }] of this.#lines) {
+    for (const author of this.#lines.keys()) {
       const line = lines.get(author) ?? NOTHING;
       // Goes over our own messages, never over a range that somebody names.
-      for (const entry of entries) {
+      for (const entry of this.entriesBy(author)) {
         if (has(line, entry.number) || (isFirst && entry.isLater === true)) continue;
         bytes += entry.signed.length;
         if (bytes > maxBytes && found.length > 0) return found;
@@ -384,18 +419,6 @@ function isLeft([from, to]: Range, gaps: readonly Range[]): boolean {
   let next = from;
   for (const [first, last] of gaps) if (first <= next && next <= last) next = last + 1;
   return next <= to;
-}
-
-/** The place of the first entry from this number on. New messages come last, so it searches from the end. */
-function placeOf(entries: readonly Entry[], number: number): number {
-  let [low, high] = [0, entries.length];
-  if (high > 0 && entries[high - 1]!.number < number) return high;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (entries[middle]!.number < number) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** Reads the summary of a peer. Lines that make no sense are left out. */

@@ -38,6 +38,8 @@ export type News =
   | { readonly type: 'map'; readonly map: ReadonlyMap<string, unknown> }
   | { readonly type: 'messages'; readonly entries: readonly Entry[] }
   | { readonly type: 'dropped'; readonly entries: readonly Entry[] }
+  /** App entries came or were revoked, or their holes changed. `all`, `messages` and `dropped` have none of them. */
+  | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }
   | { readonly type: 'now'; readonly passing: Passing }
   /** It is no neighbour any more. */

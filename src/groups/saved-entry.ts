@@ -56,6 +56,10 @@ export class SavedEntry implements Entry {
     return this.#all.origin;
   }
 
+  get previousApp(): Entry['previousApp'] {
+    return this.#all.previousApp;
+  }
+
   get link(): string {
     return this.#all.link;
   }

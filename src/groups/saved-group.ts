@@ -1,7 +1,8 @@
 /** What a group has on disk, as its core reads it at the start. */
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
-import { BLOCK, messageKey, numbersOf, savedMessage } from './blocks.ts';
+import { isOfApp } from './app-log.ts';
+import { BLOCK, indexOf, messageKey, numbersOf, savedMessage } from './blocks.ts';
 import type { Blocks } from './blocks.ts';
 import type { Entry, MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
@@ -18,6 +19,9 @@ export const LETTERS = 'letters';
 export const RENEWAL = 'renewal';
 /** Where the core notes that some message has a form that the first version cannot read. */
 export const HAS_LATER = 'later';
+
+/** Saved for each author who has app entries: the indexes of the blocks that hold nothing else. */
+export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 
 /** What is on disk, by key. It may know how many bytes the values have without reading them. */
 export interface SavedValues extends ReadonlyMap<string, unknown> {
@@ -68,13 +72,23 @@ export function restore(
     blocks.found(author, number, length);
     found.push(new SavedEntry({ author, size: length, read }, number));
   }
-  for (const [by, all] of entries)
-    log.restore(
-      by,
-      all.sort((a, b) => a.number - b.number),
-      saved.has(HAS_LATER),
-    );
+  for (const [by, all] of entries) {
+    all.sort((a, b) => a.number - b.number);
+    log.restore(by, all, saved.has(HAS_LATER), appTestOf(saved, all.at(-1)!));
+  }
   return map;
+}
+
+/**
+ * Tells an author's app entries from chat, and reads as few as it can. Release 9ff840f stores them without a note.
+ * @param last the author's last entry
+ * @returns `undefined` if the author has written none
+ */
+function appTestOf(saved: SavedValues, last: Entry): ((entry: Entry) => boolean) | undefined {
+  const indexes = saved.get(appBlocksKey(last.author)) as readonly number[] | undefined;
+  if (indexes === undefined && last.previousApp === undefined && !isOfApp(last)) return undefined;
+  const pure = new Set(indexes);
+  return (entry) => pure.has(indexOf(entry.number)) || isOfApp(entry);
 }
 
 function* lengthsIn(saved: ReadonlyMap<string, unknown>): Iterable<readonly [string, number]> {

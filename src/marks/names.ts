@@ -9,6 +9,9 @@ export const RESERVED_MARKS = 'gossip-';
 /** The mark under which an app gets messages that it cannot read. */
 export const GOSSIP_UNKNOWN = 'gossip-unknown';
 
+/** The mark under which an app in a group learns that a message no longer counts. */
+export const GOSSIP_REVOKED = 'gossip-revoked';
+
 /** Whether `name` is 1 to 64 bytes of well-formed text. Fast for input of any length. */
 export function isName(name: unknown): name is string {
   // Text never has more UTF-16 units than bytes.

@@ -1,8 +1,26 @@
 /** The arguments of `node.run`, and their checks. */
 import { expect, HearsayError } from '../errors.ts';
+import type { Group } from '../groups/group.ts';
 
-/** The options of `node.run`. There are none, and any that is given is refused. */
-export type RunOptions = Readonly<Record<string, never>>;
+/** The options of `node.run`. Any other is refused. */
+export interface RunOptions {
+  /**
+   * Runs an app from `withGossip` among the members of this group, and nobody else. `hops`, `hear` and `tell` do not
+   * apply there. `undefined` is refused, since it must not mean all friends.
+   */
+  readonly in?: Pick<Group, 'name' | 'leave' | 'people'>;
+}
+
+/** What an app has besides when it runs in a group. Both are shared by all apps of that group. */
+export interface InGroup {
+  /**
+   * `false` while this device knows of messages that it lacks, so the app's state may differ from that of other
+   * members. `events$` has `incomplete` and `complete` for each change.
+   */
+  readonly isComplete: boolean;
+  /** The size of the apps' messages. From 80 % on `events$` has `nearly-full`, and at `maxBytes` writes fail. */
+  readonly storage: { readonly usedBytes: number; readonly maxBytes: number };
+}
 
 /**
  * An option may limit who hears the app, so an unknown one is refused, even if its value is `undefined`.
@@ -11,7 +29,8 @@ export type RunOptions = Readonly<Record<string, never>>;
 export function checkRun(agent: unknown, options: unknown = {}): void {
   expect(Object(agent) === agent, 'agent', 'to be an object of handlers, or to come from `withGossip`', agent);
   expect(typeof options === 'object' && options !== null, 'options', 'to be an object', options);
-  const [unknown] = Object.keys(options);
+  expect(!('people' in options), 'options', 'to be `{ in: group }`', 'a group');
+  const unknown = Object.keys(options).find((key) => key !== 'in');
   if (unknown !== undefined)
     throw new HearsayError('HEARSAY_BAD_CONFIG', {
       field: unknown,

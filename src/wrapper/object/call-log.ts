@@ -8,7 +8,7 @@
 import { forget, save } from '../../agent.ts';
 import type { Bowl, Effect } from '../../agent.ts';
 import { byOrder } from './call.ts';
-import type { Call } from './call.ts';
+import type { Call, Place } from './call.ts';
 
 const CALLS = '/object/call/';
 const SEGMENTS = '/object/segment/';
@@ -17,7 +17,7 @@ const SNAPSHOT = '/object/snapshot';
 /** The state of the object after all packed calls. */
 export interface Snapshot {
   /** The last packed call. */
-  readonly last: Pick<Call, 'count' | 'id'>;
+  readonly last: Place;
   /** The Lamport clock when the snapshot was taken. */
   readonly clock: number;
   /** Names the code that computed `state`. */

@@ -14,6 +14,12 @@ import { decodePayload } from '../../marks/payload.ts';
 import { validate } from '../../marks/schema.ts';
 import type { Schema } from '../../marks/schema.ts';
 
+/** A call's place in the total order. */
+export interface Place {
+  readonly count: number;
+  readonly id: string;
+}
+
 /** A call as the log stores it. */
 export interface Call {
   readonly count: number;
@@ -43,7 +49,7 @@ interface Body {
 }
 
 /** Sorts calls into the order in which every node applies them. */
-export function byOrder(a: Pick<Call, 'count' | 'id'>, b: Pick<Call, 'count' | 'id'>): number {
+export function byOrder(a: Place, b: Place): number {
   return a.count - b.count || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
 }
 
@@ -112,7 +118,8 @@ function bodySchema(argument: Schema): Schema {
   };
 }
 
-function checked(schema: Schema, data: unknown): unknown {
+/** @returns the schema's output @throws Error with the schema's reason */
+export function checked(schema: Schema, data: unknown): unknown {
   const result = validate(schema, data);
   if (!result.ok) throw new Error(result.reason);
   return result.value;

@@ -4,7 +4,6 @@
  */
 import { fact, wait } from '../../agent.ts';
 import type { Agent, Bowl, Effect, MarkedData, Sign, WrappedObject } from '../../agent.ts';
-import { HearsayError } from '../../errors.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
 import { rumorId } from '../../marks/rumor-bytes.ts';
@@ -14,15 +13,13 @@ import { CallCodec } from './call.ts';
 import type { Call, CallMessage } from './call.ts';
 import { CallLog } from './call-log.ts';
 import type { Target } from './options.ts';
+import { claim, owners } from './owners.ts';
 import { failure, Replica } from './replica.ts';
 import { andThen, attempt } from './steps.ts';
 import type { Step } from './steps.ts';
 
 /** The timer of a replay. Each late call sets it anew, so calls that arrive together share one replay. */
 const REPLAY_WIRE = '/object/replay';
-
-/** The run that each object belongs to. An object in two apps would mix their calls. */
-const owners = new WeakMap<object, object>();
 
 /** @returns the agent, the marks of its calls, and what `node.run` needs for `app.call` */
 export function objectAgent(target: Target): {
@@ -33,12 +30,7 @@ export function objectAgent(target: Target): {
   const marks = new CallCodec(target.schemas, target.by);
   let current: ObjectRun | undefined;
   const start = (bowl: Bowl): Step<readonly Effect[]> => {
-    if (owners.has(target.object))
-      throw new HearsayError('HEARSAY_ALREADY_RUNNING', {
-        field: 'object',
-        message: `The object of \`${bowl.agent}\` already runs in another app. Close that app, or wrap another object.`,
-      });
-    owners.set(target.object, bowl.run);
+    claim(target.object, bowl);
     current = new ObjectRun(target, marks, bowl);
     return current.replica.replay(bowl);
   };
@@ -68,7 +60,7 @@ export function objectAgent(target: Target): {
 }
 
 class ObjectRun {
-  readonly replica: Replica;
+  readonly replica: Replica<Call>;
   readonly #target: Target;
   readonly #codec: CallCodec;
   readonly #log: CallLog;

@@ -7,10 +7,11 @@
  */
 import type { AgentEvent, Bowl, Effect } from '../../agent.ts';
 import { assert } from '../../errors.ts';
+import type { PeerId } from '../../ids.ts';
 import { decodePayload, encodePayload } from '../../marks/payload.ts';
 import { byOrder } from './call.ts';
-import type { Call, CallCodec } from './call.ts';
-import type { CallLog, Snapshot } from './call-log.ts';
+import type { Place } from './call.ts';
+import type { Snapshot } from './call-log.ts';
 import type { Target } from './options.ts';
 import { andThen, attempt, inTurn } from './steps.ts';
 import type { Step } from './steps.ts';
@@ -28,16 +29,37 @@ const MAX_CLOCK_STEP: number = 2 ** 24;
 /** The ids of the calls that an object without `reset` has had. It outlives a run, as the object does. */
 const appliedTo = new WeakMap<object, Set<string>>();
 
-export class Replica {
+/** What a replica needs to know of a call. */
+export interface Ordered extends Place {
+  readonly method: string;
+  readonly by?: PeerId;
+  /** Names the call on this device, if its `id` can change. */
+  readonly key?: string;
+}
+
+/** A log of calls: the agent's own among friends, or that of a group. `CallLog` documents the members. */
+export interface Calls<Call> {
+  readonly snapshot: Snapshot | undefined;
+  unpacked(): readonly Call[];
+  all(): readonly Call[];
+  pack(snapshot: Snapshot): readonly Effect[];
+}
+
+interface Codec<Call> {
+  /** @throws Error if this version of the app does not accept the call */
+  argumentOf(call: Call): unknown;
+}
+
+export class Replica<Call extends Ordered> {
   /** The Lamport clock. A call of ours gets the next count. */
   clock: number;
   /** A method, `reset` or `load` is on the stack. */
   isInside = false;
   readonly #target: Target;
-  readonly #codec: CallCodec;
-  readonly #log: CallLog;
+  readonly #codec: Codec<Call>;
+  readonly #log: Calls<Call>;
   /** The last in order of the calls that the object has had. */
-  #last: Pick<Call, 'count' | 'id'> | undefined;
+  #last: Place | undefined;
   #isOutOfOrder = false;
   /** Calls that the next start would replay. */
   #sinceSnapshot = 0;
@@ -46,13 +68,12 @@ export class Replica {
   /** Replaced to end a replay that still waits for a method's promise. */
   #epoch: object = {};
 
-  constructor(target: Target, codec: CallCodec, log: CallLog) {
+  constructor(target: Target, codec: Codec<Call>, log: Calls<Call>) {
     this.#target = target;
     this.#codec = codec;
     this.#log = log;
     this.#takesSnapshots = target.snapshot !== undefined;
     this.clock = log.snapshot?.clock ?? 0;
-    for (const call of log.unpacked()) this.#witness(call);
   }
 
   /** The object has had its calls in another order than that of the log. */
@@ -63,6 +84,17 @@ export class Replica {
   /** {@link replay} has work to do: to put calls in order, or to take a snapshot. */
   get isReplayDue(): boolean {
     return this.#isOutOfOrder || (this.#takesSnapshots && this.#sinceSnapshot >= SNAPSHOT_EVERY + SNAPSHOT_LAG);
+  }
+
+  /** Changes when a replay begins, or the run ends. */
+  get epoch(): object {
+    return this.#epoch;
+  }
+
+  /** Whether only {@link replay} can give the object this call: it sorts before others, or the object has had it. */
+  needsReplayFor(call: Call): boolean {
+    if (this.#target.reset === undefined) return this.#applied.has(call.key ?? call.id);
+    return this.#isOutOfOrder || (this.#last !== undefined && byOrder(call, this.#last) <= 0);
   }
 
   /** Applies a new call, in order or not. Throws, or rejects, as the method does. */
@@ -85,6 +117,7 @@ export class Replica {
     // Stays set if `reset` throws, so that the next call tries again.
     this.#isOutOfOrder = this.#target.reset !== undefined;
     return andThen(this.#rewind(effects), ({ calls, from }) => {
+      for (const call of calls) this.#witness(call);
       const cut = this.#cutOf(calls, from);
       const each = (call: Call, index: number): Step => {
         if (this.#epoch !== epoch) return undefined;
@@ -114,12 +147,16 @@ export class Replica {
   #rewind(effects: Effect[]): Step<{ readonly calls: readonly Call[]; readonly from?: Snapshot }> {
     const { reset, replay, snapshot: options } = this.#target;
     if (!replay) return { calls: [] };
-    if (reset === undefined) return { calls: this.#log.all().filter(({ id }) => !this.#applied.has(id)) };
+    if (reset === undefined) {
+      const all = this.#log.all();
+      for (const call of all) this.#witness(call);
+      return { calls: all.filter(({ id, key = id }) => !this.#applied.has(key)) };
+    }
     const fromNothing = (): Step<{ readonly calls: readonly Call[] }> =>
       andThen(this.#enter(reset), () => ({ calls: this.#log.all() }));
     const [from, calls] = [this.#log.snapshot, this.#log.unpacked()];
     if (options === undefined || from?.version !== this.#version) return fromNothing();
-    if (calls[0] !== undefined && byOrder(calls[0], from.last) < 0) return fromNothing();
+    if (calls[0] !== undefined && byOrder(calls[0], from.last) <= 0) return fromNothing();
     const load = (): Step => this.#enter(() => options.load(stateOf(from)));
     return attempt(
       () => andThen(andThen(this.#enter(reset), load), () => ({ calls, from })),
@@ -170,7 +207,7 @@ export class Replica {
 
   #invoke(call: Call): Step {
     const { methods, reset, replay, by } = this.#target;
-    if (replay && reset === undefined) this.#applied.add(call.id);
+    if (replay && reset === undefined) this.#applied.add(call.key ?? call.id);
     const data = this.#codec.argumentOf(call);
     const method = methods.get(call.method)!;
     return this.#enter(() => (by ? method(data, call.by) : method(data)));

@@ -1,0 +1,174 @@
+/** What a group does for the entries of apps: it bounds them, asks members for missing ones, and notes revoked ones. */
+import { isPeerId } from '../ids.ts';
+import type { PeerId } from '../ids.ts';
+import { encodePayload } from '../marks/payload.ts';
+import type { AppLog } from './app-log.ts';
+import { numbersOf } from './blocks.ts';
+import { placeOf } from './by-number.ts';
+import type { Entry, MessageLog, Said } from './log.ts';
+import type { Outcome } from './outcome.ts';
+import { appBlocksKey } from './saved-group.ts';
+import type { AskedReplica, Sync } from './sync.ts';
+import { listOf } from './wire.ts';
+
+/** The name of the replica that fills holes. */
+export const APP_HOLES = 'app-holes';
+/** The key of the newest revoked entries, for agents that did not run at the time. */
+const REVOKED = 'revoked';
+/** Our choice: thousands of small entries. */
+const MAX_REVOKED_BYTES: number = 2 ** 20;
+/** The share of `limits.maxSavedBytes` up to which this device writes app entries. The chat may take half. */
+const WRITE_SHARE = 1 / 4;
+/** The share up to which it stores those of others: members who write apart can pass the limit together. */
+const STORE_SHARE = 3 / 8;
+/** Holes in one request (our choice: they fit one sync message). */
+const MAX_ASKED = 128;
+/** Ticks until we ask the same neighbours for the same holes again (our choice: a minute). */
+const REPAIR_TICKS = 12;
+
+export interface AppEntriesPort {
+  readonly our: PeerId;
+  readonly log: MessageLog;
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly maxSavedBytes: number;
+  /** The device stores no entries of others. */
+  isFull(): boolean;
+  /** The entries with valid signatures among these. */
+  read(list: readonly Uint8Array[]): readonly Entry[];
+  outcome(): Outcome;
+}
+
+/** An author's app entries after one number, up to and including another. */
+type Span = readonly [author: PeerId, after: number, upTo: number];
+
+export class AppEntries {
+  readonly log: AppLog<Entry>;
+  /** What all apps of the group may write together, in bytes. */
+  readonly maxBytes: number;
+  readonly #port: AppEntriesPort;
+  /** As under {@link appBlocksKey}. The saved values show a change only after its event. */
+  readonly #blocks = new Map<PeerId, readonly number[]>();
+  /** Of the current event. */
+  readonly #added: Entry[] = [];
+  #revoked: readonly Entry[] = [];
+  #wasComplete: boolean | undefined;
+  #lastRepair = { request: '', ticks: 0 };
+
+  constructor(port: AppEntriesPort) {
+    this.#port = port;
+    this.log = port.log.apps;
+    this.maxBytes = Math.floor(port.maxSavedBytes * WRITE_SHARE);
+  }
+
+  /** Whether this device stores every app entry that it knows of. */
+  get isComplete(): boolean {
+    return this.log.holes.size === 0 && !this.#port.isFull();
+  }
+
+  /** Whether another entry of somebody else can be stored. */
+  get hasRoom(): boolean {
+    return this.log.bytes < this.#port.maxSavedBytes * STORE_SHARE;
+  }
+
+  /** The newest entries that a removal has revoked, as their authors signed them. */
+  get revoked(): readonly Uint8Array[] {
+    return (this.#port.saved.get(REVOKED) ?? []) as readonly Uint8Array[];
+  }
+
+  /** Adds the number of our last app entry to whatever we say. */
+  linked(said: Said): Said {
+    const previousApp = this.log.by(this.#port.our).at(-1)?.number;
+    return previousApp === undefined ? said : { ...said, previousApp };
+  }
+
+  added(entry: Entry): void {
+    this.#added.push(entry);
+    if (this.#blocksOf(entry.author) === undefined) this.#saveBlocks(entry.author, []);
+  }
+
+  joined(author: PeerId, index: number): void {
+    if (numbersOf(index).every((number) => this.log.get(author, number) !== undefined))
+      this.#saveBlocks(author, [...(this.#blocksOf(author) ?? []), index]);
+  }
+
+  revoke(entries: readonly Entry[]): void {
+    if (entries.length === 0) return;
+    this.#revoked = this.#revoked.concat(entries);
+    const all = this.revoked.concat(this.#revoked.map(({ signed }) => signed));
+    this.#port.outcome().saves.push([REVOKED, newest(all, MAX_REVOKED_BYTES)]);
+  }
+
+  /** Call it at the end of each event. */
+  tell(): void {
+    const { isComplete } = this;
+    if (this.#added.length + this.#revoked.length > 0 || isComplete !== (this.#wasComplete ?? true)) {
+      const added = this.#added.splice(0).filter((entry) => this.log.get(entry.author, entry.number) === entry);
+      this.#port.outcome().news.push({ type: 'apps', added, revoked: this.#revoked });
+      this.#revoked = [];
+    }
+    this.#wasComplete = isComplete;
+  }
+
+  /** Call it at each tick. A repair waits until anti-entropy has nothing more to bring. */
+  isRepairDue({ isCaughtUp, neighbours }: Pick<Sync, 'isCaughtUp' | 'neighbours'>): boolean {
+    const wanted = this.#wanted;
+    if (wanted.length === 0 || !isCaughtUp) return false;
+    const request = [...wanted, ...neighbours.toSorted()].join();
+    if (request === this.#lastRepair.request && (this.#lastRepair.ticks += 1) < REPAIR_TICKS) return false;
+    this.#lastRepair = { request, ticks: 0 };
+    return true;
+  }
+
+  /**
+   * Brings the entries that the log's own replica does not: those below a floor, ours or the giver's.
+   * @param take stores an entry, and says whether it is new
+   */
+  replica(take: (entry: Entry) => boolean): AskedReplica {
+    return {
+      summary: () => undefined,
+      lacks: () => false,
+      wish: () => this.#wanted,
+      missing: (wish, maxBytes) => {
+        // The newest part of each span, so that its first entry names the next hole.
+        const list: Uint8Array[] = [];
+        let room = maxBytes;
+        for (const [author, after, upTo] of (Array.isArray(wish) ? wish : []).slice(0, MAX_ASKED).filter(isSpan)) {
+          const line = this.log.by(author);
+          for (let at = placeOf(line, upTo + 1) - 1; room > 0 && (line[at]?.number ?? after) > after; at -= 1) {
+            list.push(line[at]!.signed);
+            room -= line[at]!.signed.length;
+          }
+        }
+        return list.length === 0 ? undefined : encodePayload(list.reverse(), Infinity);
+      },
+      merge: (bytes) => this.#port.read(listOf(bytes)).filter(take).length > 0,
+    };
+  }
+
+  get #wanted(): readonly Span[] {
+    if (!this.hasRoom || this.#port.isFull()) return [];
+    const spans = [...this.log.holes].flatMap(([author, holes]) => {
+      const line = this.log.by(author);
+      return [...holes].map((hole): Span => [author, line[placeOf(line, hole) - 1]?.number ?? 0, hole]);
+    });
+    return spans.slice(0, MAX_ASKED);
+  }
+
+  #blocksOf(author: PeerId): readonly number[] | undefined {
+    return this.#blocks.get(author) ?? (this.#port.saved.get(appBlocksKey(author)) as readonly number[] | undefined);
+  }
+
+  #saveBlocks(author: PeerId, indexes: readonly number[]): void {
+    this.#blocks.set(author, indexes);
+    this.#port.outcome().saves.push([appBlocksKey(author), indexes]);
+  }
+}
+
+function isSpan(span: unknown): span is Span {
+  return Array.isArray(span) && isPeerId(span[0]) && Number.isSafeInteger(span[1]) && Number.isSafeInteger(span[2]);
+}
+
+function newest(list: readonly Uint8Array[], maxBytes: number): readonly Uint8Array[] {
+  let bytes = 0;
+  return list.slice(list.findLastIndex(({ length }) => (bytes += length) > maxBytes) + 1);
+}

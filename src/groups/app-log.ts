@@ -1,0 +1,86 @@
+/**
+ * The entries of apps in a group's log. They share their author's numbers with the chat, and are never evicted. Pure.
+ *
+ * A version vector cannot tell evicted chat from a lost app entry. So each entry, of either kind, names its author's
+ * previous app entry, and a named entry that is not stored is a hole.
+ */
+import type { PeerId } from '../ids.ts';
+import { placeOf, withNumber } from './by-number.ts';
+
+/** An app entry claims to edit a message whose id begins with this. No message has such an id. */
+export const APP_ENTRY = '~';
+/** Holes of one author that we list (our choice: more than an honest log has). */
+const MAX_HOLES = 1_024;
+/** Stands for the holes past {@link MAX_HOLES}. No entry fills it, and the next start counts anew. */
+const UNLISTED = 0;
+/** What the disk adds to the signed bytes of an entry. */
+const SAVED_BYTES = 12;
+
+interface Logged {
+  readonly author: PeerId;
+  readonly number: number;
+  readonly signed: Uint8Array;
+  readonly size?: number;
+}
+
+export function isOfApp({ changes }: { readonly changes?: { readonly id: string } | undefined }): boolean {
+  return changes?.id.startsWith(APP_ENTRY) === true;
+}
+
+export class AppLog<E extends Logged> {
+  /** By author, sorted by number. */
+  readonly lines: Map<PeerId, E[]> = new Map<PeerId, E[]>();
+  /** The numbers of the missing entries, by author. No set is empty. */
+  readonly holes: Map<PeerId, Set<number>> = new Map<PeerId, Set<number>>();
+  /** What all entries take on disk. */
+  bytes = 0;
+
+  get entries(): readonly E[] {
+    return new Array<E>().concat(...this.lines.values());
+  }
+
+  by(author: PeerId): readonly E[] {
+    return this.lines.get(author) ?? [];
+  }
+
+  get(author: PeerId, number: number): E | undefined {
+    return withNumber(this.by(author), number);
+  }
+
+  add(entry: E): void {
+    const line = this.lines.get(entry.author);
+    if (line === undefined) this.lines.set(entry.author, [entry]);
+    else line.splice(placeOf(line, entry.number), 0, entry);
+    this.bytes += bytesOf(entry);
+  }
+
+  /** @param entries all of that author, sorted by number */
+  restore(author: PeerId, entries: E[]): void {
+    if (entries.length > 0) this.lines.set(author, entries);
+    for (const entry of entries) this.bytes += bytesOf(entry);
+  }
+
+  lack(author: PeerId, number: number): void {
+    const holes = this.holes.get(author) ?? new Set<number>();
+    this.holes.set(author, holes.add(holes.size < MAX_HOLES || holes.has(number) ? number : UNLISTED));
+  }
+
+  fill(author: PeerId, number: number): void {
+    const holes = this.holes.get(author);
+    if (holes?.delete(number) === true && holes.size === 0) this.holes.delete(author);
+  }
+
+  /** The author's entries after this number no longer count. @returns the dropped ones */
+  dropAfter(author: PeerId, last: number): readonly E[] {
+    for (const hole of this.holes.get(author) ?? []) if (hole > last) this.fill(author, hole);
+    const line = this.lines.get(author) ?? [];
+    const gone = line.splice(placeOf(line, last + 1));
+    for (const entry of gone) this.bytes -= bytesOf(entry);
+    if (line.length === 0) this.lines.delete(author);
+    return gone;
+  }
+}
+
+function bytesOf(entry: Logged): number {
+  return entry.size ?? entry.signed.length + SAVED_BYTES;
+}

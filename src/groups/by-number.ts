@@ -1,0 +1,27 @@
+/** Lists of one author's entries, sorted by number. Pure. */
+
+interface Numbered {
+  readonly number: number;
+}
+
+/** The index of the first entry from this number on. New entries come last, so it checks the end first. */
+export function placeOf(entries: readonly Numbered[], number: number): number {
+  let [low, high] = [0, entries.length];
+  if (high > 0 && entries[high - 1]!.number < number) return high;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (entries[middle]!.number < number) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export function withNumber<E extends Numbered>(entries: readonly E[], number: number): E | undefined {
+  const entry = entries[placeOf(entries, number)];
+  return entry?.number === number ? entry : undefined;
+}
+
+export function merged<E extends Numbered>(one: readonly E[], other: readonly E[]): readonly E[] {
+  if (other.length === 0) return one;
+  return one.length === 0 ? other : one.concat(other).sort((a, b) => a.number - b.number);
+}

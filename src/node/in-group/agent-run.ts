@@ -1,0 +1,248 @@
+/**
+ * One run of a wrapped agent in a group. The group encrypts, stores and replicates. This adds exactly-once processing:
+ * a transactional outbox for the agent's messages, and a record of those that it has handled. Both change in the commit
+ * of the agent's own changes.
+ */
+import { refuse, save } from '../../agent.ts';
+import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../agent.ts';
+import type { Path, Sign, Wire } from '../../agent.ts';
+import type { Entry } from '../../groups/log.ts';
+import type { PeerId, RumorId } from '../../ids.ts';
+import type { RuledMark } from '../../marks/define-marks.ts';
+import { GOSSIP_REVOKED } from '../../marks/names.ts';
+import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, isReserved, RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
+import { copyData, dataIn, encodePayload } from '../../marks/payload.ts';
+import { rumorId } from '../../marks/rumor-bytes.ts';
+import { validate } from '../../marks/schema.ts';
+import { innerBowl } from '../../wrapper/effects/inner-bowl.ts';
+import { mapEffects } from '../../wrapper/effects/map-effects.ts';
+import type { Transform } from '../../wrapper/effects/map-effects.ts';
+import { ordersFor } from '../../wrapper/effects/orders.ts';
+import type { Code } from '../../wrapper/effects/orders.ts';
+import { noConfig } from './channel.ts';
+import type { Channel, GroupRun, LoggedMessage, Task } from './channel.ts';
+import { Handled } from './handled.ts';
+import type { MessageName } from './handled.ts';
+import { AROUND_BYTES, newSession, payloadOf } from './message.ts';
+import type { AppMessage } from './message.ts';
+import { Outbox } from './outbox.ts';
+
+/** Counts revocations. It salts the seen-set, so that the data of a revoked message can be published again. */
+const REVOCATIONS = '/~/group/revocations';
+
+export type RuleOf = (mark: string) => RuledMark | undefined;
+
+export class AgentRun implements GroupRun {
+  isInside = false;
+  readonly #inner: Agent;
+  readonly #code: Code;
+  readonly #ruleOf: RuleOf;
+  readonly #channel: Channel;
+  readonly #session: string;
+  /** Of our last message in this session. */
+  #number = 0;
+  /** Queued revocations. Their messages still count as handled, and may come back behind them. */
+  #revoking = 0;
+  readonly #handled: Handled;
+  readonly outbox: Outbox;
+
+  constructor(inner: Agent, code: Code, ruleOf: RuleOf, channel: Channel, { random, saved }: Bowl) {
+    [this.#inner, this.#code, this.#ruleOf, this.#channel] = [inner, code, ruleOf, channel];
+    this.#session = newSession(random);
+    this.#handled = new Handled(saved, () => channel.me);
+    this.outbox = new Outbox(saved, channel);
+  }
+
+  start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
+    return this.#pass(this.#inner[arm]?.(innerBowl(bowl)), bowl);
+  }
+
+  poke(command: MarkedData, bowl: Bowl): Effects {
+    if (command.mark === GOSSIP_CONFIG_MARK) throw noConfig();
+    if (command.mark === GOSSIP_PUBLISH_MARK) return this.#pass(command.data as Effect, bowl);
+    if (this.#inner.onPoke === undefined) return refuse('not-open');
+    return this.#pass(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
+  }
+
+  watch(path: Path, bowl: Bowl): Effects {
+    return isReserved(path) ? refuse('forbidden') : this.#pass(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
+  }
+
+  leave(path: Path, bowl: Bowl): Effects {
+    return this.#pass(this.#inner.onLeave?.(path, innerBowl(bowl)), bowl);
+  }
+
+  agent(wire: Wire, sign: Sign, bowl: Bowl): Effects {
+    return this.#pass(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
+  }
+
+  wake(wire: Wire, bowl: Bowl): Effects {
+    return this.#pass(this.#inner.onWake?.(wire, innerBowl(bowl)), bowl);
+  }
+
+  peek(path: Path, bowl: Bowl): unknown {
+    return this.#inner.onPeek?.(path, innerBowl(bowl));
+  }
+
+  fail(error: Error, bowl: Bowl): Effects {
+    this.outbox.failed();
+    return this.#pass(this.#inner.onFail?.(error, innerBowl(bowl)), bowl);
+  }
+
+  added(entries: readonly Entry[]): readonly Task[] {
+    return entries.toSorted(inOrder).flatMap<Task>((entry) => {
+      const message = this.#channel.read(entry);
+      if (message === undefined || (this.#revoking === 0 && this.#handled.has(message))) return [];
+      return (bowl) => (this.#channel.isStored(entry) ? this.#hear(message, bowl) : undefined);
+    });
+  }
+
+  /** In an event, so that no handler is halfway through a message. */
+  reset(): readonly Task[] {
+    return [() => void this.#channel.queue(this.#reconcile())];
+  }
+
+  /** Makes the set of handled messages equal to that in the log: revokes what is gone, and delivers what is new. */
+  #reconcile(): readonly Task[] {
+    const channel = this.#channel;
+    const entries = [...channel.lines.values()].flat();
+    const waiting = channel.waiting();
+    const logged = [...entries.flatMap((entry) => channel.read(entry) ?? []), ...waiting];
+    const unsaid = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));
+    const gone = this.#handled.besides([...logged, ...unsaid]);
+    this.#revoking += gone.length;
+    const known = new Map(gone.length === 0 ? [] : channel.revoked().map((one) => [channel.idOf(one), one]));
+    return [
+      ...gone.map<Task>((name) => (bowl) => this.#revoke(name, known.get(channel.idOf(name)), bowl)),
+      ...this.added(entries),
+      ...waiting.map<Task>((message) => (bowl) => this.#hear(message, bowl)),
+    ];
+  }
+
+  flush(): Promise<void> {
+    return this.outbox.flush();
+  }
+
+  stop(): void {
+    this.outbox.stop();
+  }
+
+  /** A message that this code cannot read stays unhandled, and comes again at the next start. */
+  #hear(message: LoggedMessage, bowl: Bowl): Effects {
+    if (this.#handled.has(message)) return undefined;
+    const { mark, by, device: src } = message;
+    const rule = this.#ruleOf(mark);
+    const checked = rule && validate(rule.schema, copyData(message.data));
+    if (checked?.ok !== true)
+      return event({ name: 'invalid-data', peer: by, reason: checked?.reason ?? 'unknown-mark' });
+    const rumor = { id: this.#channel.idOf(message), mark, data: checked.value, by, person: by };
+    const effects = this.#inner.onAgent?.(RUMORS_PATH, { type: 'fact', ...rumor }, { ...innerBowl(bowl), src });
+    return this.#pass(effects, bowl, [
+      this.#handled.add([message]),
+      ...(rule!.repeat === true ? [] : [remember(this.#seenId(mark, message.data, by, bowl))]),
+      report({ type: 'received', rumor: { ...rumor, hops: 0, src } }),
+    ]);
+  }
+
+  /** @param message `undefined` if the group no longer has its content */
+  #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
+    this.#revoking -= 1;
+    if (!this.#handled.has(name)) return undefined;
+    const [id, { by }] = [this.#channel.idOf(name), name];
+    const rule = message && this.#ruleOf(message.mark);
+    const checked = rule && validate(rule.schema, message.data);
+    const data = { id, by, ...(checked?.ok === true && { mark: message!.mark, data: checked.value }) };
+    const sign: Sign = { type: 'fact', mark: GOSSIP_REVOKED, data };
+    return this.#pass(this.#inner.onAgent?.(RUMORS_PATH, sign, innerBowl(bowl)), bowl, [
+      this.#handled.delete(name),
+      save(REVOCATIONS, Number(bowl.saved.get(REVOCATIONS) ?? 0) + 1),
+      event({ name: 'revoked', peer: by, count: 1, detail: data }),
+    ]);
+  }
+
+  /** @param own our effects, which count even if the handler refuses */
+  #pass(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
+    const each: Transform = (given, now) => this.#transform(given, now, own);
+    const whole: Transform = (given, now) => [...own, ...each(given.some(isRefusal) ? [] : given, now)];
+    return mapEffects(effects, bowl, each, own.length === 0 ? each : whole);
+  }
+
+  #transform(given: readonly Effect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
+    const effects = bowl.check(given);
+    const others = effects.flatMap((effect) => {
+      if (!isPublished(effect)) return effect;
+      const paths = effect.paths.filter((path) => path !== SOURCE_PATH);
+      return paths.length === 0 ? [] : { ...effect, paths };
+    });
+    const plain = ordersFor(others, this.#code, this.#code.given, bowl, undefined).map((order) => {
+      if ('input' in order) throw noConfig();
+      return order.effect;
+    });
+    const published = effects.filter(isPublished).filter(({ hops }) => hops !== 0);
+    return published.length === 0 ? plain : [...plain, ...this.#publish(published, bowl, own)];
+  }
+
+  /** As among friends, data that the agent has had are not published again, unless their mark has `repeat`. */
+  #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
+    const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
+    const seen = new Set(own.flatMap((effect) => (effect.type === 'remember' ? effect.id : [])));
+    const names: MessageName[] = [];
+    let { bytes } = this.outbox;
+    const effects = facts.flatMap(({ mark, data: given }) => {
+      const rule = this.#ruleOf(mark);
+      const payload = payloadOf(mark, rule?.schema, given);
+      const data = dataIn(payload);
+      const seenId = rule!.repeat === true ? undefined : this.#seenId(mark, data, by, bowl);
+      const rumor = { mark, data: given, hops: 0, src: bowl.our, sent: [], refused: [], passed: false };
+      if (seenId !== undefined && (seen.has(seenId) || bowl.seen(seenId) !== undefined))
+        return report({ type: 'published', rumor: { ...rumor, id: seenId, known: true } });
+      channel.expectWritable(data, bytes + payload.length);
+      bytes += payload.length + AROUND_BYTES;
+      const message: AppMessage = { session, number: (this.#number += 1), mark, data, count: 0 };
+      names.push({ by, session, number: message.number });
+      const id = channel.idOf(names.at(-1)!);
+      if (seenId !== undefined) seen.add(seenId);
+      return [
+        ...this.outbox.add(message, payload.length),
+        ...(seenId === undefined ? [] : [remember(seenId)]),
+        report({ type: 'published', rumor: { ...rumor, id, known: false } }),
+      ];
+    });
+    // Our own messages do not come back on this device.
+    return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
+  }
+
+  /** The id of some data in this device's seen-set. */
+  #seenId(mark: string, data: unknown, by: PeerId, { saved }: Bowl): RumorId {
+    const author = this.#ruleOf(mark)!.signed === true ? by : null;
+    const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);
+    return rumorId(this.#channel.agent, mark, payload);
+  }
+}
+
+/** The order of the group. */
+function inOrder(a: Entry, b: Entry): number {
+  return (
+    a.order - b.order || a.at - b.at || (a.author === b.author ? a.number - b.number : a.author < b.author ? -1 : 1)
+  );
+}
+
+function isPublished(effect: Effect): effect is FactEffect {
+  return effect.type === 'fact' && effect.paths.includes(SOURCE_PATH);
+}
+
+function isRefusal({ type }: Effect): boolean {
+  return type === 'refuse';
+}
+
+function remember(id: RumorId): Effect {
+  return { type: 'remember', id, hops: 0, delivered: true, relayed: false };
+}
+
+function report(news: Report): Effect {
+  return { type: 'report', report: news };
+}
+
+function event(news: AgentEvent): Effect {
+  return report({ type: 'event', event: news });
+}

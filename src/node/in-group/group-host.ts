@@ -1,0 +1,157 @@
+/** Hosts a wrapped app in a group: it turns the news of the group into events of the app's agent. Shell. */
+import type { Agent, Bowl, Effects } from '../../agent.ts';
+import type { GroupHandle } from '../../groups/group-handle.ts';
+import type { News } from '../../groups/news.ts';
+import type { Host } from '../../host/host.ts';
+import type { PeerId } from '../../ids.ts';
+import { ruleOf } from '../../marks/define-marks.ts';
+import { audiences } from '../../wrapper/audiences.ts';
+import type { Wrapped } from '../../wrapper/audiences.ts';
+import { claim } from '../../wrapper/object/owners.ts';
+import { AgentRun } from './agent-run.ts';
+import { Channel, notInGroups, TASK_WIRE } from './channel.ts';
+import type { GroupRun, Receipt, Task } from './channel.ts';
+import { ObjectRun } from './object-run.ts';
+import { unloggedRun } from './unlogged-object.ts';
+
+/** Tasks in the agent's queue at once, so that pokes get their turn (our choice: the events of one turn). */
+const AT_ONCE = 256;
+
+/** The data of a poke on its way through the agent's queue. */
+export class Poke implements Receipt {
+  readonly data: unknown;
+  stored?: Promise<void>;
+
+  constructor(data: unknown) {
+    this.data = data;
+  }
+}
+
+export class GroupHost {
+  readonly #host: Pick<Host, 'after' | 'deliver'>;
+  readonly #channel: Channel;
+  run: GroupRun | undefined;
+  /** At most one for each entry of the log, and one for each message in the outbox. */
+  readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
+  #isPumping = false;
+  /** The person of each author when the run last looked. */
+  #people = new Map<PeerId, PeerId>();
+
+  /** @param agent the name under which the agent of `app` runs */
+  constructor(host: Pick<Host, 'after' | 'deliver'>, group: GroupHandle, our: PeerId, app: string, agent: string) {
+    this.#host = host;
+    this.#channel = new Channel(app, agent, group, our, (tasks) => this.#queue(tasks));
+  }
+
+  /** The agent to run. It has no rumors, and nothing of it is open to peers. */
+  around(agent: Agent): Agent {
+    const channel = this.#channel;
+    const group = { me: () => channel.me };
+    const there = (bowl: Bowl): Bowl => ({ ...bowl, agent: channel.app, group });
+    const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
+      audiences.set(bowl.run, (wrapped) => this.#begin(wrapped, there(bowl)));
+      return agent[arm]?.(there(bowl));
+    };
+    return {
+      onInit: (bowl) => start('onInit', bowl),
+      onLoad: (bowl) => start('onLoad', bowl),
+      onPoke: ({ mark, data }, bowl) => {
+        channel.receipt = data instanceof Poke ? data : {};
+        return agent.onPoke?.({ mark, data: data instanceof Poke ? data.data : data }, there(bowl));
+      },
+      onWatch: (path, bowl) => agent.onWatch?.(path, there(bowl)),
+      onLeave: (path, bowl) => agent.onLeave?.(path, there(bowl)),
+      onAgent: (wire, sign, bowl) =>
+        wire === TASK_WIRE && sign.type === 'fact' && typeof sign.data === 'function'
+          ? (sign.data as Task)(there(bowl))
+          : agent.onAgent?.(wire, sign, there(bowl)),
+      onWake: (wire, bowl) => agent.onWake?.(wire, there(bowl)),
+      // Between a failure of the disk and the restart there is no run.
+      onPeek: (path, bowl) => (audiences.has(bowl.run) ? agent.onPeek?.(path, there(bowl)) : undefined),
+      onFail: (error, bowl) => agent.onFail?.(error, there(bowl)),
+      onStop: (over) => {
+        this.run?.stop();
+        this.run = undefined;
+        for (const { done } of this.#tasks.splice(0)) done?.();
+        agent.onStop?.(over);
+      },
+    };
+  }
+
+  hear(news: News): void {
+    const { run } = this;
+    if (run === undefined) return;
+    if (news.type === 'apps' && news.revoked.length === 0) {
+      for (const { author } of news.added)
+        if (!this.#people.has(author)) this.#people.set(author, this.#channel.personOf(author));
+      void this.#queue(run.added(news.added));
+    } else if (this.#hasOtherPeople() || news.type !== 'people')
+      void this.#queue(run.reset(news.type === 'apps' ? news.revoked : []));
+    else void run.flush();
+  }
+
+  /** Resolves once the agent has had all that the group has now. */
+  async caughtUp(): Promise<void> {
+    // The first task of an agent queues the others.
+    await this.#queue([() => undefined]);
+    await this.#queue([() => undefined]);
+  }
+
+  /** Resolves once the queued events are committed, and the group has what the committed ones published. */
+  async flush(): Promise<void> {
+    await this.#after();
+    await this.run?.flush();
+  }
+
+  #begin({ inner, code, target }: Wrapped, bowl: Bowl): GroupRun {
+    const channel = this.#channel;
+    if (code.given.pass !== false) throw notInGroups('pass', 'every message there proves its author');
+    if (target !== undefined) claim(target.object, bowl);
+    const run =
+      target === undefined
+        ? new AgentRun(inner, code, (mark) => ruleOf(code.marks, mark), channel, bowl)
+        : target.replay
+          ? new ObjectRun(target, channel, bowl)
+          : unloggedRun(target, code, channel, bowl);
+    this.run = run;
+    this.#hasOtherPeople();
+    // An object replays the log in its first event.
+    if (run instanceof AgentRun) void this.#queue(run.reset());
+    return run;
+  }
+
+  /** Whether an author, or this device, belongs to another person than at the last call. */
+  #hasOtherPeople(): boolean {
+    const [channel, before] = [this.#channel, this.#people];
+    this.#people = new Map([channel.our, ...channel.lines.keys()].map((one) => [one, channel.personOf(one)]));
+    return [...this.#people].some(([device, person]) => (before.get(device) ?? person) !== person);
+  }
+
+  /** Resolves once the events of these tasks are committed, or the run is over. Later tasks do not hold it up. */
+  #queue(tasks: readonly Task[]): Promise<void> {
+    const { run } = this;
+    if (run === undefined || tasks.length === 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      for (const task of tasks) this.#tasks.push({ run, task });
+      this.#tasks.at(-1)!.done = resolve;
+      if (!this.#isPumping) void this.#pump();
+    });
+  }
+
+  async #pump(): Promise<void> {
+    this.#isPumping = true;
+    while (this.#tasks.length > 0) {
+      for (const { run, task, done = () => undefined } of this.#tasks.splice(0, AT_ONCE)) {
+        // The agent's queue outlives a run.
+        const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
+        this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
+      }
+      await this.#after();
+    }
+    this.#isPumping = false;
+  }
+
+  #after(): Promise<void> {
+    return new Promise((resolve) => this.#host.after(this.#channel.agent, resolve));
+  }
+}

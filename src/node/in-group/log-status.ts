@@ -1,0 +1,48 @@
+/** Whether the log of an app's group is complete and has room, as values and as events. */
+import type { AgentEvent } from '../../agent.ts';
+import type { GroupHandle } from '../../groups/group-handle.ts';
+import type { InGroup } from '../run-options.ts';
+
+/** The share of the limit from which apps are warned (our choice). */
+const NEARLY_FULL = 0.8;
+
+export class LogStatus implements InGroup {
+  readonly #group: GroupHandle;
+  /** The names of the warnings at the last call of {@link changes}. */
+  #told: readonly string[];
+
+  constructor(group: GroupHandle) {
+    this.#group = group;
+    this.#told = this.warnings.map(({ name }) => name);
+  }
+
+  get isComplete(): boolean {
+    return this.#group.shell!.apps.isComplete;
+  }
+
+  get storage(): InGroup['storage'] {
+    const { log, maxBytes } = this.#group.shell!.apps;
+    return { usedBytes: log.bytes, maxBytes };
+  }
+
+  /** Those that hold now. */
+  get warnings(): readonly AgentEvent[] {
+    const { storage } = this;
+    const warnings: AgentEvent[] = [];
+    if (!this.isComplete)
+      warnings.push({ name: 'incomplete', reason: 'this device lacks messages of apps, and asks members for them' });
+    if (storage.usedBytes >= NEARLY_FULL * storage.maxBytes) {
+      const reason = `the apps in this group have used ${storage.usedBytes} of ${storage.maxBytes} bytes`;
+      warnings.push({ name: 'nearly-full', reason, detail: storage });
+    }
+    return warnings;
+  }
+
+  /** The events since the last call. */
+  changes(): readonly AgentEvent[] {
+    const [before, { warnings }] = [this.#told, this];
+    this.#told = warnings.map(({ name }) => name);
+    const isRepaired = before.includes('incomplete') && this.isComplete;
+    return [...warnings.filter(({ name }) => !before.includes(name)), ...(isRepaired ? [{ name: 'complete' }] : [])];
+  }
+}

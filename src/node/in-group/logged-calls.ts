@@ -1,0 +1,121 @@
+/**
+ * The calls of a wrapped object in a group. The group's log is their only copy, so the object is a function of that
+ * log. A snapshot lies among the agent's saved values, and names the part of the log that it stands for.
+ */
+import { save } from '../../agent.ts';
+import type { Bowl, Effect } from '../../agent.ts';
+import type { Entry } from '../../groups/log.ts';
+import type { PeerId } from '../../ids.ts';
+import { byOrder } from '../../wrapper/object/call.ts';
+import type { Snapshot } from '../../wrapper/object/call-log.ts';
+import type { Calls, Ordered } from '../../wrapper/object/replica.ts';
+import type { Channel, LoggedMessage } from './channel.ts';
+
+const SNAPSHOT = '/~/group/snapshot';
+
+export interface GroupCall extends Ordered {
+  readonly message: LoggedMessage;
+}
+
+/** The first `length` app entries of a device, of which the last has this number. */
+type Prefix = readonly [length: number, number: number, person: PeerId];
+
+interface SavedSnapshot extends Snapshot {
+  readonly log: string;
+  /** By device. The calls in these entries are exactly those of the snapshot, but for repetitions. */
+  readonly prefixes: Readonly<Record<PeerId, Prefix>>;
+}
+
+/** The entries of one device from an index on, as they were read. */
+interface Tail {
+  readonly device: PeerId;
+  readonly person: PeerId;
+  readonly from: number;
+  /** That of the entry before `from`. */
+  readonly before: number;
+  readonly entries: readonly Entry[];
+  /** For each entry; `undefined` if it belongs to another app. */
+  readonly calls: readonly (GroupCall | undefined)[];
+}
+
+export class LoggedCalls implements Calls<GroupCall> {
+  readonly #saved: Bowl['saved'];
+  readonly #channel: Channel;
+  /** The last reading. The log may grow while a replay waits for a method. `undefined`: it fits no snapshot. */
+  #reading: { readonly log: string; readonly tails: readonly Tail[] } | undefined;
+  /** The calls of the last reading by id, and those that the object has had since. */
+  known: Map<string, GroupCall> = new Map<string, GroupCall>();
+
+  /** @param saved the live view of one run */
+  constructor(saved: Bowl['saved'], channel: Channel) {
+    this.#saved = saved;
+    this.#channel = channel;
+  }
+
+  /** `undefined` too if its part of the log has changed: by a revocation, or because a hole was filled. */
+  get snapshot(): SavedSnapshot | undefined {
+    const channel = this.#channel;
+    const snapshot = this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined;
+    const holds = ([device, [length, number, person]]: readonly [string, Prefix]): boolean =>
+      channel.lines.get(device as PeerId)?.[length - 1]?.number === number &&
+      channel.personOf(device as PeerId) === person;
+    return snapshot?.log === channel.logName && Object.entries(snapshot.prefixes).every(holds) ? snapshot : undefined;
+  }
+
+  /** The calls in these entries that the object lacks, in order. */
+  newIn(entries: readonly Entry[]): readonly GroupCall[] {
+    const calls = entries.flatMap((entry) => {
+      const call = this.#callIn(entry);
+      if (call === undefined || this.known.has(call.id) || !this.#channel.isStored(entry)) return [];
+      return entry.number <= (this.snapshot?.prefixes[entry.author]?.[1] ?? 0) ? [] : call;
+    });
+    return [...new Map(calls.map((call) => [call.id, call])).values()].sort(byOrder);
+  }
+
+  unpacked(): readonly GroupCall[] {
+    return this.#read(this.snapshot?.prefixes ?? {});
+  }
+
+  all(): readonly GroupCall[] {
+    return this.#read({});
+  }
+
+  pack(snapshot: Snapshot): readonly Effect[] {
+    if (this.#reading === undefined) return [];
+    const prefixes = this.#reading.tails.flatMap(({ device, person, from, before, entries, calls }) => {
+      const later = calls.findIndex((call) => call !== undefined && byOrder(call, snapshot.last) > 0);
+      const end = later === -1 ? calls.length : later;
+      const prefix: Prefix = [from + end, entries[end - 1]?.number ?? before, person];
+      return from + end === 0 ? [] : [[device, prefix] as const];
+    });
+    return [save(SNAPSHOT, { ...snapshot, log: this.#reading.log, prefixes: Object.fromEntries(prefixes) })];
+  }
+
+  callOf(message: LoggedMessage): GroupCall {
+    const { session, number, by, count, mark: method } = message;
+    const name = `${session}/${number}`;
+    const id = `${name}/${by}`;
+    // Our user's id changes when a private group is merged into a friend's.
+    return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
+  }
+
+  #read(prefixes: SavedSnapshot['prefixes']): readonly GroupCall[] {
+    const channel = this.#channel;
+    const tails = [...channel.lines].map(([device, line]): Tail => {
+      const [from, before] = prefixes[device] ?? [0, 0];
+      const entries = line.slice(from);
+      const calls = entries.map((entry) => this.#callIn(entry));
+      return { device, person: channel.personOf(device), from, before, entries, calls };
+    });
+    const waiting = channel.waiting().map((message) => this.callOf(message));
+    const calls = [...tails.flatMap((tail) => tail.calls.filter((call) => call !== undefined)), ...waiting];
+    this.known = new Map(calls.map((call) => [call.id, call]));
+    this.#reading = waiting.length === 0 ? { log: channel.logName, tails } : undefined;
+    return [...this.known.values()].sort(byOrder);
+  }
+
+  #callIn(entry: Entry): GroupCall | undefined {
+    const message = this.#channel.read(entry);
+    return message && this.callOf(message);
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * The message of an app as an entry of its group's log. The entry's data are `[mark, data, count]`, and it claims to
+ * edit the message `~<session>/<number>/<app>`. No message has that id, so release 9ff840f stores and relays the entry,
+ * and shows nothing.
+ */
+import { HearsayError } from '../../errors.ts';
+import { APP_ENTRY } from '../../groups/app-log.ts';
+import type { Said } from '../../groups/log.ts';
+import { HARD_MAX_PAYLOAD_BYTES } from '../../limits.ts';
+import { checkToSend } from '../../marks/check-to-send.ts';
+import { encodePayload, kindOf } from '../../marks/payload-encode.ts';
+import type { Schema } from '../../marks/schema.ts';
+import type { Random } from '../../random.ts';
+
+/**
+ * The author's person, `session` and `number` name a message. Its place in the log does not, because a message can be
+ * said twice: after a crash, in the repair of a fork, or when a private group is merged into another.
+ */
+export interface AppMessage {
+  /** Random, and new at each start of the app, so a node on an old copy of its data reuses no name. */
+  readonly session: string;
+  /** 1, 2, 3 … in each session. */
+  readonly number: number;
+  readonly mark: string;
+  readonly data: unknown;
+  /** The Lamport timestamp of an object's call; 0 for an agent's message. */
+  readonly count: number;
+}
+
+/** What an entry takes beside its data, in bytes, at most: author, signature, link, numbers, mark and id. */
+export const AROUND_BYTES = 384;
+/** The containers around the data: the body of the entry, and the array with the mark. */
+const AROUND_DEPTH = 2;
+const ID = /^~([0-9a-f]{12})\/([1-9]\d{0,14})\/(.+)$/s;
+
+export function newSession(random: Random): string {
+  const half = (): string =>
+    random
+      .below(2 ** 24)
+      .toString(16)
+      .padStart(6, '0');
+  return half() + half();
+}
+
+export function saidOf(app: string, { session, number, mark, data, count }: AppMessage): Said {
+  return { data: [mark, data, count], changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
+}
+
+/** @returns `undefined` for an entry of another app, or a malformed one */
+export function messageIn(app: string, { data: body, changes }: Said): AppMessage | undefined {
+  const id = ID.exec(changes?.id ?? '');
+  if (id?.[3] !== app || !Array.isArray(body)) return undefined;
+  const [mark, data, count] = body as readonly unknown[];
+  if (typeof mark !== 'string' || !Number.isSafeInteger(count)) return undefined;
+  return { session: id[1]!, number: Number(id[2]), mark, data, count: count as number };
+}
+
+/**
+ * Checks data to publish, and encodes them without the fields that the schema leaves out.
+ * @throws HearsayError `HEARSAY_UNKNOWN_MARK` without a schema, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`
+ */
+export function payloadOf(mark: string, schema: Schema | undefined, data: unknown): Uint8Array {
+  if (schema === undefined)
+    throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
+  const checked = checkToSend(schema, data);
+  if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - AROUND_BYTES, AROUND_DEPTH);
+  const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;
+  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule, value: kindOf(data) });
+}

@@ -1,0 +1,191 @@
+/** One run of a wrapped object in a group. A call is applied here and appended to the group's log, in one event. */
+import { refuse } from '../../agent.ts';
+import type { Bowl, Effect, Effects, MarkedData } from '../../agent.ts';
+import type { Entry } from '../../groups/log.ts';
+import { GOSSIP_CONFIG_MARK } from '../../marks/paths.ts';
+import { copyData, dataIn } from '../../marks/payload.ts';
+import { checked } from '../../wrapper/object/call.ts';
+import type { Target } from '../../wrapper/object/options.ts';
+import { failure, Replica } from '../../wrapper/object/replica.ts';
+import { andThen, attempt, inTurn } from '../../wrapper/object/steps.ts';
+import type { Step } from '../../wrapper/object/steps.ts';
+import { noConfig } from './channel.ts';
+import type { Channel, GroupRun, Task } from './channel.ts';
+import { LoggedCalls } from './logged-calls.ts';
+import type { GroupCall } from './logged-calls.ts';
+import { newSession, payloadOf } from './message.ts';
+
+type Result = Step<readonly Effect[]>;
+
+export class ObjectRun implements GroupRun {
+  readonly #target: Target;
+  readonly #channel: Channel;
+  readonly #calls: LoggedCalls;
+  readonly #replica: Replica<GroupCall>;
+  readonly #session: string;
+  /** Of our last call in this session. */
+  #number = 0;
+  /** Our call whose method has not returned. If its event times out, the call must not be published. */
+  #pending: GroupCall | undefined;
+  /** The event that changes the object has not finished. */
+  #isBusy = false;
+
+  constructor(target: Target, channel: Channel, { saved, random }: Bowl) {
+    this.#target = target;
+    this.#channel = channel;
+    this.#session = newSession(random);
+    this.#calls = new LoggedCalls(saved, channel);
+    this.#replica = new Replica(target, { argumentOf: (call) => this.#argumentOf(call) }, this.#calls);
+  }
+
+  get isInside(): boolean {
+    return this.#replica.isInside;
+  }
+
+  start(_arm: string, bowl: Bowl): Effects {
+    return this.#replica.replay(bowl);
+  }
+
+  /** A call of our user. All checks come before the object changes, and a method that throws publishes nothing. */
+  poke({ mark, data: given }: MarkedData, bowl: Bowl): Effects {
+    if (mark === GOSSIP_CONFIG_MARK) throw noConfig();
+    const [channel, replica] = [this.#channel, this.#replica];
+    const { receipt } = channel;
+    const payload = payloadOf(mark, this.#target.schemas.get(mark), given);
+    const data = dataIn(payload);
+    channel.expectWritable(data, payload.length);
+    // The method decides on the state that it will see at other members.
+    return andThen(replica.isOutOfOrder ? replica.replay(bowl) : [], (replayed) => {
+      const [session, number, count] = [this.#session, (this.#number += 1), replica.clock + 1];
+      const call = this.#calls.callOf({ session, number, mark, data, count, device: bowl.our, by: channel.me });
+      return andThen(this.#applyOwn(call, bowl), () => {
+        if (this.#pending !== call) return [];
+        this.#pending = undefined;
+        this.#calls.known.set(call.id, call);
+        receipt.stored = channel.say(call.message).catch(async (error: unknown) => {
+          await channel.queue([(now) => replica.replay(now)]);
+          throw error;
+        });
+        // The caller may be gone.
+        receipt.stored.catch(() => undefined);
+        return this.#settle([...replayed, this.#published(call, given, bowl)], bowl);
+      });
+    });
+  }
+
+  added(entries: readonly Entry[]): readonly Task[] {
+    const { our } = this.#channel;
+    const isOnlyOurs = entries.every(({ author }) => author === our) && this.#calls.newIn(entries).length === 0;
+    return isOnlyOurs ? [] : [(bowl) => this.#hear(this.#calls.newIn(entries), bowl)];
+  }
+
+  reset(revoked: readonly Entry[]): readonly Task[] {
+    const messages = revoked.flatMap((entry) => this.#channel.read(entry) ?? []);
+    const reports = [...new Set(messages.map(({ by }) => by))].map((peer): Effect => {
+      const count = messages.filter(({ by }) => by === peer).length;
+      return { type: 'report', report: { type: 'event', event: { name: 'revoked', peer, count } } };
+    });
+    return [(bowl) => andThen(this.#replica.replay(bowl), (effects) => [...effects, ...reports])];
+  }
+
+  /** After an event that timed out, the object may have half of its calls. */
+  fail(_error: Error, bowl: Bowl): Effects {
+    const isTorn = this.#isBusy || this.#pending !== undefined;
+    [this.#isBusy, this.#pending] = [false, undefined];
+    return isTorn ? this.#replica.replay(bowl) : undefined;
+  }
+
+  watch(): Effects {
+    return refuse('forbidden');
+  }
+
+  readonly leave: () => undefined = nothing;
+  readonly agent: () => undefined = nothing;
+  readonly wake: () => undefined = nothing;
+  readonly peek: () => undefined = nothing;
+
+  flush(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  stop(): void {
+    this.#pending = undefined;
+    this.#replica.stop();
+  }
+
+  #hear(calls: readonly GroupCall[], bowl: Bowl): Result {
+    const replica = this.#replica;
+    const effects = calls.flatMap((call) => this.#received(call, bowl));
+    if (calls.some((call) => replica.needsReplayFor(call)))
+      return andThen(replica.replay(bowl), (replayed) => [...effects, ...replayed]);
+    const epoch = replica.epoch;
+    const apply = (call: GroupCall): Step => {
+      if (replica.epoch !== epoch) return undefined;
+      this.#calls.known.set(call.id, call);
+      return attempt(
+        () => replica.apply(call),
+        (error) => void effects.push(failure('call-failed', error)),
+      );
+    };
+    this.#isBusy = true;
+    return andThen(inTurn(calls, apply), () => {
+      if (replica.epoch !== epoch) return [];
+      this.#isBusy = false;
+      return this.#settle(effects, bowl);
+    });
+  }
+
+  /** Rolls back here, and not in `onFail`, so that the caller who gets the error sees no half of the call. */
+  #applyOwn(call: GroupCall, bowl: Bowl): Step {
+    this.#pending = call;
+    return attempt(
+      () => this.#replica.apply(call),
+      (error) => {
+        if (this.#pending !== call) throw error;
+        this.#pending = undefined;
+        return andThen(this.#replica.replay(bowl), () => {
+          throw error;
+        });
+      },
+    );
+  }
+
+  /** Takes a snapshot if one is due. */
+  #settle(effects: readonly Effect[], bowl: Bowl): Result {
+    const replica = this.#replica;
+    return replica.isReplayDue ? andThen(replica.replay(bowl), (replayed) => [...effects, ...replayed]) : effects;
+  }
+
+  #published({ message }: GroupCall, data: unknown, { our: src, isFollowed }: Bowl): Effect {
+    if (isFollowed === false) return { type: 'report', report: { type: 'counted', what: 'published', count: 1 } };
+    const rumor = { id: this.#channel.idOf(message), mark: message.mark, data, hops: 0, src };
+    return {
+      type: 'report',
+      report: { type: 'published', rumor: { ...rumor, sent: [], refused: [], passed: false, known: false } },
+    };
+  }
+
+  /** An argument that does not fit its schema is not shown. The object reports it as `call-failed`. */
+  #received(call: GroupCall, { isFollowed }: Bowl): readonly Effect[] {
+    if (isFollowed === false) return [];
+    const { mark, by, device: src } = call.message;
+    try {
+      const data = this.#argumentOf(call);
+      const rumor = { id: this.#channel.idOf(call.message), mark, data, hops: 0, src, by, person: by };
+      return [{ type: 'report', report: { type: 'received', rumor } }];
+    } catch {
+      return [];
+    }
+  }
+
+  /** A copy, so that a method may keep and change it. */
+  #argumentOf({ method, message }: GroupCall): unknown {
+    const schema = this.#target.schemas.get(method);
+    if (schema === undefined) throw new Error(`\`${method}\` is not among \`methods\`.`);
+    return checked(schema, copyData(message.data));
+  }
+}
+
+function nothing(): undefined {
+  return undefined;
+}

@@ -1,0 +1,135 @@
+/**
+ * A transactional outbox: an agent's message is saved with the agent's other changes, and is forgotten once the group
+ * has it. A crash in between repeats it at most, and readers skip the repetition.
+ */
+import { forget, save } from '../../agent.ts';
+import type { Bowl, Effect } from '../../agent.ts';
+import { TASK_WIRE } from './channel.ts';
+import type { Channel, LoggedMessage, Task } from './channel.ts';
+import { AROUND_BYTES } from './message.ts';
+import type { AppMessage } from './message.ts';
+
+/** Followed by the session and the number of a message. */
+const OUTBOX = '/~/group/outbox/';
+
+interface Unsaid extends AppMessage {
+  /** Of its data. */
+  readonly bytes: number;
+}
+
+export class Outbox {
+  readonly #saved: Bowl['saved'];
+  readonly #channel: Channel;
+  /** The size of each message that the group lacks, by key. Also of those whose event may have failed since. */
+  readonly #sizes = new Map<string, number>();
+  #bytes = 0;
+  /** The keys of the committed messages that are not on their way to the group. */
+  readonly #due = new Set<string>();
+  #saying: Promise<unknown> = Promise.resolve();
+  #isStopped = false;
+
+  /** @param saved the live view of one run */
+  constructor(saved: Bowl['saved'], channel: Channel) {
+    this.#saved = saved;
+    this.#channel = channel;
+    for (const key of this.#keys.sort((a, b) => this.#at(a)!.number - this.#at(b)!.number)) {
+      this.#due.add(key);
+      this.#count(key, this.#at(key)!.bytes);
+    }
+  }
+
+  /** What the messages will take in the log, at most. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** @param bytes of its data */
+  add(message: AppMessage, bytes: number): readonly Effect[] {
+    const key = OUTBOX + nameOf(message);
+    this.#count(key, bytes);
+    const committed: Task = () => {
+      if (this.#sizes.has(key)) this.#due.add(key);
+      void this.flush();
+    };
+    // The host performs `deliver` once the event is on disk.
+    const sign = { type: 'fact', mark: 'task', data: committed } as const;
+    return [
+      save(key, { ...message, bytes } satisfies Unsaid),
+      { type: 'deliver', wire: TASK_WIRE, sign, src: this.#channel.our, bytes: 0 },
+    ];
+  }
+
+  /** An event has failed, and with it the messages that it added. */
+  failed(): void {
+    for (const key of this.#sizes.keys()) if (!this.#saved.has(key)) this.#uncount(key);
+  }
+
+  /**
+   * Forgets the messages that the group got before a crash, and tries the others again.
+   * @returns all that the outbox holds
+   */
+  review(logged: readonly LoggedMessage[]): readonly AppMessage[] {
+    const { me } = this.#channel;
+    const said = new Set(this.#due.size === 0 ? [] : logged.filter(({ by }) => by === me).map(nameOf));
+    for (const key of this.#due) if (said.has(nameOf(this.#at(key)!))) this.#forget(key);
+    void this.flush();
+    return this.#keys.map((key) => this.#at(key)!);
+  }
+
+  /** Never rejects. A message that the group refuses stays, and the app gets `not-sent`. */
+  async flush(): Promise<void> {
+    const keys = this.#isStopped ? [] : [...this.#due];
+    this.#due.clear();
+    if (keys.length > 0) this.#saying = Promise.all([this.#saying, ...keys.map((key) => this.#say(key))]).then(() => 0);
+    await this.#saying;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  async #say(key: string): Promise<void> {
+    const message = this.#at(key)!;
+    const saying = this.#channel.say(message);
+    // The log counts it now.
+    this.#uncount(key);
+    try {
+      await saying;
+      this.#forget(key);
+    } catch (cause) {
+      this.#due.add(key);
+      this.#count(key, message.bytes);
+      const error = cause as Error;
+      const event = { name: 'not-sent', reason: error.message, error };
+      void this.#channel.queue([() => ({ type: 'report', report: { type: 'event', event } })]);
+    }
+  }
+
+  #forget(key: string): void {
+    this.#due.delete(key);
+    this.#uncount(key);
+    void this.#channel.queue([() => forget(key)]);
+  }
+
+  #count(key: string, bytes: number): void {
+    this.#sizes.set(key, bytes + AROUND_BYTES);
+    this.#bytes += bytes + AROUND_BYTES;
+  }
+
+  #uncount(key: string): void {
+    this.#bytes -= this.#sizes.get(key) ?? 0;
+    this.#sizes.delete(key);
+  }
+
+  get #keys(): string[] {
+    return [...this.#saved.keys()].filter((key) => key.startsWith(OUTBOX));
+  }
+
+  #at(key: string): Unsaid | undefined {
+    return this.#saved.get(key) as Unsaid | undefined;
+  }
+}
+
+function nameOf({ session, number }: AppMessage): string {
+  return `${session}/${number}`;
+}

@@ -1,0 +1,120 @@
+/** `node.run(name, app, { in: group })`: checks the arguments, starts the app, and ties its life to the group's. */
+import { concat, defer, filter, from, Subject } from 'rxjs';
+import { nextTurn } from '#platform';
+import type { Agent, AgentEvent } from '../../agent.ts';
+import { expect, HearsayError } from '../../errors.ts';
+import { insideOf } from '../../face.ts';
+import { GroupHandle } from '../../groups/group-handle.ts';
+import { APP_AGENTS } from '../../groups/group-shell.ts';
+import { closedError, refusalOf } from '../../groups/refusals.ts';
+import { notRunning } from '../../host/agent/errors.ts';
+import type { Host } from '../../host/host.ts';
+import type { PeerId } from '../../ids.ts';
+import { isName } from '../../marks/names.ts';
+import type { Random } from '../../random.ts';
+import { MAX_START_EVENTS } from '../app.ts';
+import type { App, RunningApp } from '../app.ts';
+import type { InGroup } from '../run-options.ts';
+import { notInGroups } from './channel.ts';
+import { faceInGroup } from './face.ts';
+import { GroupHost } from './group-host.ts';
+import { LogStatus } from './log-status.ts';
+import { newSession } from './message.ts';
+
+export interface InGroupPort {
+  readonly our: PeerId;
+  readonly host: Pick<Host, 'after' | 'deliver'>;
+  readonly random: Random;
+  run(name: string, agent: Agent): Promise<RunningApp>;
+}
+
+/** Resolves once the app has had all messages that this device stores. */
+export async function runInGroup(
+  port: InGroupPort,
+  name: string,
+  agent: Agent,
+  given: unknown,
+): Promise<App & InGroup> {
+  const group = checkedGroup(name, agent, given);
+  const key = `\0app ${name}`;
+  if (group.companions.has(key))
+    throw new HearsayError('HEARSAY_ALREADY_RUNNING', {
+      field: 'name',
+      message: `An app named \`${name}\` already runs in "${group.name}".`,
+      value: name,
+    });
+  const starting = start(port, name, agent, group, () => group.companions.delete(key));
+  const finish = async (): Promise<void> => (await starting.catch(() => undefined))?.close();
+  group.companions.set(key, { finish, restored: () => undefined });
+  return starting.catch((error: unknown) => {
+    group.companions.delete(key);
+    throw error;
+  });
+}
+
+function checkedGroup(name: string, agent: Agent, given: unknown): GroupHandle {
+  const group = Object(given) === given ? insideOf(given as object) : given;
+  const rule = 'to be a group, from `await node.group()` or `await node.accept()`';
+  expect(group instanceof GroupHandle, 'in', rule, given instanceof Promise ? 'a promise' : typeof given);
+  expect(isName(name), 'name', 'to be a string of 1 to 64 bytes', name);
+  expect(agent.onRumor !== undefined, 'agent', 'to come from `withGossip`, to run in a group', 'a plain agent');
+  if (agent.keepsRumors === false) throw notInGroups('keep: false', 'use `group.send` or `group.show` for that');
+  if (group.isEnding) throw closedError(group.name, notRunning(name));
+  if (group.rules < 2) throw refusalOf('old-rules', group.name);
+  return group as GroupHandle;
+}
+
+/** @param closed called once the app has stopped */
+async function start(
+  port: InGroupPort,
+  name: string,
+  agent: Agent,
+  group: GroupHandle,
+  closed: () => void,
+): Promise<App & InGroup> {
+  expect(group.shell!.our === port.our, 'in', 'to be a group of this node', 'one of another node');
+  const here = await agentName(port, name, group);
+  const host = new GroupHost(port.host, group, port.our, name, here);
+  const news$ = group.news$.pipe(filter(({ type }) => type === 'all' || type === 'people' || type === 'apps'));
+  const news = news$.subscribe((one) => host.hear(one));
+  const running = await port.run(here, host.around(agent)).catch((error: unknown) => {
+    news.unsubscribe();
+    throw error;
+  });
+  const status = new LogStatus(group);
+  const [events, early] = [new Subject<AgentEvent>(), [] as AgentEvent[]];
+  let isEarly = true;
+  news.add(
+    news$.subscribe(() => {
+      const changes = status.changes();
+      for (const event of changes) events.next(event);
+      if (changes.length > 0) running.changed();
+    }),
+  );
+  running.events$.subscribe({
+    next(event) {
+      if (isEarly && early.length < MAX_START_EVENTS) early.push(event);
+      events.next(event);
+    },
+    complete() {
+      news.unsubscribe();
+      events.complete();
+      closed();
+    },
+  });
+  await host.caughtUp();
+  // By then the user has had a chance to subscribe.
+  nextTurn(() => (isEarly = false));
+  const events$ = defer(() => concat(from([...early, ...status.warnings]), events));
+  return faceInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });
+}
+
+/** Each group has its own agent for an app, and notes the name so that `leave()` can delete what the agent saved. */
+async function agentName(port: InGroupPort, name: string, group: GroupHandle): Promise<string> {
+  const saved = group.shell!.savedValue(APP_AGENTS + name) as string | undefined;
+  if (saved !== undefined) return saved;
+  const suffix = `@${newSession(port.random)}`;
+  const here = isName(name + suffix) ? name + suffix : `app${suffix}`;
+  await group.command((core) => core.save({ [APP_AGENTS + name]: here }));
+  return here;
+}

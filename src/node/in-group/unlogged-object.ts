@@ -1,0 +1,47 @@
+/** An object with `replay: false` in a group. It has a database of its own, so it gets each call once, as an agent. */
+import { fact } from '../../agent.ts';
+import type { Agent, Bowl } from '../../agent.ts';
+import type { PeerId } from '../../ids.ts';
+import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
+import { dataIn } from '../../marks/payload.ts';
+import type { Code } from '../../wrapper/effects/orders.ts';
+import { checked } from '../../wrapper/object/call.ts';
+import type { Target } from '../../wrapper/object/options.ts';
+import { failure } from '../../wrapper/object/replica.ts';
+import { andThen, attempt } from '../../wrapper/object/steps.ts';
+import type { Step } from '../../wrapper/object/steps.ts';
+import { AgentRun } from './agent-run.ts';
+import type { RuleOf } from './agent-run.ts';
+import type { Channel } from './channel.ts';
+import { payloadOf } from './message.ts';
+
+export function unloggedRun(target: Target, code: Code, channel: Channel, bowl: Bowl): AgentRun {
+  const { schemas, methods } = target;
+  const invoke = (method: string, data: unknown, by: PeerId): Step<unknown> => {
+    run.isInside = true;
+    try {
+      return methods.get(method)!(...(target.by ? [data, by] : [data]));
+    } finally {
+      run.isInside = false;
+    }
+  };
+  const agent: Agent = {
+    onPoke({ mark, data }) {
+      // All checks come before the object changes.
+      const payload = payloadOf(mark, schemas.get(mark), data);
+      channel.expectWritable(data, run.outbox.bytes + payload.length);
+      const applied = invoke(mark, checked(schemas.get(mark)!, dataIn(payload)), channel.me);
+      return andThen(applied, () => fact([SOURCE_PATH], mark, data));
+    },
+    onAgent: (wire, sign) =>
+      wire === RUMORS_PATH && sign.type === 'fact' && schemas.has(sign.mark)
+        ? attempt(
+            () => andThen(invoke(sign.mark, sign.data, sign.by!), () => []),
+            (error) => [failure('call-failed', error)],
+          )
+        : undefined,
+  };
+  const ruleOf: RuleOf = (mark) => (schemas.has(mark) ? { schema: schemas.get(mark)!, repeat: true } : undefined);
+  const run: AgentRun = new AgentRun(agent, code, ruleOf, channel, bowl);
+  return run;
+}

@@ -1,0 +1,16 @@
+import type { Store } from './store.ts';
+
+/**
+ * Deletes the saved values and timers of an agent that does not run, in one commit.
+ * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`
+ */
+export async function eraseAgent(store: Store, agent: string): Promise<void> {
+  await store.flush();
+  const state = await store.readAgent(agent);
+  if (state === undefined) return;
+  const saves = [...state.saved.keys()].map((key) => ({ key, value: undefined }));
+  const timers = [...state.timers.keys()].map((wire) => ({ wire, atMs: undefined }));
+  await new Promise<void>((resolve, reject) =>
+    store.append({ agent, saves, timers }, (error) => (error === undefined ? resolve() : reject(error))),
+  );
+}
