@@ -14,8 +14,11 @@ async function members() {
     );
     const list: string[] = [];
     lists.push(list);
-    const object = { add: (item: string) => void list.push(item) };
-    const shared = withGossip(object, { methods: { add: String }, reset: () => (list.length = 0) });
+    const object = { add: (item: string) => void list.push(item), mark: () => void list.push('!') };
+    const shared = withGossip(object, {
+      methods: { add: String, mark: () => undefined },
+      reset: () => (list.length = 0),
+    });
     return node.run('list', shared, { in: groups.at(-1)! });
   };
   return { town: await simulateApp({ people: 3, run }), groups, lists };
@@ -48,5 +51,13 @@ test('a call that would pass the limit of a group fails and changes nothing, aft
   expect(events).toEqual(['nearly-full']);
   await expect(app.call.add(large)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
   expect(lists[0]!.length).toBe(16);
+  await town.close();
+});
+
+test('a method without an argument is shared in a group', async () => {
+  const { town, lists } = await members();
+  await town.apps[0]!.call.mark(undefined);
+  await town.pass(60_000);
+  expect(lists).toEqual([['!'], ['!'], ['!']]);
   await town.close();
 });

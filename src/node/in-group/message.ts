@@ -1,5 +1,5 @@
 /**
- * The message of an app as an entry of its group's log. The entry's data are `[mark, data, count]`, and it claims to
+ * The message of an app as an entry of its group's log. The entry's data are `[mark, count, data]`, and it claims to
  * edit the message `~<session>/<number>/<app>`. No message has that id, so release 9ff840f stores and relays the entry,
  * and shows nothing.
  */
@@ -43,14 +43,15 @@ export function newSession(random: Random): string {
 }
 
 export function saidOf(app: string, { session, number, mark, data, count }: AppMessage): Said {
-  return { data: [mark, data, count], changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
+  const body = data === undefined ? [mark, count] : [mark, count, data];
+  return { data: body, changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
 }
 
 /** @returns `undefined` for an entry of another app, or a malformed one */
 export function messageIn(app: string, { data: body, changes }: Said): AppMessage | undefined {
   const id = ID.exec(changes?.id ?? '');
   if (id?.[3] !== app || !Array.isArray(body)) return undefined;
-  const [mark, data, count] = body as readonly unknown[];
+  const [mark, count, data] = body as readonly unknown[];
   if (typeof mark !== 'string' || !Number.isSafeInteger(count)) return undefined;
   return { session: id[1]!, number: Number(id[2]), mark, data, count: count as number };
 }
@@ -63,6 +64,8 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   if (schema === undefined)
     throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
   const checked = checkToSend(schema, data);
+  // A method may take no argument.
+  if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
   if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - AROUND_BYTES, AROUND_DEPTH);
   const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule, value: kindOf(data) });
