@@ -33,12 +33,20 @@ export function welcomePath(token: string, name: string): string {
   return `${WELCOME_PATH}/${token}/${encodeURIComponent(name)}/${RULES}`;
 }
 
+/** A peer, and where it could be dialled. */
+export interface Contact {
+  readonly id: PeerId;
+  readonly addresses: readonly string[];
+}
+
 /** A group as we saved it, by the name that we gave it. */
 export interface SavedGroup extends Credentials {
   /** The person whom this device belongs to, if that is not itself. */
   readonly person?: PeerId;
   /** The invite that let us in, by the hash of its token. */
   readonly invite?: string;
+  /** The member who let us in without becoming our friend. */
+  readonly guestOf?: Contact;
   /**
    * A group that we wrote in alone, and that this one takes the place of. It goes once everything is here. An earlier
    * version noted in `isCopied` that it is.

@@ -210,10 +210,16 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * @param options.people how many people can use it, 1 to 32: a link for the whole family. Each takes one place, also
    *   by opening it twice
    * @param options.device adds a device of your own, under your name
+   * @param options.befriend By default, everybody who uses the link also becomes your friend, whom your apps under
+   *   `withGossip` hear and tell. With `false` they only join the group
    * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node, `HEARSAY_NOT_A_MEMBER`,
    *   `HEARSAY_OVERLOADED` if the group is full, `HEARSAY_BAD_CONFIG`
    */
-  invite(options?: { readonly people?: number | undefined; readonly device?: boolean | undefined }): Promise<string>;
+  invite(options?: {
+    readonly people?: number | undefined;
+    readonly device?: boolean | undefined;
+    readonly befriend?: boolean | undefined;
+  }): Promise<string>;
   /**
    * How many people can still use a link that this device made. 0 if it expired or was taken back.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
@@ -237,10 +243,11 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * @param id of the person, or one of your own `devices`
    * @param options.now With `false`, it refuses while members are offline who may have seen more. By default it goes
    *   ahead, after the event `unheard`
+   * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default it stays
    * @throws HearsayError `HEARSAY_REFUSED` for anybody else, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` after 127
    *   removals, and with `now: false` `HEARSAY_UNREACHABLE`, whose `value` has the names of those members
    */
-  remove(id: PeerId, options?: { readonly now?: boolean }): Promise<void>;
+  remove(id: PeerId, options?: { readonly now?: boolean; readonly unfriend?: boolean | undefined }): Promise<void>;
   /**
    * Moves a group that an early version of hearsay made to the rules of today. It keeps its name, people, messages and
    * documents, and a lost device can be removed by any other. Members follow by themselves. Those with the early

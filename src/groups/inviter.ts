@@ -11,11 +11,12 @@ import { parseInvite } from '../pals/invite.ts';
 import type { Invite } from '../pals/invite.ts';
 import { memberHash } from '../pals/invite-table.ts';
 import { refusalError } from '../pals/invites.ts';
+import type { Invites } from '../pals/invites.ts';
 import type { PalsHandle } from '../pals/pals-handle.ts';
 import { after } from './after.ts';
 import { RULES } from './credentials.ts';
 import { groupPath, welcomePath } from './directory-agent.ts';
-import type { Answer, InvitedTo, Welcome } from './directory-agent.ts';
+import type { Answer, Contact, InvitedTo, Welcome } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
 import { SECRET_BYTES } from './seal.ts';
 
@@ -25,6 +26,7 @@ export interface InviterPort {
   readonly name: string;
   readonly clock: Clock;
   readonly pals: PalsHandle;
+  readonly invites: Invites;
   /** Resolves once there is a link to the peer. */
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
@@ -54,6 +56,12 @@ export class Inviter {
     this.#directory = directory;
   }
 
+  /** What a guest saves with the group. Empty for a link that makes friends. */
+  get asHost(): { readonly guestOf?: Contact } {
+    const { isGuest, inviter: id, addresses } = this.#invite;
+    return isGuest === true ? { guestOf: { id, addresses } } : {};
+  }
+
   /**
    * Which group it is, before the link is used up. `undefined` if the inviter only says so later, as older versions do.
    */
@@ -68,10 +76,10 @@ export class Inviter {
     return isInvitedTo(said) ? said : undefined;
   }
 
-  /** Makes us friends. Whoever used the link before and did not get in can use it again. */
+  /** Uses the link, which makes us friends unless it is for guests. Whoever did not get in can use it again. */
   async redeem(): Promise<void> {
     try {
-      await this.#port.pals.redeem(this.#link);
+      await this.#port.invites.redeem(this.#link, true);
     } catch (error) {
       if ((error as HearsayError).code === 'HEARSAY_INVITE_USED' && (await this.#isFriend())) return;
       throw explained(error, this.#invite.name);

@@ -32,7 +32,7 @@ export class Newcomer {
     await this.#expectRoomFor(inviter, as);
     await inviter.redeem();
     const welcome = await this.#welcome(inviter);
-    const entered = this.#turn.then(() => this.#enter(welcome, inviter.hash, as, keep));
+    const entered = this.#turn.then(() => this.#enter(welcome, inviter, as, keep));
     this.#turn = entered.catch(() => undefined);
     const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;
@@ -71,11 +71,16 @@ export class Newcomer {
     return siblings.some((device) => shell!.members.isIn(device) && shell!.members.hasSpoken(device));
   }
 
-  async #enter(welcome: Welcome, invite: string, as: string | undefined, keep: Keep): Promise<AnyHandle> {
+  async #enter(
+    welcome: Welcome,
+    { hash: invite, asHost }: Inviter,
+    as: string | undefined,
+    keep: Keep,
+  ): Promise<AnyHandle> {
     const { person } = welcome;
     const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
     if (known !== undefined) {
-      await this.#directory.change(known, { invite, isAwaited: true });
+      await this.#directory.change(known, { invite, ...asHost, isAwaited: true });
       return this.#running.open(known, keep, false);
     }
     if (as !== undefined) await this.#expectRoom(as, true);
@@ -84,6 +89,7 @@ export class Newcomer {
     const group = {
       ...credentialsOf(welcome),
       invite,
+      ...asHost,
       ...(person !== this.#port.our && { person }),
       ...(replaced !== undefined && as !== undefined && { replaces: idOfGroup(replaced) }),
     };

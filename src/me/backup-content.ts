@@ -1,5 +1,5 @@
 /**
- * What a backup has: the saved values of groups, as the database has them, friends, and the user's own files. All of it
+ * What a backup has: the saved values of groups and apps, friends, blocks, and the user's own files. All of it
  * comes from the disk, and goes there, so no group has to run.
  */
 import * as z from 'zod/mini';
@@ -12,15 +12,17 @@ import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
 import type { NodeLimits } from '../limits.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
+import { block, blockedIn } from '../pals/blocks.ts';
 import { Pals } from '../pals/core/core.ts';
 import { PALS } from '../pals/messages.ts';
 import { savedPals, toEffect } from '../pals/pals-effects.ts';
 import { AddressBook } from '../peers/addresses/address-book.ts';
 import { BOOK_KEY } from '../peers/addresses/addresses.ts';
 import { seededRandom } from '../random.ts';
-import type { Store } from '../store/store.ts';
+import type { Changes, Store } from '../store/store.ts';
 import { SavedView } from '../topic/saved-view.ts';
 import type { Identity } from '../transport/identity.ts';
+import type { BackedUpApp } from './backup-apps.ts';
 import { ME } from './me-agent.ts';
 
 /** The disk and the key of a node, which does not have to run. */
@@ -50,6 +52,14 @@ export interface Content {
   readonly book: Uint8Array;
   /** Backups of release 9ff840f have none, and that release ignores them. */
   readonly files?: BackedUpFiles | undefined;
+  /** The same holds for apps, and for the devices that the user has blocked. */
+  readonly apps?: readonly BackedUpApp[] | undefined;
+  readonly blocked?: readonly PeerId[] | undefined;
+  /**
+   * The registers that `node.me` has saved. They are not in `saved`, since release 9ff840f would restore them without
+   * the blocks, which looks like unblocking after an update.
+   */
+  readonly trust?: Values | undefined;
 }
 
 interface Friend {
@@ -65,6 +75,18 @@ const content = z.object({
   pals: z.array(z.object({ id: z.custom<PeerId>(isPeerId), lists: z.array(z.string()) })),
   book: bytes,
   files: z.optional(z.array(z.tuple([z.string(), bytes]))),
+  apps: z.optional(
+    z.array(
+      z.object({
+        name: z.string(),
+        saved: z.array(z.tuple([z.string(), bytes])),
+        timers: z.array(z.tuple([z.string(), z.number()])),
+        seen: bytes,
+      }),
+    ),
+  ),
+  trust: z.optional(z.record(z.string(), bytes)),
+  blocked: z.optional(z.array(z.custom<PeerId>(isPeerId))),
 }) satisfies z.ZodMiniType<Content, unknown>;
 
 /** @returns `undefined` for that of a later version */
@@ -108,6 +130,10 @@ export async function readFriends(store: Store): Promise<readonly Friend[]> {
   return Array.from(savedPals(saved)).flatMap(([id, { lists }]) => (lists === null ? [] : [{ id, lists }]));
 }
 
+export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
+  return blockedIn((await store.readAgent(PALS))?.saved ?? new Map());
+}
+
 /**
  * The address book as it will be of use in a year, with this device in it. Friends sign where they are, but only for
  * two days. So their addresses go where those are that worked. Whoever dials them checks the id.
@@ -136,25 +162,36 @@ export async function readBook(
 /** Everything in one commit. */
 export async function writeContent(
   device: NodeOnDisk,
-  { saved, pals, book }: Omit<Content, 'name' | 'spare' | 'files'>,
+  { saved, pals, book, blocked = [] }: Omit<Content, 'name' | 'spare' | 'files' | 'apps'>,
+  apps: readonly Changes[] = [],
 ): Promise<void> {
   const { store } = device;
   store.writeMeta(BOOK_KEY, book);
-  const written = Object.entries({ ...saved, [PALS]: palsOf(device, pals) }).map(([agent, values]) => {
-    const saves = Object.entries(values).map(([key, value]) => ({ key, value }));
-    return new Promise<void>((resolve, reject) =>
-      store.append({ agent, saves }, (error) => (error === undefined ? resolve() : reject(error))),
-    );
-  });
+  const own = Object.entries({ ...saved, [PALS]: palsOf(device, pals, blocked) }).map(([agent, values]) => ({
+    agent,
+    saves: Object.entries(values).map(([key, value]) => ({ key, value })),
+  }));
+  const written = [...own, ...apps].map(
+    (changes) =>
+      new Promise<void>((resolve, reject) =>
+        store.append(changes, (error) => (error === undefined ? resolve() : reject(error))),
+      ),
+  );
   await Promise.all(written);
 }
 
-/** What a node has saved once its user has added these. */
-function palsOf({ store, identity, limits, nowMs }: NodeOnDisk, pals: readonly Friend[]): Values {
+/** What a node has saved once its user has added and blocked these. */
+function palsOf(
+  { store, identity, limits, nowMs }: NodeOnDisk,
+  pals: readonly Friend[],
+  blocked: readonly PeerId[],
+): Values {
   const random = seededRandom(store.incarnation);
   const core = new Pals({ self: identity.id, incarnation: store.incarnation, random, ...limits });
   const effects = pals.flatMap(({ id, lists }) => core.step({ type: 'Meet', peer: id, lists }, nowMs)).map(toEffect);
   return Object.fromEntries(
-    effects.flatMap((effect) => (effect.type === 'save' ? [[effect.key, encodePayload(effect.value)]] : [])),
+    [...effects, ...block(new Map(), blocked)].flatMap((effect) =>
+      effect.type === 'save' ? [[effect.key, encodePayload(effect.value)]] : [],
+    ),
   );
 }

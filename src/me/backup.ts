@@ -1,5 +1,5 @@
 /**
- * Backups: everything that a device has of its groups and friends, and its user's files, sealed, with a spare key.
+ * Backups: all that a device has of its groups, friends and apps, and its user's files, sealed, with a spare key.
  *
  * The device signs that the spare key is another device of the same person. Nobody sees that until somebody opens the
  * file. Then the spare key lets in a new device. So no device of the person has to be left, and none has to be online.
@@ -17,12 +17,25 @@ import type { PeerId } from '../ids.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
 import { identityFromSeed } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
-import { contentOf, groupsIn, LISTS, readBook, readFriends, readGroups, writeContent } from './backup-content.ts';
+import { markApp } from './app-names.ts';
+import { changesOf, readApps } from './backup-apps.ts';
+import type { Hold } from './backup-apps.ts';
+import {
+  contentOf,
+  groupsIn,
+  LISTS,
+  readBlocked,
+  readBook,
+  readFriends,
+  readGroups,
+  writeContent,
+} from './backup-content.ts';
 import type { Content, NodeOnDisk, Values } from './backup-content.ts';
 import { bytesOf, openBackup, sealBackup } from './backup-file.ts';
 import { letIn, membersOf } from './backup-key.ts';
 import { badBackup, makeWords } from './backup-words.ts';
 import { LAST } from './last-backup.ts';
+import { IS_RESTORED, ME, TRUST } from './me-agent.ts';
 import { writeName } from './name.ts';
 
 export interface Backup {
@@ -44,9 +57,8 @@ export interface MadeBackup extends Required<Backup> {
 
 export type Unseen = Readonly<Record<string, string>>;
 
-/** The backup that it began with, and its spare key. */
+/** The backup that it began with. */
 const BEGAN_WITH = 'backup';
-const SPARE_KEY = 'backup-key';
 const ROLL = 'roll';
 /** The name of a spare key, which nobody sees. */
 const SPARE = 'backup';
@@ -54,7 +66,11 @@ const SPARE = 'backup';
 const OF_DEVICE = [NEXT_NUMBER, LAST_PASSING, LETTERS];
 
 /** @param name what the user is called, if somebody has said so */
-export async function makeBackup(device: NodeOnDisk, name: string | undefined): Promise<MadeBackup> {
+export async function makeBackup(
+  device: NodeOnDisk,
+  name: string | undefined,
+  hold: Hold = (_app, read) => read(),
+): Promise<MadeBackup> {
   const words = await makeWords();
   const spare = primitives().randomBytes(32);
   const key = identityFromSeed(spare);
@@ -65,7 +81,18 @@ export async function makeBackup(device: NodeOnDisk, name: string | undefined): 
     dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
   const pals = await readFriends(device.store);
   const book = await readBook(device, pals, key.id);
-  const content: Content = { name: name ?? null, spare, saved, pals, book, files };
+  const [apps, blocked] = [await readApps(device.store, identity.id, hold), await readBlocked(device.store)];
+  const ofMe = (isTrust: boolean): Values =>
+    Object.fromEntries(Object.entries(saved[ME] ?? {}).filter(([one]) => one.startsWith(TRUST) === isTrust));
+  const optional = { files, apps, blocked, trust: ofMe(true) };
+  const content: Content = {
+    name: name ?? null,
+    spare,
+    saved: { ...saved, [ME]: ofMe(false) },
+    pals,
+    book,
+    ...optional,
+  };
   const data = await sealBackup(encodePayload(content, Infinity), words);
   device.store.writeMeta(LAST, encodePayload(device.nowMs));
   return { words, data, leftOut, unseen: said };
@@ -108,10 +135,12 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
   const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE, device);
   // Ahead of the commit: after a crash or a full disk, the next start does all of it again.
   if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
+  const apps = await Promise.all((content.apps ?? []).map((app) => changesOf(store, app)));
+  for (const { agent } of apps) markApp(store, agent);
   store.writeMeta(BEGAN_WITH, hash);
-  store.writeMeta(SPARE_KEY, encodePayload(spare.id));
   if (name !== null && given === undefined) writeName(store, name, given);
-  await writeContent(device, { ...content, saved });
+  const me = { ...saved[ME], ...content.trust, [IS_RESTORED]: encodePayload(true) };
+  await writeContent(device, { ...content, saved: { ...saved, [ME]: me } }, apps);
 }
 
 /**

@@ -29,6 +29,8 @@ export interface Welcome extends Credentials {
   readonly person: PeerId;
   /** What our user is called. */
   readonly name: string;
+  /** Blocks and configs, as in src/me/my-trust.ts. Release 9ff840f neither sends nor reads them. */
+  readonly trust?: unknown;
 }
 
 /** How long the other device may be unreachable during the question, in ms (our choice: a phone's app wakes up). */

@@ -17,6 +17,12 @@ export const LINK_MS: number = 60 * 60 * 1000;
 /** Where we save the devices of a friend. */
 export const FRIEND = 'friend/';
 
+/** Where we save the registers of src/me/my-trust.ts, and those of an app's config. */
+export const TRUST = 'trust/';
+export const APP_TRUST = 'trust/app/';
+/** Saved by a restore, until the other devices have had their chance to bring newer trust settings. */
+export const IS_RESTORED = 'restored';
+
 /** Where a new device gets its {@link Answer}s. @param token of the link, in hex @param name of the device */
 export function linkPath(token: string, device: PeerId, name: string): string {
   return `${LINK_PATH}/${token}/${device}/${encodeURIComponent(name)}`;

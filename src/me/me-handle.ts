@@ -3,6 +3,7 @@ import { deviceName } from '#platform';
 import { BehaviorSubject, concat, defer, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { save } from '../agent.ts';
+import type { AgentEvent } from '../agent.ts';
 import { expect, HearsayError } from '../errors.ts';
 import { faceOf } from '../face.ts';
 import { RULES } from '../groups/credentials.ts';
@@ -13,20 +14,24 @@ import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import { memberHash } from '../pals/invite-table.ts';
 import { parseInvite } from '../pals/invite.ts';
+import type { BlockChange } from '../pals/pals-handle.ts';
 import type { NodeEvent } from '../peers/events.ts';
+import type { Hold } from './backup-apps.ts';
 import type { NodeOnDisk } from './backup-content.ts';
 import type { Backup } from './backup.ts';
 import type { Door } from './door.ts';
 import type { KnockPort } from './knock.ts';
 import { lastBackupMs } from './last-backup.ts';
-import { FRIEND, ME, meAgent } from './me-agent.ts';
+import { FRIEND, IS_RESTORED, ME, meAgent } from './me-agent.ts';
 import type { Knock, MeCommand } from './me-agent.ts';
 import type { Device, Me, SavedBackup, StillThere } from './me.ts';
 import type { MyDevices, MyDevicesPort } from './my-devices.ts';
+import type { MyTrust } from './my-trust.ts';
 import type { KnownDevices } from './shown-devices.ts';
 
 const load = /* @__PURE__ */ lazily(async () => ({
   ...(await import('./my-devices.ts')),
+  ...(await import('./my-trust.ts')),
   ...(await import('./door.ts')),
   ...(await import('./knock.ts')),
 }));
@@ -45,6 +50,9 @@ export interface MePort extends Pick<MyDevicesPort, 'directory' | 'running' | 'p
   device(): NodeOnDisk;
   /** What our user is called, if somebody has said so. */
   givenName(): string | undefined;
+  /** Another device has changed a block or a config, or there are other warnings. */
+  trustChanged(): void;
+  readonly hold: Hold;
 }
 
 const FACE: Readonly<Record<keyof Me, true>> = {
@@ -64,7 +72,7 @@ const GROUP = 'group';
 const NAME = 'name';
 
 export class MeHandle implements Me {
-  readonly #port: MyDevicesPort & KnockPort & Pick<MePort, 'device' | 'givenName'>;
+  readonly #port: MyDevicesPort & KnockPort & Pick<MePort, 'device' | 'givenName' | 'trustChanged' | 'hold'>;
   readonly #devices$: BehaviorSubject<readonly Device[]>;
   readonly devices$: Observable<readonly Device[]>;
   #app!: GroupApp;
@@ -73,7 +81,10 @@ export class MeHandle implements Me {
   #door: Door | undefined;
   #backedUpMs: number | undefined;
   /** The devices of each friend who has several, by each of them. */
-  readonly #friends = new Map<PeerId, readonly PeerId[]>();
+  readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
+  #trust: MyTrust | undefined;
+  /** Set while a starting device may lack a block or a config that another one has. Never rejects. */
+  learnsTrust: Promise<void> | undefined;
 
   constructor(groups: GroupsPort, { linked, events$, ...more }: MePort) {
     const [id, name] = [groups.our, deviceName()];
@@ -120,7 +131,17 @@ export class MeHandle implements Me {
     for (const [key, known] of this.#app.peek('/') as ReadonlyMap<string, unknown>)
       if (key.startsWith(FRIEND)) this.#learn(known as KnownDevices);
     const group = this.#app.peek(GROUP) as SavedGroup | undefined;
-    if (group !== undefined) await this.#open(group, false);
+    if (group === undefined) return;
+    const learnt = this.#learnTrust(await this.#open(group, false)).catch(() => undefined);
+    this.learnsTrust = learnt.finally(() => (this.learnsTrust = undefined));
+  }
+
+  /** A backup is older than what the other devices have, so they get some seconds to answer. */
+  async #learnTrust(mine: MyDevices): Promise<void> {
+    const isRestored = this.#app.peek(IS_RESTORED) === true;
+    if (isRestored) await mine.answered().then(() => mine.settled());
+    await this.#trust!.settled();
+    if (isRestored) await this.#command({ type: 'save', key: IS_RESTORED, value: undefined });
   }
 
   get devices(): readonly Device[] {
@@ -140,7 +161,10 @@ export class MeHandle implements Me {
     this.#door ??= new AnyDoor({
       clock,
       invites,
-      letIn: async (device) => (await this.#begin()).letIn(device),
+      letIn: async (device) => ({
+        ...(await (await this.#begin()).letIn(device)),
+        trust: await this.#trust!.forWelcome(this.#port.limits.maxPayloadBytes / 2),
+      }),
       answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),
     });
     const link = await this.#door.open(confirm);
@@ -157,8 +181,9 @@ export class MeHandle implements Me {
     const { makeBackup } = await loadBackups();
     const mine = await this.#begin();
     await mine.settled();
+    await this.#trust!.settled();
     const device = this.#port.device();
-    const { data, words, leftOut, unseen } = await makeBackup(device, this.#port.givenName());
+    const { data, words, leftOut, unseen } = await makeBackup(device, this.#port.givenName(), this.#port.hold);
     await mine.revocation.note(unseen, device.nowMs);
     this.#backedUpMs = device.nowMs;
     return { data, words, leftOut };
@@ -191,7 +216,9 @@ export class MeHandle implements Me {
         message: 'This device is linked to others already. Remove it there first.',
       });
     const { knock } = await load();
-    const { by, name, person, ...credentials } = await knock(this.#port, link, showCode);
+    const { by, name, person, trust, ...credentials } = await knock(this.#port, link, showCode);
+    // Before this device is one of ours on disk, so that it never runs an app without them.
+    await (await this.#myTrust()).settled(trust);
     // Backups from before go on working in their groups, so they have to stay in the list.
     const backups = this.#mine?.is(credentials) === false ? this.#mine.revocation.notes : {};
     await (this.#mine?.is(credentials) === true && isKnown ? this.#mine.close() : this.#mine?.wipe());
@@ -201,6 +228,7 @@ export class MeHandle implements Me {
     await this.#port.pals.meet(by);
     const mine = await this.#save({ ...credentials, person, invite }, true);
     await mine.joined();
+    await this.#trust!.settled();
     if (mine.inside.includes(this.#port.our)) await mine.revocation.adopt(backups);
   }
 
@@ -211,7 +239,22 @@ export class MeHandle implements Me {
 
   /** All devices of the friend who has this one, as that friend signed it. */
   devicesOf(peer: PeerId): readonly PeerId[] {
-    return this.#friends.get(peer) ?? [peer];
+    return this.#friends.get(peer)?.inside ?? [peer];
+  }
+
+  /** See `Trust.personOf`. */
+  personOf(peer: PeerId): PeerId | undefined {
+    if (peer !== this.#port.our && !this.isOurs(peer)) return this.#friends.get(peer)?.creator;
+    return (this.#app.peek(GROUP) as SavedGroup | undefined)?.creator ?? peer;
+  }
+
+  /** Our user has changed a block, or the config of that app. */
+  trustChanged(what?: BlockChange | string): void {
+    this.#trust?.changed(what);
+  }
+
+  get warnings(): readonly AgentEvent[] {
+    return this.#trust?.warnings ?? [];
   }
 
   isOurs(peer: PeerId): boolean {
@@ -221,6 +264,7 @@ export class MeHandle implements Me {
   /** Before the node closes. */
   async close(): Promise<void> {
     this.#devices$.complete();
+    this.#trust?.close();
     await this.#mine?.close().catch(() => undefined);
   }
 
@@ -244,18 +288,31 @@ export class MeHandle implements Me {
 
   async #open(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
     const { MyDevices: AnyDevices } = await load();
+    await this.#myTrust();
     const mine = await AnyDevices.open(this.#port, group, () => this.#changed(), isNew);
     this.#mine = this.#port.running.own = mine;
     this.#changed();
     return mine;
   }
 
-  #learn({ inside, removed }: KnownDevices): void {
+  async #myTrust(): Promise<MyTrust> {
+    const { MyTrust: AnyTrust } = await load();
+    return (this.#trust ??= new AnyTrust({
+      ...this.#port,
+      store: this.#port.device().store,
+      saved: () => this.#app.peek('/') as ReadonlyMap<string, unknown>,
+      save: (key, value) => this.#command({ type: 'save', key, value }),
+      devices: () => this.#mine,
+    }));
+  }
+
+  #learn({ creator, inside, removed }: KnownDevices): void {
     for (const device of removed) this.#friends.delete(device);
-    for (const device of inside) this.#friends.set(device, inside);
+    for (const device of inside) this.#friends.set(device, { creator, inside });
   }
 
   #changed(): void {
+    this.trustChanged();
     const devices = this.#mine?.devices ?? [];
     // One that was removed only knows itself.
     if (devices.some(({ isThis }) => isThis)) this.#devices$.next(devices);

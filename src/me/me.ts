@@ -45,7 +45,7 @@ export interface SavedBackup {
 }
 
 /**
- * You, with all your devices. Each has a key of its own, and all have the same groups and friends.
+ * You, with all your devices. Each has a key of its own, and all have the same groups, friends, blocks and app configs.
  * @example
  * const link = await laptop.me.link({ confirm: ({ name, code }) => ask(`Is "${name}" yours, and shows ${code}?`) });
  * const phone = await createNode({ dir, link, showCode: (code) => show(code) });
@@ -79,7 +79,7 @@ export interface Me {
    */
   remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]>;
   /**
-   * Everything that this device has of your groups and friends, as the bytes of a file, and the six words that open it.
+   * All that this device has of your groups, friends and apps, as the bytes of a file, and the six words that open it.
    * `createNode({ dir, backup: { data, words } })` makes a new device of yours from them, also if no other one is left,
    * and with nobody online. Whoever has both is you, so keep them apart. If you lose the device and remove it, its last
    * backup goes on working.

@@ -3,9 +3,10 @@
  * device does what the map says, and writes there what its user does. So whatever one of them joins, the others join,
  * too, and who is in this group is in all others.
  */
-import { merge } from 'rxjs';
+import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
 import { HearsayError } from '../errors.ts';
+import { after } from '../groups/after.ts';
 import { credentialsOf, idOfGroup } from '../groups/credentials.ts';
 import type { Credentials } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
@@ -22,7 +23,7 @@ import type { Device, StillThere } from './me.ts';
 import { MyFriends } from './my-friends.ts';
 import type { MyFriendsPort } from './my-friends.ts';
 import { mergedKey, MyGroups } from './my-groups.ts';
-import { DEVICE, leftKey, NAME, Notes } from './notes.ts';
+import { DEVICE, FOLLOWS, leftKey, NAME, Notes } from './notes.ts';
 import { Revocation } from './revocation.ts';
 import { shownDevices } from './shown-devices.ts';
 
@@ -49,6 +50,8 @@ const PATIENCE_MS = 2_000;
 const MAX_PAUSE_MS = 300_000;
 /** How long a new device waits for everything, in ms: as long as somebody who joins a group. */
 const HISTORY_MS = 5_000;
+
+const short = (device: PeerId): string => device.slice(0, 8);
 
 export class MyDevices implements OwnDevices {
   readonly #port: MyDevicesPort;
@@ -144,6 +147,29 @@ export class MyDevices implements OwnDevices {
     return this.#known.flatMap(({ inside }) => inside);
   }
 
+  /** The map that our devices share. */
+  get notes(): Notes {
+    return this.#notes;
+  }
+
+  /**
+   * For a restored device: resolves once the map has an entry that another device wrote after it heard of this one, or
+   * after a while. Being caught up says less, since nobody offers the map to a device that they do not know yet.
+   */
+  async answered(): Promise<void> {
+    const { our, clock } = this.#port;
+    const isAnswered = (): boolean =>
+      [...this.#notes.all(FOLLOWS)].some(
+        ([id, known]) => id !== our && Array.isArray(known) && known.includes(short(our)),
+      );
+    const answers$ = this.#handle.shell!.news$.pipe(
+      startWith(undefined),
+      filter(isAnswered),
+      defaultIfEmpty(undefined),
+    );
+    await firstValueFrom(race(answers$, after(clock, HISTORY_MS)));
+  }
+
   /** Also those that are out. */
   get all(): readonly PeerId[] {
     return this.#known.flatMap(({ devices }) => devices);
@@ -195,7 +221,7 @@ export class MyDevices implements OwnDevices {
     await this.#notes.write(Object.fromEntries(keys.map((key) => [key, true])));
   }
 
-  /** This device gives a private group up for another one, which takes its content. It returns if that was too early. */
+  /** This device gives a private group up for another one. It returns if the group turns out to be shared. */
   async merges(name: string): Promise<void> {
     const { our, directory } = this.#port;
     const group = directory.groups.get(name);
@@ -272,7 +298,7 @@ export class MyDevices implements OwnDevices {
   async #settle(): Promise<boolean> {
     const { our, deviceName } = this.#port;
     if (this.#isNew || !this.inside.includes(our) || this.#news.closed) return true;
-    if (this.#notes.get(DEVICE + our) !== deviceName) await this.#notes.write({ [DEVICE + our]: deviceName });
+    await this.#notes.write({ [FOLLOWS + our]: this.inside.map(short).sort(), [DEVICE + our]: deviceName });
     await this.#settleName();
     // A failure with the friends must not hold up the groups.
     const [friends] = await Promise.allSettled([this.#friends.settle()]);

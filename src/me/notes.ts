@@ -10,6 +10,8 @@ export const NAME = 'name';
 export const GROUP = 'group/';
 export const PAL = 'pal/';
 export const DEVICE = 'device/';
+/** For each device that obeys shared trust settings, as release 9ff840f does not: the devices that it knows. */
+export const FOLLOWS = 'follows/';
 /** What a device has signed for its last backup. */
 export const BACKUP = 'backup/';
 /** Each backup, by the id of its grant among our devices. */
@@ -83,6 +85,6 @@ export class Notes {
 }
 
 /** The same for equal values, also if their fields are in another order. */
-function isEqual(one: unknown, other: unknown): boolean {
+export function isEqual(one: unknown, other: unknown): boolean {
   return shortHash(encodePayload(one, Infinity)) === shortHash(encodePayload(other, Infinity));
 }

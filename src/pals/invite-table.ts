@@ -15,6 +15,8 @@ export interface SavedInvite {
   readonly group?: string | null | undefined;
   /** It lets in a device of our own. */
   readonly isOwn?: boolean | undefined;
+  /** It makes no friends. */
+  readonly isGuest?: boolean | undefined;
   readonly expiresMs: number;
   /** How many may use it. */
   readonly people: number;

@@ -27,8 +27,8 @@ const MAX_INVITE_ADDRESSES = 8;
 /** How long an invite is valid by default. Our choice. */
 export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 
-/** What a link of version 2 can be for. */
-const PURPOSES = ['group', 'device'] as const;
+/** What a link of version 2 can be for. `guest`: a group, without friendship. */
+const PURPOSES = ['group', 'device', 'guest'] as const;
 export type Purpose = (typeof PURPOSES)[number];
 const VERSION = 2;
 const SIGNATURE_BYTES = 64;
@@ -45,6 +45,8 @@ export interface Invite {
   readonly expiresMs: number;
   /** What the inviter wants to be called, 1 to 64 bytes. Nobody checks it. */
   readonly name?: string | undefined;
+  /** It leads into a group, and makes no friends. */
+  readonly isGuest?: true;
 }
 
 const body = z.object({
@@ -120,7 +122,8 @@ export function parseInvite(link: string, nowMs: number, wanted?: 'device'): Inv
       value,
     });
   }
-  return { inviter: peerIdOf(inviter), addresses, token, expiresMs, ...(name !== undefined && { name }) };
+  const more = { ...(name !== undefined && { name }), ...(purpose === 'guest' && { isGuest: true as const }) };
+  return { inviter: peerIdOf(inviter), addresses, token, expiresMs, ...more };
 }
 
 function readSigned(link: unknown): z.infer<typeof body> {

@@ -84,7 +84,8 @@ export class Invites {
     const token = primitives().randomBytes(TOKEN_BYTES);
     const expiresMs = this.#port.now() + ttlMs;
     const link = await this.write({ token, expiresMs, for: options.for });
-    await this.add({ [tokenHash(token)]: { expiresMs, people, by: [], group, isOwn } });
+    const guest = options.for === 'guest' && { isGuest: true };
+    await this.add({ [tokenHash(token)]: { expiresMs, people, by: [], group, isOwn, ...guest } });
     return link;
   }
 
@@ -130,9 +131,15 @@ export class Invites {
     });
   }
 
-  /** See `node.pals.redeem`. */
-  async redeem(link: string): Promise<PeerId> {
-    const { inviter, addresses, token } = parseInvite(link, this.#port.now());
+  /** See `node.pals.redeem`. @param isForGroup the caller joins the group, so the link may be for guests */
+  async redeem(link: string, isForGroup = false): Promise<PeerId> {
+    const { inviter, addresses, token, isGuest = false } = parseInvite(link, this.#port.now());
+    if (isGuest && !isForGroup)
+      throw new HearsayError('HEARSAY_BAD_INVITE', {
+        field: 'link',
+        message:
+          'This link leads into a group, and makes no friends. Use it with node.accept(link), or "hearsay chat".',
+      });
     if (inviter === this.#port.identity.id) {
       throw new HearsayError('HEARSAY_BAD_INVITE', {
         field: 'link',
@@ -146,9 +153,11 @@ export class Invites {
       filter((answer) => answer.peer === inviter && answer.hash === hash),
     );
     // `merge` subscribes to the answers before it sends the command, so that none is missed.
-    const asked = defer(() => this.command({ type: 'redeem', peer: inviter, token })).pipe(ignoreElements());
+    const type = isGuest ? 'redeem-as-guest' : 'redeem';
+    const asked = defer(() => this.command({ type, peer: inviter, token })).pipe(ignoreElements());
     const { refused } = await this.#first(merge(answers, asked), 'The inviter did not answer in time. Try again.');
     if (refused !== null) throw refusalError(refused);
+    if (isGuest) return inviter;
     const near = this.#app.watch('/leeches').pipe(
       map(({ data }) => data as PalsEvent),
       filter(({ type, peer }) => type === 'near' && peer === inviter),

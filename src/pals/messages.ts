@@ -35,11 +35,13 @@ export interface RedeemAnswer {
 export type Command =
   | { readonly type: 'meet' | 'part'; readonly peer: PeerId; readonly lists: readonly string[] }
   | { readonly type: 'block' | 'unblock'; readonly devices: readonly PeerId[] }
+  /** Drops the people who have these devices. */
+  | { readonly type: 'unfriend'; readonly devices: readonly PeerId[] }
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
   /** See `endInvites`. */
   | { readonly type: 'end'; readonly which: Which; readonly isLeft: boolean }
-  | { readonly type: 'redeem'; readonly peer: PeerId; readonly token: Uint8Array };
+  | { readonly type: 'redeem' | 'redeem-as-guest'; readonly peer: PeerId; readonly token: Uint8Array };
 
 const peer = z.custom<PeerId>(isPeerId);
 const token = z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === TOKEN_BYTES));
@@ -56,10 +58,10 @@ const hello = z.object({
 const redeem = z.object({ token });
 const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.enum(['meet', 'part']), peer, lists }),
-  z.strictObject({ type: z.enum(['block', 'unblock']), devices: z.array(peer) }),
+  z.strictObject({ type: z.enum(['block', 'unblock', 'unfriend']), devices: z.array(peer) }),
   z.strictObject({ type: z.literal('invite'), invites: z.record(z.string(), z.custom<SavedInvite>()) }),
   z.strictObject({ type: z.literal('end'), which: z.custom<Which>(), isLeft: z.boolean() }),
-  z.strictObject({ type: z.literal('redeem'), peer, token }),
+  z.strictObject({ type: z.enum(['redeem', 'redeem-as-guest']), peer, token }),
 ]) satisfies z.ZodMiniType<Command, unknown>;
 
 export function readGesture(data: unknown): SentGesture | undefined {

@@ -169,12 +169,18 @@ export class PalsAgent implements Agent {
         return command.devices.includes(bowl.our) ? [refuse('self')] : block(bowl.saved, command.devices);
       case 'unblock':
         return unblock(bowl.saved, command.devices);
+      case 'unfriend':
+        return command.devices
+          .flatMap((device) => [device, ...(this.#options.devicesOf?.(device) ?? [])])
+          .flatMap((peer) => this.#step({ type: 'Part', peer, lists: [] }, bowl));
       case 'invite':
         return addInvites(bowl.saved, command.invites);
       case 'end':
         return endInvites(bowl.saved, command.which, command.isLeft);
       case 'redeem':
         return this.#redeem(command.peer, command.token, bowl);
+      case 'redeem-as-guest':
+        return [redeemPoke('guest', command.peer, command.token)];
       default:
         return assertNever(command);
     }
@@ -189,7 +195,7 @@ export class PalsAgent implements Agent {
     const before = this.#graph(bowl).friends.isAdded(inviter) ? 'old' : 'new';
     const met = this.#step({ type: 'Meet', peer: inviter, lists: [] }, bowl);
     if (isRefusal(met)) return met;
-    return [...met, poke(`/redeem/${before}/${tokenHash(token)}`, inviter, PALS, REDEEM, { token })];
+    return [...met, redeemPoke(before, inviter, token)];
   }
 
   #onRedeemAnswered(isNew: boolean, hash: string, refused: string | undefined, bowl: Bowl): readonly Effect[] {
@@ -203,11 +209,12 @@ export class PalsAgent implements Agent {
   #onRedeem(token: Uint8Array, bowl: Bowl): readonly Effect[] {
     const { our, src, saved, now } = bowl;
     if (src === our) return [refuse('self')];
-    const isAgain = inviteOf(saved, token)?.by.includes(src) === true;
+    const { by = [], isGuest = false } = inviteOf(saved, token) ?? {};
     // We have dropped them since.
-    if (isAgain && !this.#graph(bowl).friends.isAdded(src)) return [refuse('invite-used')];
+    if (by.includes(src) && !isGuest && !this.#graph(bowl).friends.isAdded(src)) return [refuse('invite-used')];
     const used = useInvite(saved, token, src, now);
     if (typeof used === 'string') return [refuse(used)];
+    if (isGuest) return used;
     const met = this.#step({ type: 'Meet', peer: src, lists: [] }, bowl);
     return isRefusal(met) ? met : [...met, ...used];
   }
@@ -246,6 +253,10 @@ export class PalsAgent implements Agent {
   #step(input: PalsInput, bowl: Bowl): readonly Effect[] {
     return this.#graph(bowl).step(input, bowl.now).map(toEffect);
   }
+}
+
+function redeemPoke(as: 'old' | 'new' | 'guest', inviter: PeerId, token: Uint8Array): Effect {
+  return poke(`/redeem/${as}/${tokenHash(token)}`, inviter, PALS, REDEEM, { token });
 }
 
 function isRefusal(effects: readonly Effect[]): boolean {

@@ -23,6 +23,11 @@ export interface Friend {
   readonly isMutual: boolean;
 }
 
+export interface BlockChange {
+  readonly type: 'block' | 'unblock';
+  readonly devices: readonly PeerId[];
+}
+
 /** What the rest of the node knows of friends. */
 export interface Acquaintance {
   /** All devices of whoever has this one, as that person signed it. */
@@ -30,8 +35,8 @@ export interface Acquaintance {
   /** Whether it is another device of our own user. */
   isOurs(peer: PeerId): boolean;
   nameOf(peer: PeerId): string | undefined;
-  /** A block or a label has changed, and is saved. */
-  trustChanged?(): void;
+  /** A block or a label has changed, and is saved. @param block whom our user has just blocked or unblocked */
+  trustChanged?(block?: BlockChange): void;
 }
 
 const NO_MORE: Acquaintance = { devicesOf: (peer) => [peer], isOurs: () => false, nameOf: () => undefined };
@@ -99,7 +104,7 @@ export class PalsHandle {
   }
 
   /**
-   * Blocks a person with all devices, in all apps under `withGossip` and all topics of this node. They are neither
+   * Blocks a person with all devices, in all apps under `withGossip` and all topics of your devices. They are neither
    * heard nor told, whatever the config says, and their signed messages are neither delivered nor relayed. Friendship
    * and groups stay as they are. Resolves once that is saved.
    * @param peer any of the devices, also of a stranger
@@ -113,8 +118,7 @@ export class PalsHandle {
         field: 'peer',
         message: 'This is a device of your own. To end its access, remove it with `node.me`.',
       });
-    await this.#invites.command({ type: 'block', devices });
-    this.#known.trustChanged?.();
+    await this.#change({ type: 'block', devices });
   }
 
   /**
@@ -122,8 +126,12 @@ export class PalsHandle {
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
   async unblock(peer: PeerId): Promise<void> {
-    await this.#invites.command({ type: 'unblock', devices: this.#devicesOf(peer) });
-    this.#known.trustChanged?.();
+    await this.#change({ type: 'unblock', devices: this.#devicesOf(peer) });
+  }
+
+  async #change(block: BlockChange): Promise<void> {
+    await this.#invites.command(block);
+    this.#known.trustChanged?.(block);
   }
 
   /** The devices that blocked people had when you blocked them. Sorted. */

@@ -157,13 +157,7 @@ export function toSaved(chosen: unknown): unknown {
   return { ...(chosen as object), hops: 0, hopsBesideLabel: fieldOf(chosen, 'hops') ?? null };
 }
 
-/** Reads {@link toSaved} back. If an older version has changed `hops` since, that change counts. */
-export function fromSaved(saved: unknown): unknown {
-  if (fieldOf(saved, 'hopsBesideLabel') === undefined) return saved;
-  const { hopsBesideLabel, hops, ...rest } = saved as Readonly<Record<string, unknown>>;
-  const chosen = hops === 0 ? hopsBesideLabel : hops;
-  return chosen === null ? rest : { ...rest, hops: chosen };
-}
+export { fromSaved } from '../marks/choices.ts';
 
 /** Whether two configs agree in every field that this code knows. */
 export function sameConfig(one: unknown, other: unknown): boolean {

@@ -1,7 +1,7 @@
 /**
  * One run of one wrapped agent: connects the core to the inner agent's handlers. Synchronous.
  */
-import { forget, refuse } from '../agent.ts';
+import { forget, refuse, save } from '../agent.ts';
 import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../agent.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId, RumorId } from '../ids.ts';
@@ -13,7 +13,7 @@ import {
   TRUST_WIRE,
   isReserved,
 } from '../marks/paths.ts';
-import { configChange, expectNoPass } from './config.ts';
+import { configChange, expectNoPass, fromSaved, toSaved } from './config.ts';
 import type { GossipConfig } from './config.ts';
 import { FORBIDDEN } from './core/audience.ts';
 import { GossipCore } from './core/core.ts';
@@ -29,6 +29,7 @@ import type { Body, ShownData } from './rumor/body.ts';
 import { Intake } from './rumor/intake.ts';
 import type { HeardRumor } from './rumor/intake.ts';
 import { GOSSIP_RUMOR } from '../marks/rumor-bytes.ts';
+import { Choices } from './saved/choices.ts';
 import { readHeld } from './saved/held-entries.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
 import { readEntry, readQuarantine } from './saved/quarantine-entries.ts';
@@ -49,6 +50,7 @@ import {
 type Fact = Extract<Sign, { type: 'fact' }>;
 
 const NO_EFFECTS: readonly Effect[] = [];
+const CHOSEN: Effect = { type: 'report', report: { type: 'chosen' } };
 /** Our choice: comparing an id with so many takes less time than looking it up. */
 const MAX_PUBLISHED = 16;
 
@@ -61,6 +63,13 @@ export class GossipRun {
   /** The same as long as the agent gets rumors in {@link hear} alone, or publishes these. */
   #since: object = {};
   #published: RumorId[] = [];
+  readonly #choices: Choices;
+  /** Saves what other devices of our user chose while the app did not run. */
+  readonly #followed: readonly Effect[];
+  /** The context of `onInit`, in which `configure` gives defaults and not the user's choice. */
+  #firstBowl: Bowl | undefined;
+  /** The last warnings of `bowl.trust` that the app got, by name and peer. */
+  #warned: readonly string[] = [];
 
   constructor(inner: Agent, code: Code, bowl: Bowl) {
     this.#inner = inner;
@@ -73,13 +82,17 @@ export class GossipRun {
     const held = readHeld(code.marks, bowl);
     this.#unreadableHeld = held.unreadable;
     const { our, random, limits, trust } = bowl;
+    this.#choices = new Choices(bowl.saved, our);
+    const [saved, news] = [bowl.saved.get(CONFIG_KEY), this.#choices.follow(trust?.choicesOf?.(bowl.agent))];
+    const persisted = news === undefined ? saved : toSaved({ ...(fromSaved(saved) as object | undefined), ...news });
+    this.#followed = news === undefined ? [] : [save(CONFIG_KEY, persisted), this.#choices.save()];
     this.#core = new GossipCore({
       our,
       random,
       trust,
       ...code,
       ...limits,
-      persisted: bowl.saved.get(CONFIG_KEY),
+      persisted,
       quarantined,
       held: held.entries,
     });
@@ -92,10 +105,16 @@ export class GossipRun {
 
   /** test/rules.md#w1 */
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
-    const own = (now: Bowl): readonly Effect[] => [
-      ...this.#step({ type: 'Started' }, now),
-      ...(arm === 'onLoad' ? this.#readAgain(now) : []),
-    ];
+    const own = (now: Bowl): readonly Effect[] => {
+      if (arm === 'onInit') this.#firstBowl = now;
+      return [
+        ...this.#followed,
+        ...this.#step({ type: 'Started' }, now),
+        ...(this.#code.pinConfig && now.trust !== undefined ? [CHOSEN] : []),
+        ...this.#warnings(now),
+        ...(arm === 'onLoad' ? this.#readAgain(now) : []),
+      ];
+    };
     return this.#pass(this.#inner[arm]?.(innerBowl(bowl)), bowl, own);
   }
 
@@ -145,7 +164,7 @@ export class GossipRun {
       );
     const list = PALS_WIRES.subjectOf(wire);
     if (list !== undefined) return this.#palsSaid(list, sign, bowl);
-    if (wire === TRUST_WIRE) return this.#step({ type: 'TrustChanged' }, bowl);
+    if (wire === TRUST_WIRE) return this.#trustChanged(bowl);
     if (wire === OVERLAY_WIRE) return this.#overlaySaid(sign, bowl);
     return isOurs(wire) ? undefined : this.#pass(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
   }
@@ -229,6 +248,7 @@ export class GossipRun {
     const result = [...ahead];
     for (const order of orders) {
       if ('effect' in order) result.push(order.effect);
+      else if (order.input.type === 'Configured') result.push(...this.#choose(order.input.change, bowl));
       else result.push(...this.#step(order.input, bowl));
     }
     return result;
@@ -253,11 +273,38 @@ export class GossipRun {
     try {
       const change = configChange(given, maxHops, this.config, code, hopsToPass);
       if (needsAuthors) expectNoPass(change);
-      return this.#step({ type: 'Configured', change }, bowl);
+      return this.#choose(change, bowl);
     } catch (error) {
       if (bowl.src === bowl.our) throw error;
       return refuse('bad-config');
     }
+  }
+
+  /** Choosing a value again counts, too: it overrules what another device has chosen meanwhile. */
+  #choose(given: Partial<GossipConfig>, bowl: Bowl): readonly Effect[] {
+    const isDefault = bowl === this.#firstBowl;
+    const theirs = isDefault ? (bowl.trust?.choicesOf?.(bowl.agent) ?? {}) : {};
+    const change = Object.fromEntries(Object.entries(given).filter(([field]) => !(field in theirs)));
+    const effects = this.#step({ type: 'Configured', change }, bowl);
+    if (bowl.trust?.choicesOf === undefined) return effects;
+    this.#choices.choose(change, bowl.now);
+    return [...effects, this.#choices.save(), CHOSEN];
+  }
+
+  #trustChanged(bowl: Bowl): readonly Effect[] {
+    const change = this.#choices.follow(bowl.trust?.choicesOf?.(bowl.agent));
+    return [
+      ...(change === undefined ? [] : [...this.#step({ type: 'Configured', change }, bowl), this.#choices.save()]),
+      ...this.#step({ type: 'TrustChanged' }, bowl),
+      ...this.#warnings(bowl),
+    ];
+  }
+
+  #warnings({ trust }: Bowl): readonly Effect[] {
+    const [before, all] = [this.#warned, trust?.warnings?.() ?? []];
+    this.#warned = all.map(({ name, peer }) => `${name} ${peer}`);
+    const news = all.filter((_, i) => !before.includes(this.#warned[i]!));
+    return news.map((event) => ({ type: 'report', report: { type: 'event', event } }));
   }
 
   /** Hands the inner agent a rumor, and tells the app. */
@@ -271,7 +318,9 @@ export class GossipRun {
   ): Effects {
     // The block may be newer than the rumor, which waited in the queue, in quarantine or for a proxy.
     if (by !== undefined && bowl.trust?.isBlocked(by) === true) return own(bowl);
-    const proof = by === undefined ? undefined : { by };
+    // A friend who has shown no other devices is a person of one device.
+    const person = by && (bowl.trust?.personOf?.(by) ?? (this.#core.isTarget(by) ? by : undefined));
+    const proof = by === undefined ? undefined : { by, ...(person !== undefined && { person }) };
     const received: Effect =
       bowl.isFollowed === false
         ? COUNTED.received

@@ -45,8 +45,8 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: Answer } & (
       readonly emission: Emission;
       readonly subscriber: Subscriber | undefined;
     }
-  /** Calls no handler. Its answer says that all events before it are done. */
-  | { readonly handler: 'barrier' }
+  /** Calls no handler. Its answer says that all events before it are done. With `holds`, later ones wait. */
+  | { readonly handler: 'barrier'; readonly holds?: true }
 );
 
 /** An event whose handler has returned. Its messages leave after the commit. */

@@ -5,7 +5,7 @@
 import type { Path, Wire } from '../../agent.ts';
 import { isPeerId, isRumorId } from '../../ids.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
-import { CONFIG_PATH, RUMORS_PATH } from '../../marks/paths.ts';
+import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/paths.ts';
 import type { PalsList, Timer } from '../core/messages.ts';
 
 /** Names that share a prefix. Behind it stands the peer, the rumor or the list that a name is about. */
@@ -36,7 +36,7 @@ export const HEAR_WIRES: Names<PeerId> = new Names(`${RUMORS_PATH}/`, isPeerId);
 /** The pokes that hand a rumor to a proxy. */
 export const PASS_WIRES: Names<RumorId> = new Names('/~/gossip/pass/', isRumorId);
 /** Rumors held for a proxy. */
-export const HELD_KEYS: Names<RumorId> = new Names('/~/gossip/held/', isRumorId);
+export const HELD_KEYS: Names<RumorId> = new Names(HELD_PATH, isRumorId);
 export const QUARANTINE_KEYS: Names<RumorId> = new Names('/~/gossip/kept/', isRumorId);
 /** Peers that have subscribed to our rumors. */
 export const SUBSCRIBER_KEYS: Names<PeerId> = new Names('/~/gossip/subscriber/', isPeerId);

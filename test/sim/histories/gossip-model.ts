@@ -36,12 +36,27 @@ class Past {
   }
 }
 
+/** A change of the config that a device has confirmed. */
+interface Choice {
+  readonly by: Device;
+  readonly fields: readonly string[];
+  /** The devices of that time, and whether a backup of `by` lacks it. */
+  readonly devices: readonly Device[];
+  readonly isAfterBackup: boolean;
+}
+
+const CONFIG = '/x/~/gossip/config';
+
 export class GossipModel {
   readonly tips = new Map<string, Tip>();
   /** Of the rumor that was published last. */
   lastId: string | undefined;
   readonly #model: Model;
-  readonly #blockers = new Set<Device>();
+  /** People who have blocked or unblocked somebody. */
+  readonly #blockers = new Set<string>();
+  /** Every change of the config that a person has asked for. */
+  readonly #wishes = new Map<string, readonly Partial<GossipConfig>[]>();
+  readonly #choices: Choice[] = [];
   readonly #pasts = new Map<Device, Past>();
 
   constructor(model: Model) {
@@ -72,12 +87,18 @@ export class GossipModel {
     const model = this.#model;
     app.config$.subscribe((config) => {
       const past = this.#pastOf(device);
+      const last = past.configs.at(-1);
+      if (last === undefined) this.#expectInherited(device, config);
+      // Another device of the person may have changed it.
+      else if (JSON.stringify(last) !== JSON.stringify(config)) this.forget(device);
       past.hops = config.hops;
       past.configs.push(config);
     });
     app.published$.subscribe(({ id }) => (this.lastId = id));
     app.changed$.subscribe(() => model.emitted(device, 'changed$', 0));
-    app.received$.subscribe(({ src, by }) => {
+    app.received$.subscribe(({ src, by, person }) => {
+      if (person !== undefined && model.world.find(person)?.person !== model.world.find(by!)?.person)
+        model.broke('gossip-audience', `${device.label} takes a message for that of another person`);
       model.emitted(device, 'received$', 0);
       const blocked = [...this.blockedBy(device)].find(({ id }) => id === src || id === by);
       if (blocked !== undefined && !model.wasPutBack(device))
@@ -88,7 +109,8 @@ export class GossipModel {
       model.log(`${device.label}'s app: ${name}`);
       // The app is told of what it lost.
       if (name === 'missed') this.forget(device);
-      if (name === 'bad-rumor' || name === 'bad-payload') model.broke('no-false-alarm', `${device.label} says ${name}`);
+      if (name === 'bad-rumor' || name === 'bad-payload' || name === 'device-outdated')
+        model.broke('no-false-alarm', `${device.label} says ${name}`);
     });
   }
 
@@ -98,7 +120,7 @@ export class GossipModel {
     const isSteady = (a: Device, b: Device): boolean => {
       const { changed, disturbed, configs } = this.#pastOf(a);
       const isPlain = configs.every(({ hops, pass, tell }) => hops !== 0 && pass === false && typeof tell === 'string');
-      return (changed.get(b) ?? epoch) < epoch && disturbed < epoch && isPlain && !this.#blockers.has(a);
+      return (changed.get(b) ?? epoch) < epoch && disturbed < epoch && isPlain && !this.#blockers.has(a.person);
     };
     const owed = devicesOf(by.node!.pals.mutuals()).filter((other) => isSteady(by, other) && isSteady(other, by));
     const { hops, configs } = this.#pastOf(by);
@@ -123,9 +145,50 @@ export class GossipModel {
 
   /** A device is about to block or unblock somebody. */
   beforeBlock(by: Device, whom: Device): void {
-    this.#blockers.add(by);
+    this.#blockers.add(by.person);
+    for (const device of this.#model.world.devices.filter(({ person }) => person === by.person)) {
+      this.forget(device);
+      const blocked = this.blockedBy(device);
+      for (const one of blocked) if (one.person === whom.person) blocked.delete(one);
+    }
+  }
+
+  /** A device is about to change its config. @returns call it once the device has confirmed that */
+  beforeChoice(by: Device, change: Partial<GossipConfig>): () => void {
+    const { devices, backups } = this.#model.world;
     this.forget(by);
-    for (const one of this.blockedBy(by)) if (one.person === whom.person) this.blockedBy(by).delete(one);
+    this.#wishes.set(by.person, [...(this.#wishes.get(by.person) ?? []), change]);
+    const isAfterBackup = [...backups.values()].some((made) => made.by === by);
+    return () => void this.#choices.push({ by, fields: Object.keys(change), devices: [...devices], isAfterBackup });
+  }
+
+  /** The first config of a linked or restored device has no default where its parent had chosen something else. */
+  #expectInherited(device: Device, config: GossipConfig): void {
+    const { parent, person, isRestored, label } = device;
+    if (parent === undefined || this.#model.wasPutBack(parent)) return;
+    if (!isRestored && !device.node!.me.devices.some(({ id }) => id === parent.id)) return;
+    const isInherited = ({ by, devices, isAfterBackup }: Choice): boolean =>
+      by === parent && !devices.includes(device) && !(isRestored && isAfterBackup);
+    for (const field of this.#choices.filter(isInherited).flatMap(({ fields }) => fields as (keyof GossipConfig)[])) {
+      const value = JSON.stringify(config[field]);
+      // Too few hops for passing turn it off.
+      const isWished = this.#wishes.get(person)!.some((wish) => JSON.stringify(wish[field]) === value);
+      if (!isWished && field !== 'pass') this.#model.broke('gossip-audience', `${label} starts with ${field} ${value}`);
+    }
+  }
+
+  /** Devices of one person that list each other, and differ in their blocks or config. */
+  *differences(): Iterable<string> {
+    const { running } = this.#model.world;
+    const lists = (a: Device, b: Device): boolean => a.node!.me.devices.some(({ id }) => id === b.id);
+    for (const a of running)
+      for (const b of running.filter((one) => one.index > a.index && lists(a, one) && lists(one, a))) {
+        if (String(a.node!.pals.blocked()) !== String(b.node!.pals.blocked()))
+          yield `${a.label} and ${b.label} block different people`;
+        const [ours, theirs] = [a, b].map(({ tips }) => tips && JSON.stringify(tips.app.peek(CONFIG)));
+        if (ours !== undefined && theirs !== undefined && ours !== theirs)
+          yield `${a.label} has the config ${ours}, and ${b.label} has ${theirs}`;
+      }
   }
 
   /** From now on, nothing that was published so far is owed to this device, or by it. */
@@ -140,8 +203,15 @@ export class GossipModel {
   audienceOf(tip: Tip): ReadonlySet<Device> {
     const reached = new Set([tip.by]);
     const { devices } = this.#model.world;
-    for (let hop = 0; hop < Math.min(tip.hops, devices.length); hop += 1)
+    // A backup holds what the app has heard. Parents come before their children.
+    const restore = (): void => {
+      for (const device of devices) if (device.isRestored && reached.has(device.parent!)) reached.add(device);
+    };
+    restore();
+    for (let hop = 0; hop < Math.min(tip.hops, devices.length); hop += 1) {
       for (const from of [...reached]) for (const to of devices) if (this.#mayPass(tip, from, to)) reached.add(to);
+      restore();
+    }
     return reached;
   }
 

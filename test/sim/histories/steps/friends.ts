@@ -123,8 +123,8 @@ export const FRIENDS = {
     (dice) => dice.onDevice(() => ({ change: dice.pick(CONFIGS) }), hasTips),
     async (world, by, { change }) => {
       if (by.tips === undefined) return false;
-      world.model.gossip.forget(by);
-      await world.try(by, () => by.tips!.app.configure(change));
+      const confirmed = world.model.gossip.beforeChoice(by, change);
+      if ((await world.try(by, () => by.tips!.app.configure(change))).is === 'done') confirmed();
       return undefined;
     },
   ),

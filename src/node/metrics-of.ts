@@ -1,0 +1,18 @@
+/** Collects the figures of `node.metrics`. */
+import type { NodeMetrics } from '../metrics.ts';
+import type { NodeEvent, NodeEvents } from '../peers/events.ts';
+import type { Peers } from '../peers/peers.ts';
+import type { RunningApp } from './app.ts';
+
+export function metricsOf(peers: Peers, events: NodeEvents, seen: number, apps: Iterable<RunningApp>): NodeMetrics {
+  const total = (type: NodeEvent['type']): number => events.total(type);
+  return {
+    links: peers.peers.length,
+    ...peers.links.traffic,
+    failedDials: total('dial-failed'),
+    refused: total('refused'),
+    lost: total('dropped'),
+    seen,
+    apps: [...apps].flatMap((app) => app.metrics ?? []),
+  };
+}

@@ -1,0 +1,38 @@
+/** The fields of the config that the user chose, with the versions by which all devices of the user agree on them. */
+import { save } from '../../agent.ts';
+import type { Effect } from '../../agent.ts';
+import type { PeerId } from '../../ids.ts';
+import { choicesIn, isField, opennessOfConfig, VERSIONS_KEY, versionsOf } from '../../marks/choices.ts';
+import { mergeRegisters, nextVersion } from '../../registers.ts';
+import type { Registers } from '../../registers.ts';
+
+/** The choices of one run. The core saves their values, in the same event in which {@link save} saves the versions. */
+export class Choices {
+  readonly #our: PeerId;
+  #all: Registers;
+
+  constructor(saved: ReadonlyMap<string, unknown>, our: PeerId) {
+    this.#our = our;
+    this.#all = choicesIn((key) => saved.get(key), our);
+  }
+
+  /** The user chose these fields on this device. */
+  choose(change: object, nowMs: number): void {
+    for (const [field, value] of Object.entries(change))
+      this.#all = { ...this.#all, [field]: [value, nextVersion(this.#all[field]?.[1], this.#our, nowMs)] };
+  }
+
+  /** Merges what other devices chose. @returns the fields with a new value or version, or `undefined` if none has */
+  follow(theirs: Registers = {}): object | undefined {
+    const before = this.#all;
+    this.#all = mergeRegisters(before, Object.fromEntries(Object.entries(theirs).filter(isField)), opennessOfConfig);
+    const news = Object.entries(this.#all).filter(
+      ([field, now]) => JSON.stringify(now) !== JSON.stringify(before[field]),
+    );
+    return news.length === 0 ? undefined : Object.fromEntries(news.map(([field, [value]]) => [field, value]));
+  }
+
+  save(): Effect {
+    return save(VERSIONS_KEY, versionsOf(this.#all));
+  }
+}
