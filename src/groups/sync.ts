@@ -119,6 +119,8 @@ interface Known {
 interface Neighbour {
   readonly peer: PeerId;
   isMet: boolean;
+  /** 1 while our last `hello` awaits the neighbour's, and -1 while the neighbour's awaits ours. */
+  hellos: number;
   /** 1 until it says another one. */
   version: number;
   /** From its hello, until we know what it has. */
@@ -153,7 +155,8 @@ export class Sync {
   readonly #neighbours = new Map<PeerId, Neighbour>();
   /** Replicas that some neighbour may have more of. */
   readonly #open = new Set<string>();
-  readonly #refusing = new Set<PeerId>();
+  /** Neighbours that get another `hello` at the next tick. */
+  readonly #toGreet = new Set<PeerId>();
   /** By replica. */
   readonly #asked = new Map<string, Asked>();
   /** The summaries that all neighbours know, or newer ones. */
@@ -213,7 +216,9 @@ export class Sync {
 
   /** There is a new neighbour. It may have told us already what it has. */
   met(peer: PeerId): void {
-    this.#neighbour(peer).isMet = true;
+    const neighbour = this.#neighbour(peer);
+    neighbour.isMet = true;
+    neighbour.hellos = Math.min(1, neighbour.hellos + 1);
     const tips = this.#port.tipsFor?.(peer) ?? [];
     this.#port.send(peer, {
       type: 'hello',
@@ -246,7 +251,7 @@ export class Sync {
 
   left(peer: PeerId, nowMs: number): void {
     this.#neighbours.delete(peer);
-    this.#refusing.delete(peer);
+    this.#toGreet.delete(peer);
     this.#port.reviewed();
     for (const [name, asked] of this.#asked) if (asked.peer === peer) this.#release(name);
     this.#askEachForAll();
@@ -286,11 +291,11 @@ export class Sync {
 
   /** Call it every few seconds. */
   tick(nowMs: number): void {
-    for (const peer of this.#refusing) {
+    for (const peer of this.#toGreet) {
       this.#neighbour(peer).isServed = false;
       this.met(peer);
     }
-    this.#refusing.clear();
+    this.#toGreet.clear();
     for (const [name, { peer, untilMs }] of this.#asked) {
       // If our clock was set back, the time is far away.
       if (nowMs < untilMs && nowMs >= untilMs - PATIENCE_MS) continue;
@@ -319,7 +324,7 @@ export class Sync {
 
   /** A neighbour did not take a message, as while its disk is full. It gets a new `hello` at the next tick. */
   refused(peer: PeerId): void {
-    if (this.#neighbours.has(peer)) this.#refusing.add(peer);
+    if (this.#neighbours.has(peer)) this.#toGreet.add(peer);
   }
 
   /** A message to that neighbour has arrived. */
@@ -338,6 +343,7 @@ export class Sync {
     const neighbour: Neighbour = {
       peer,
       isMet: false,
+      hellos: 0,
       version: 1,
       hash: undefined,
       has: new Map(),
@@ -353,6 +359,9 @@ export class Sync {
 
   /** Neighbours with the same hash have the same. So only the first one is asked what that is. */
   #onHello(from: PeerId, neighbour: Neighbour, { hash }: MessageOf<'hello'>, nowMs: number): void {
+    neighbour.hellos = Math.max(-1, neighbour.hellos - 1);
+    // It has reloaded its state, as after a failed write, and no longer knows what we have.
+    if (neighbour.isMet && neighbour.hellos < 0) this.#toGreet.add(from);
     const ours = this.#summaries;
     if (hash === this.#port.hashOf(ours)) return this.#learn([neighbour], ours, nowMs);
     const isAsked = this.#waitingFor(hash).length > 0;
