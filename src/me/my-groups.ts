@@ -221,7 +221,7 @@ export class MyGroups {
     await this.#forgetLeft(again);
     this.#had = new Set(here.keys());
     for (const [id, [name, group]] of here) {
-      const isLeft = others.some((device) => this.#hasLeft(id, device) && !this.#hasMerged(id, device));
+      const isLeft = others.some((device) => this.#hasLeft(id, device));
       if (isLeft !== (group.isHidden !== undefined))
         await directory.change(name, { isHidden: isLeft ? true : undefined });
     }
