@@ -68,7 +68,7 @@ export class Device {
   wasLost = false;
   wasFull = false;
   disk: Disk = new Disk();
-  copy: { readonly disk: Disk; readonly step: number } | undefined;
+  copy: { readonly disk: Disk; readonly step: number; readonly isLinked: boolean } | undefined;
   clockAheadMs = 0;
   island = 0;
   node: HearsayNode | undefined;

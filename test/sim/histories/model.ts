@@ -118,6 +118,8 @@ export class Room {
   readonly marked = new Map<string, Set<Said>>();
   /** Its last member has left, so nobody can tell those who are out and do not know it. */
   isAbandoned = false;
+  /** Devices that have left, and have not come back by a link. */
+  readonly leavers = new Set<Device>();
 
   constructor(founder: string) {
     this.founder = founder;
@@ -157,7 +159,7 @@ export class Model {
   /** What happened, for somebody who looks into one history. */
   lines: string[] | undefined;
   readonly said = new Map<string, Said>();
-  /** People with a device that gave up its siblings for others. It then cannot tell those that it had removed. */
+  /** People with a device that lost its siblings, by another link or by a copy from before the first. */
   readonly relinked = new Set<string>();
   readonly rooms = new Map<string, Room>();
   readonly gossip: GossipModel = new GossipModel(this);

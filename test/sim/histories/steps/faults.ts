@@ -101,8 +101,9 @@ export const FAULTS = {
 
   copyDirectory: fault(0.5, isUser, nothing, async (world, device) => {
     await world.stop(device);
-    device.copy = { disk: new Disk(device.disk), step: world.model.step };
+    const disk = new Disk(device.disk);
     await world.wake(device);
+    device.copy = { disk, step: world.model.step, isLinked: (device.node?.me.devices.length ?? 0) > 1 };
   }),
 
   putCopyBack: fault(
@@ -112,6 +113,7 @@ export const FAULTS = {
     async (world, device) => {
       await world.stop(device);
       world.model.putBack(device, device.copy!.step);
+      if (!device.copy!.isLinked) world.model.relinked.add(device.person);
       [device.disk, device.copy] = [device.copy!.disk, undefined];
       await world.wake(device);
     },

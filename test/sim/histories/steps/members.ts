@@ -36,6 +36,7 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   if (isDead) for (const admission of admissions) admission.outcome = 'refused';
   if (outcome.is !== 'done' || device.node === undefined) return;
   const open = device.hold(outcome.value);
+  for (const one of open.listed) if (one.person === device.person) open.room.leavers.delete(one);
   // The same link opens the group again, and lets nobody in.
   if (!users.has(device) && open.room === room && !wasKnown) admissions[0]!.outcome = 'done';
   if (!wasKnown) takePlace(world, device, invitation);
@@ -175,7 +176,8 @@ export const MEMBERS = {
       const isPlain = places.filter(({ epoch }) => epoch === model.epoch).length <= 1;
       const isWhole =
         isOnly || (options.everywhere === true && places.length + Number(room.founder === device.person) === 1);
-      room.isAbandoned ||= isMember && open.listed.every((one) => (options.everywhere ? ours : [device]).includes(one));
+      for (const one of options.everywhere ? ours : [device]) room.leavers.add(one);
+      room.isAbandoned ||= isMember && open.listed.every((one) => room.leavers.has(one));
       model.cut(device.person, room, device);
       act.outcome = (await world.try(device, () => group.leave(options))).is;
       if (isMember && isPlain) model.bar(act, 'leave', isWhole ? device.person : device, isWhole ? ours : [device]);
