@@ -38,6 +38,8 @@ export interface OwnDevices {
   readonly all: readonly PeerId[];
   /** Our user leaves a group with these devices. Resolves once the other devices can learn that. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
+  /** The same for a private group that this device replaces with another one. */
+  merges(name: string): Promise<void>;
 }
 
 export class RunningGroups {
@@ -146,7 +148,7 @@ export class RunningGroups {
    */
   async replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
     await load();
-    if (this.#directory.groups.has(name)) await this.own?.leaves(name, [this.#port.our]);
+    if (this.#directory.groups.has(name)) await this.own?.merges(name);
     return this.#replace(name, group, keep);
   }
 
