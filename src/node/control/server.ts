@@ -12,8 +12,12 @@ import { lazily } from '../../lazily.ts';
 import { controlPath, MAX_REQUEST_BYTES } from './place.ts';
 import type { ControlPort, ControlServer } from './port.ts';
 import type { ControlReply } from './protocol.ts';
+import type { RequestHandler } from './request-handler.ts';
 
 export { folderId } from './folder-id.ts';
+
+/** Most nodes never get a request. `lazily` keeps its function for good, so that must not refer to a node. */
+const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
 
 /** Our choice: enough for a person with a few terminals. */
 const MAX_CONNECTIONS = 16;
@@ -36,14 +40,11 @@ export async function openControl(dir: string, port: ControlPort): Promise<Contr
   await rm(path, { force: true });
   const sockets = new Set<Socket>();
   const startedMs = performance.now();
-  // Most nodes never get a request, so the code for them is loaded with the first.
-  const handler = lazily(async () => {
-    const { RequestHandler } = await import('./request-handler.ts');
-    return new RequestHandler(port, startedMs);
-  });
+  let handler: RequestHandler | undefined;
   const answer = async (line: string): Promise<string | Observable<() => string>> => {
     await port.started;
-    return (await handler()).answer(line);
+    const code = await loadHandler();
+    return (handler ??= new code.RequestHandler(port, startedMs)).answer(line);
   };
   const server = createServer((socket) => {
     sockets.add(socket);
