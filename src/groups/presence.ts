@@ -44,7 +44,7 @@ export interface Plan {
 }
 
 interface Sign {
-  readonly atMs: number;
+  atMs: number;
   readonly status: unknown;
   /** `undefined` if the device does not say: it has the first version. */
   readonly nextMs: number | undefined;
@@ -61,6 +61,8 @@ export class Presence {
   /** When we gave the last sign, and within what time the next one has to follow. */
   #saidMs: number | undefined;
   #nextMs: number = SIGN_MS;
+  /** The latest time that a caller gave. */
+  #nowMs = -Infinity;
 
   constructor(our: PeerId) {
     this.#our = our;
@@ -85,6 +87,7 @@ export class Presence {
 
   /** A device is there, as it says itself, or somebody who has its last sign. */
   came(device: PeerId, said: unknown, nowMs: number): Sign {
+    this.#follow(nowMs);
     const { status = null, nextMs } = fieldsOf(said);
     const isPlanned = typeof nextMs === 'number' && nextMs >= SIGN_MS && nextMs <= MAX_NEXT_MS;
     const sign: Sign = {
@@ -107,12 +110,14 @@ export class Presence {
 
   /** The link to a device has ended. Perhaps it is still there, so the next sign asks for it. */
   lost(device: PeerId, nowMs: number): void {
+    this.#follow(nowMs);
     const sign = this.#signs.get(device);
     if (sign !== undefined) sign.lateMs = Math.min(sign.lateMs, nowMs);
   }
 
   /** We have no link any more. Those whom we do not hear again soon are offline for us. */
   alone(nowMs: number): void {
+    this.#follow(nowMs);
     this.#ask([...this.#signs.keys()], nowMs);
   }
 
@@ -122,12 +127,14 @@ export class Presence {
 
   /** Whether it is time for our next sign. */
   isDue(nowMs: number): boolean {
-    if (this.#saidMs === undefined || nowMs < this.#saidMs || this.#late(nowMs).length > 0) return true;
+    this.#follow(nowMs);
+    if (this.#saidMs === undefined || this.#late(nowMs).length > 0) return true;
     return nowMs + TICK_MS > this.#saidMs + Math.min(this.#nextMs, this.#intervalMs(nowMs)) + JITTER_MS;
   }
 
   /** Begins our next sign. @param isNew whether we have yet to learn who is there */
   next(isNew: boolean, nowMs: number): Plan {
+    this.#follow(nowMs);
     const late = this.#late(nowMs);
     this.#ask(late, nowMs);
     const wasAway = late.length > MAX_ASKED;
@@ -139,6 +146,7 @@ export class Presence {
   }
 
   isOnline(device: PeerId, nowMs: number): boolean {
+    this.#follow(nowMs);
     const sign = this.#signs.get(device);
     if (sign === undefined) return false;
     if (sign.nextMs === undefined) return nowMs < sign.atMs + FIRST_ALIVE_MS;
@@ -172,11 +180,24 @@ export class Presence {
 
   /** Devices that should have given a sign, and were not asked yet. */
   #late(nowMs: number): readonly PeerId[] {
-    return [...this.#signs].flatMap(([device, { atMs, nextMs, lateMs, askedMs }]) => {
-      // If our clock was set back, the time is far away.
-      const isLate = nowMs >= lateMs || nowMs < atMs - JITTER_MS;
-      return nextMs !== undefined && askedMs === undefined && isLate ? [device] : [];
-    });
+    return [...this.#signs].flatMap(([device, { nextMs, lateMs, askedMs }]) =>
+      nextMs !== undefined && askedMs === undefined && nowMs >= lateMs ? [device] : [],
+    );
+  }
+
+  /** When the wall clock is set back, all stored times move with it. Otherwise no timeout would end for as long. */
+  #follow(nowMs: number): void {
+    const backMs = this.#nowMs - nowMs;
+    this.#nowMs = nowMs;
+    if (backMs <= 0) return;
+    // Nobody knows how much time has passed, so a sign is due, and it asks for all.
+    const isJump = backMs > JITTER_MS;
+    this.#saidMs = isJump || this.#saidMs === undefined ? undefined : this.#saidMs - backMs;
+    for (const sign of this.#signs.values()) {
+      sign.atMs -= backMs;
+      sign.lateMs = isJump ? nowMs : sign.lateMs - backMs;
+      if (sign.askedMs !== undefined) sign.askedMs -= backMs;
+    }
   }
 }
 

@@ -180,3 +180,16 @@ test('whoever is cut off sees within 5 s that nobody is here', async () => {
     await town.pass(30_000);
   }
 });
+
+test.each([
+  ['was asked for', { nextMs: SIGN_MS }],
+  ['has the first version', {}],
+])('a device that %s goes offline in the usual time, although the clock is set back by hours', (_, said) => {
+  const presence = new Presence(idOf(1));
+  presence.came(idOf(2), said, START_MS);
+  presence.alone(START_MS);
+  const nowMs = START_MS - 5 * 3_600_000;
+  expect(presence.isOnline(idOf(2), nowMs)).toBe(true);
+  expect(presence.isOnline(idOf(2), nowMs + 2.5 * SIGN_MS)).toBe(false);
+  expect(presence.isOnline(idOf(2), START_MS)).toBe(false);
+});
