@@ -4,8 +4,9 @@
  */
 import { concat } from './concat.ts';
 import { primitives } from './crypto/index.ts';
-import { ID_BYTES, writeHex } from './ids.ts';
+import { ID_BYTES, isPeerId, writeHex } from './ids.ts';
 import type { PeerId } from './ids.ts';
+import { isBytes } from './is-bytes.ts';
 
 const encoder = new TextEncoder();
 const DOMAIN = encoder.encode('hearsay/1 agent');
@@ -19,10 +20,11 @@ export function signAs(
 }
 
 /**
- * Whether an agent of that peer signed the message, with `bowl.sign(message)`. Never throws, whatever the signature is.
+ * Whether an agent of that peer signed the message, with `bowl.sign(message)`. Never throws, whatever it gets.
  * @example verifyAgent(author, 'notes', bytes, signature)
  */
 export function verifyAgent(peer: PeerId, agent: string, message: Uint8Array, signature: Uint8Array): boolean {
+  if (!isPeerId(peer) || typeof agent !== 'string' || !isBytes(message) || !isBytes(signature)) return false;
   const key = new Uint8Array(ID_BYTES);
   writeHex(peer, key, 0);
   return primitives().ed25519Verify(key, signedBytes(agent, message), signature);

@@ -2,6 +2,7 @@
  * How much a node holds, accepts and waits for. Users set the bounds in {@link Limits}; the others are fixed, and only
  * tests change them. Pure.
  */
+import { expectObject } from './arguments.ts';
 import { expect } from './errors.ts';
 
 const KIB = 1024;
@@ -180,6 +181,7 @@ export const HARD_MAX_PAYLOAD_BYTES: number = MIB;
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value.
  */
 export function limits(given: Partial<Limits> = {}): NodeLimits {
+  expectObject('limits', given);
   for (const [name, value] of Object.entries(given)) {
     const field = `limits.${name}`;
     expect(name in DEFAULT_LIMITS, field, `to be one of ${Object.keys(DEFAULT_LIMITS).join(', ')}`, value);

@@ -3,9 +3,10 @@
  * Small changes reach those who are online at once. Everything else comes by differences, as messages do.
  */
 import * as Y from 'yjs';
+import { expectObject } from './arguments.ts';
 import { HearsayError } from './errors.ts';
 import { SharedDocument } from './yjs/document.ts';
-import { HearsayProvider } from './yjs/hearsay-provider.ts';
+import { expectGroup, HearsayProvider } from './yjs/hearsay-provider.ts';
 import type { AnyGroup } from './yjs/hearsay-provider.ts';
 
 export { HearsayProvider } from './yjs/hearsay-provider.ts';
@@ -26,6 +27,7 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
       field: 'group',
       message: 'openDoc() got a promise. Did you forget "await" before node.group()?',
     });
+  expectGroup(group);
   const docs = opened.get(group) ?? new Map<string, Y.Doc>();
   opened.set(group, docs);
   const known = docs.get(name);
@@ -42,6 +44,7 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
  * @throws HearsayError if it cannot be saved, or if no group shares the document
  */
 export async function whenSaved(doc: Y.Doc): Promise<void> {
+  expectObject('doc', doc);
   const documents = SharedDocument.of(doc);
   if (documents.length === 0)
     throw new HearsayError('HEARSAY_BAD_CONFIG', {

@@ -1,6 +1,7 @@
 /** Stands for the files of a group until the first one comes. Then it loads the code for them. Shell. */
 import { catchError, defer, distinctUntilChanged, EMPTY, from as eventually, switchMap } from 'rxjs';
 import type { Observable } from 'rxjs';
+import { optionsOf } from '../arguments.ts';
 import { primitives } from '../crypto/index.ts';
 import { expect, HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
@@ -77,7 +78,7 @@ export class GroupFiles {
     source: FileSource,
     about: { readonly name?: string; readonly type?: string } = {},
   ): Promise<Attachment> {
-    const { name, type } = (about as typeof about | null) ?? {};
+    const { name, type } = optionsOf((about as typeof about | null) ?? undefined);
     for (const [field, value] of Object.entries({ name, type }))
       if (value !== undefined && typeof value !== 'string')
         throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
@@ -107,7 +108,8 @@ export class GroupFiles {
       blob: async (options) => (await open()).blob(file, type, signalOf(options)),
       url: async (options) => (await open()).url(file, type, signalOf(options)),
       path: async (options) => (await (await open()).whole(file, signalOf(options))).pathOf(file) ?? notInPages(),
-      stream: ({ from = 0 } = {}) => {
+      stream: (options) => {
+        const { from = 0 } = optionsOf(options);
         expect(Number.isSafeInteger(from) && from >= 0 && from <= size, 'from', `to be from 0 to ${size}`, from);
         let at = from;
         const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
@@ -269,7 +271,7 @@ function progressOf(opening: Promise<Files>, file: string): Observable<FileProgr
 }
 
 function signalOf(options: LoadOptions | undefined): AbortSignal | undefined {
-  const { signal } = options ?? {};
+  const { signal } = optionsOf(options);
   const isSignal =
     signal === undefined || typeof (signal as Partial<AbortSignal> | null)?.throwIfAborted === 'function';
   expect(isSignal, 'signal', 'to be an AbortSignal', signal);

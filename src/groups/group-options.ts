@@ -1,4 +1,5 @@
 /** Checks what an app says about a group: its name, its schema, and how much to store. */
+import { expectObject } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { isName, MAX_NAME_BYTES } from '../marks/names.ts';
 import { isSchema } from '../marks/schema.ts';
@@ -22,6 +23,8 @@ export function expectName(field: string, name: unknown): void {
 export function keepOf<T>({ schema, keep = {}, latest, files = {} }: GroupOptions<T>, maxBytes: number): Keep {
   if (schema !== undefined && !isSchema(schema))
     throw bad('schema', 'to be a Standard Schema, such as one of zod', schema);
+  expectObject('keep', keep);
+  expectObject('files', files);
   if (latest !== undefined) expectCount('latest', latest);
   for (const [field, value] of Object.entries(files))
     if (!Number.isSafeInteger(value) || value < 0) throw bad(`files.${field}`, 'to be a number of bytes', value);

@@ -1,7 +1,10 @@
 /** The data that an app shares in a group, by name. */
+import { expectKey, expectMethods } from '../arguments.ts';
 import type { GroupCore } from './group-core.ts';
 import type { Shared } from './group.ts';
 import type { Replica } from './sync.ts';
+
+const REPLICA: readonly (keyof Replica)[] = ['summary', 'lacks', 'missing', 'merge'];
 
 export class Sharing {
   readonly all: Map<string, Replica> = new Map<string, Replica>();
@@ -15,6 +18,8 @@ export class Sharing {
   }
 
   share(name: string, replica: Replica): Shared {
+    expectKey('name', name);
+    expectMethods('replica', replica, `an object with the methods ${REPLICA.join(', ')}`, ...REPLICA);
     this.all.set(name, replica);
     this.#next.set(name, replica);
     // Those of one moment together: an app may open a thousand documents when it starts.

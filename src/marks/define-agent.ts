@@ -1,6 +1,7 @@
 /** `defineAgent`: an agent that declares its pokes and peeks, so that both its handlers and its app are typed. */
 import { refuse } from '../agent.ts';
 import type { Agent, Bowl, Effects, Mark, MarkedData, Path } from '../agent.ts';
+import { expectObject } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
 import { isMark } from './names.ts';
 import { isSchema, validate } from './schema.ts';
@@ -53,7 +54,10 @@ export interface DeclaredApp<P, R> {
 export function defineAgent<P extends PokeSchemas = Record<never, never>, R = Record<never, never>>(
   definition: AgentDefinition<P, R>,
 ): DeclaredAgent<P, R> {
+  expectObject('definition', definition);
   const { pokes = {}, peeks = {}, onPoke, ...handlers } = definition;
+  expectObject('pokes', pokes);
+  expectObject('peeks', peeks);
   // Maps, because a peer's mark may be called `constructor`.
   const schemas = new Map<Mark, Schema>(Object.entries(pokes));
   const readers = new Map<Path, PeekReaders[Path]>(Object.entries(peeks));

@@ -4,7 +4,9 @@ import { BehaviorSubject, concat, defer, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { save } from '../agent.ts';
 import type { AgentEvent } from '../agent.ts';
+import { optionsOf } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
+import type { ErrorCode } from '../errors.ts';
 import { faceOf } from '../face.ts';
 import { RULES } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
@@ -70,6 +72,11 @@ const FACE: Readonly<Record<keyof Me, true>> = {
 /** Where the group of our devices is saved, and our user's name as all devices know it. */
 const GROUP = 'group';
 const NAME = 'name';
+
+/** A refused call must not create the group of our devices. */
+function noneYet(code: ErrorCode, what: string, id: string): HearsayError {
+  return new HearsayError(code, { field: 'id', message: `You have no ${what} with this id.`, value: id });
+}
 
 export class MeHandle implements Me {
   readonly #port: MyDevicesPort & KnockPort & Pick<MePort, 'device' | 'givenName' | 'trustChanged' | 'hold'>;
@@ -152,9 +159,10 @@ export class MeHandle implements Me {
     return [...this.#port.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? name : [])).sort();
   }
 
-  async link({ confirm }: Parameters<Me['link']>[0]): Promise<string> {
+  async link(options: Parameters<Me['link']>[0]): Promise<string> {
+    const { confirm } = optionsOf(options);
     const rule = 'to be a function that asks your user whether the new device is theirs';
-    expect(typeof (confirm as unknown) === 'function', 'confirm', rule, confirm);
+    expect(typeof confirm === 'function', 'confirm', rule, confirm);
     const mine = await this.#begin();
     const { clock, invites } = this.#port;
     const { Door: AnyDoor } = await load();
@@ -173,7 +181,9 @@ export class MeHandle implements Me {
     return link;
   }
 
-  async remove(id: PeerId, { now = false }: { readonly now?: boolean } = {}): Promise<readonly StillThere[]> {
+  async remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]> {
+    const { now = false } = optionsOf(options);
+    if (this.#mine === undefined) throw noneYet('HEARSAY_NOT_A_MEMBER', 'other device', id);
     return (await this.#begin()).remove(id, now);
   }
 
@@ -199,6 +209,7 @@ export class MeHandle implements Me {
   }
 
   async revoke(id: string): Promise<readonly StillThere[]> {
+    if (this.#mine === undefined) throw noneYet('HEARSAY_BAD_BACKUP', 'backup', id);
     return (await this.#begin()).revocation.revoke(id);
   }
 

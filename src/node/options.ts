@@ -1,8 +1,10 @@
 /** The options of `createNode`. They are checked once, and every error names its option. */
 import { Buffer, isLasting } from '#platform';
+import { expectMethods, expectObject } from '../arguments.ts';
 import type { Carry } from '../carry/carrier.ts';
 import type { Clock } from '../clock.ts';
 import { primitives } from '../crypto/index.ts';
+import { systemClock } from '../clock.ts';
 import { expect, HearsayError } from '../errors.ts';
 import { peerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
@@ -235,6 +237,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   expect(CARRIES.has(carry), 'carry', 'to be pals, anybody or false', carry);
   expect(NEARBIES.has(nearby), 'nearby', 'to be pals or false', nearby);
   expectUser(given);
+  expectParts(given);
   const ignored: { address: string; part: string }[] = [];
   const announced = listOf(given.announce);
   expect(Array.isArray(announced), 'announce', 'to be a list of addresses', announced);
@@ -267,7 +270,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
 }
 
 function overlayIn({ overlay = {} }: NodeOptions): OverlayOptions {
-  expect(typeof overlay === 'object' && overlay !== null, 'overlay', 'to be an object', overlay);
+  expectObject('overlay', overlay);
   for (const [field, value] of Object.entries(overlay)) {
     const range = OVERLAY_RANGES.get(field);
     expect(range !== undefined, `overlay.${field}`, `to be one of ${[...OVERLAY_RANGES.keys()].join(', ')}`, value);
@@ -344,4 +347,15 @@ export function expectPersonName(name: unknown): void {
 
 function isText(value: unknown): value is string {
   return typeof value === 'string' && value !== '';
+}
+
+/** The objects that replace parts of a node. */
+function expectParts({ store, identity, logger, clock, transports }: NodeOptions): void {
+  if (store !== undefined) expectMethods('store', store, 'an abstract-level database', 'open', 'batch');
+  if ((identity ?? undefined) !== undefined)
+    expectMethods('identity', identity, 'an identity, as from `createIdentity`', 'sign');
+  if (logger !== undefined) expectMethods('logger', logger, 'a logger such as `console`', 'info');
+  expect(Array.isArray(transports ?? []), 'transports', 'to be a list of transports', typeof transports);
+  for (const transport of transports ?? []) expectMethods('transports', transport, 'a list of transports', 'dial');
+  expectMethods('clock', clock ?? systemClock, 'a clock with `now` and `after`', 'now', 'after');
 }

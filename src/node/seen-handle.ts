@@ -1,6 +1,8 @@
 /** Reads and restores the seen-set of one agent as a stream, to move it to another machine. */
 import { bufferCount, concatMap, defer, from, lastValueFrom, reduce } from 'rxjs';
 import type { Observable } from 'rxjs';
+import { expectMethods } from '../arguments.ts';
+import { expect } from '../errors.ts';
 import { restoreSeen } from '../store/seen/seen-transfer.ts';
 import type { SeenEntry, Store } from '../store/store.ts';
 
@@ -20,9 +22,11 @@ export interface SeenHandle {
 const BATCH_SIZE = 1000;
 
 export function seenHandle(store: Store, agent: string): SeenHandle {
+  expect(typeof agent === 'string' && agent !== '', 'name', 'to be the name of an agent', agent);
   return {
     replay: () => defer(() => from(store.replay(agent))),
-    restore: (entries$) => {
+    restore: async (entries$) => {
+      expectMethods('entries$', entries$, 'an Observable, as from `replay()`', 'pipe');
       const counts$ = entries$.pipe(
         bufferCount(BATCH_SIZE),
         concatMap((entries) => restoreSeen(store, agent, entries)),

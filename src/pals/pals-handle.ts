@@ -1,6 +1,7 @@
 /** `node.pals`: the API of the friend graph, on top of the pals agent. */
 import { map, merge, Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
+import { expectText, optionsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { peerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
@@ -155,6 +156,7 @@ export class PalsHandle {
    * @example for (const { name, devices } of node.pals.people()) console.log(name, devices.length);
    */
   people(list?: string): readonly Friend[] {
+    if (list !== undefined) expectText('list', list);
     const [targets, mutuals] = [this.targets(), new Set(this.mutuals())];
     const lists = this.lists().map((name) => [name, new Set(this.targets(name))] as const);
     const left = new Set(targets);
@@ -171,7 +173,7 @@ export class PalsHandle {
 
   /** The peers that you added, or those on one list. Sorted. */
   targets(list?: string): readonly PeerId[] {
-    return this.#app.peek(list === undefined ? '/targets' : `/targets/${list}`) as readonly PeerId[];
+    return this.#app.peek(pathOf('/targets', list)) as readonly PeerId[];
   }
 
   /** The peers that added you. Sorted. */
@@ -181,7 +183,7 @@ export class PalsHandle {
 
   /** The peers that you added and that added you, or those on one list. Sorted. */
   mutuals(list?: string): readonly PeerId[] {
-    return this.#app.peek(list === undefined ? '/mutuals' : `/mutuals/${list}`) as readonly PeerId[];
+    return this.#app.peek(pathOf('/mutuals', list)) as readonly PeerId[];
   }
 
   /**
@@ -204,8 +206,9 @@ export class PalsHandle {
    * @example const link = await node.pals.invite({ ttlMs: 60 * 60 * 1000 }); // valid for an hour
    * @example const link = await node.pals.invite({ people: 10 }); // one link for the whole family
    */
-  invite(options: InviteOptions = {}): Promise<string> {
-    return this.#invites.make({ people: options.people, ttlMs: options.ttlMs });
+  async invite(options?: InviteOptions): Promise<string> {
+    const { people, ttlMs } = optionsOf(options);
+    return this.#invites.make({ people, ttlMs });
   }
 
   /**
@@ -237,6 +240,12 @@ export class PalsHandle {
   redeem(link: string): Promise<PeerId> {
     return this.#invites.redeem(link);
   }
+}
+
+function pathOf(all: string, list: string | undefined): string {
+  if (list === undefined) return all;
+  expectText('list', list);
+  return `${all}/${list}`;
 }
 
 function checkedLists(lists: readonly string[]): readonly string[] {

@@ -5,6 +5,7 @@
  */
 import { lastValueFrom, Subject, Subscription, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
+import { expectObject } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
 import { isBytes } from '../is-bytes.ts';
 import type { TopicMessage } from './message.ts';
@@ -193,7 +194,7 @@ function wayOf(from: Topic, to: Topic, options: BridgeOptions): Way {
 
 /** A misspelt `filter`, or one in place of the options, must not let everything cross. @throws HearsayError */
 export function expectOptions(options: object, known: readonly string[]): void {
-  expect(typeof options === 'object' && options !== null, 'options', 'to be an object', options);
+  expectObject('options', options);
   for (const [field, value] of Object.entries(options)) {
     expect(known.includes(field), field, `to be one of the known options: ${known.join(', ')}`, value);
     if (field === 'filter' || field === 'map')

@@ -4,7 +4,7 @@
  */
 import { Buffer, readSeed, writeSeed } from '#platform';
 import { primitives } from '../crypto/index.ts';
-import { HearsayError } from '../errors.ts';
+import { expect, HearsayError } from '../errors.ts';
 import { readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
@@ -49,6 +49,7 @@ export function identityFromSeed(seed: Uint8Array): Identity {
  *   `HEARSAY_STORE_FAILED` if a new one cannot be written
  */
 export async function openIdentity(dir: string): Promise<Identity> {
+  expect(typeof dir === 'string' && dir !== '', 'dir', 'to be the name of a directory', dir);
   const kept = await readSeed(dir);
   if (kept !== undefined) return new Ed25519Identity(kept);
   const seed = primitives().randomBytes(SEED_BYTES);
@@ -78,6 +79,8 @@ class Ed25519Identity implements Identity {
   }
 
   sign(message: Uint8Array): Uint8Array {
+    // Node also signs text.
+    expect(ArrayBuffer.isView(message) || typeof message === 'string', 'message', 'to be a Uint8Array', typeof message);
     return primitives().ed25519Sign(this.#seed, message);
   }
 }

@@ -3,6 +3,7 @@
  * An unread connection buffers without limit, so senders have to watch `bufferedBytes`.
  */
 import { nextTurn } from '#platform';
+import { expectFunction, expectKey, optionsOf } from '../arguments.ts';
 import { assert, HearsayError } from '../errors.ts';
 import { parseAddress } from './address/address.ts';
 import { doorPathIn } from './address/door.ts';
@@ -43,7 +44,9 @@ export class MemoryNetwork {
   readonly #places = new Map<string, { readonly host: string; resolve(connection: Connection): void }>();
   #lastPlace = 0;
 
-  constructor({ schedule = (run) => void nextTurn(run) }: MemoryNetworkOptions = {}) {
+  constructor(options?: MemoryNetworkOptions) {
+    const { schedule = (run: () => void) => void nextTurn(run) } = optionsOf(options);
+    expectFunction('schedule', schedule);
     this.#network = {
       schedule,
       isStalled: (host) => this.#stalled.has(host),
@@ -57,6 +60,7 @@ export class MemoryNetwork {
    *   `host-1`, `host-2` and so on.
    */
   transport(host: string = `host-${(this.#lastHost += 1)}`): Transport {
+    expectKey('host', host);
     return {
       schemes: ['memory'],
       listen: async (address, onConnection, onVisitor) => this.#listen(address, { host, onConnection, onVisitor }),
@@ -69,6 +73,8 @@ export class MemoryNetwork {
    * Breaks every connection between two hosts, and loses the messages on their way. Both ends may dial again at once.
    */
   cut(a: string, b: string): void {
+    expectKey('a', a);
+    expectKey('b', b);
     for (const end of [...this.#ends]) {
       if ((end.host === a && end.remoteHost === b) || (end.host === b && end.remoteHost === a)) end.reset();
     }
@@ -79,11 +85,13 @@ export class MemoryNetwork {
    * buffers.
    */
   stall(host: string): void {
+    expectKey('host', host);
     this.#stalled.add(host);
   }
 
   /** Lets a stalled host read again. */
   unstall(host: string): void {
+    expectKey('host', host);
     this.#stalled.delete(host);
     for (const end of this.#ends) {
       if (end.host === host) this.#network.schedule(() => end.read());

@@ -2,6 +2,7 @@
  * The page for friends without hearsay: whoever opens it with an invite is a friend, in a browser tab, also on a phone.
  * It holds no key.
  */
+import { expectMethods, expectObject } from '../arguments.ts';
 import type { HearsayNode } from '../node/hearsay-node.ts';
 import type { WebRequest, WebResponse } from '../transport/ws/options.ts';
 import { FRIEND_HEADERS, pageFiles } from './files.ts';
@@ -17,7 +18,10 @@ let files: Promise<ReadonlyMap<string, PageFile>> | undefined;
  * Serves that page at the node's listening address, for the QR code of `showPage`.
  * @example createNode({ dir, listen: 'ws://0.0.0.0:7700', transports: [wsTransport({ page: friendPage })] })
  */
-export function friendPage({ url = '/' }: WebRequest, response: WebResponse): void {
+export function friendPage(request: WebRequest, response: WebResponse): void {
+  expectObject('request', request);
+  expectMethods('response', response, 'the response of an HTTP server', 'writeHead', 'end');
+  const { url = '/' } = request;
   files ??= pageFiles('friend');
   files.then(
     (found) => {

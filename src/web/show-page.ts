@@ -1,5 +1,6 @@
 /** `showPage`: puts together a node, its pretend friends and the page. */
 import { isObservable } from 'rxjs';
+import { expectObject } from '../arguments.ts';
 import { expect } from '../errors.ts';
 import type { HearsayError } from '../errors.ts';
 import type { App } from '../node/app.ts';
@@ -108,7 +109,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
 
 function check(node: HearsayNode, options: PageOptions): void {
   expect(typeof node?.run === 'function', 'node', 'to be a node from `createNode`', typeof node);
-  expect(typeof options === 'object' && options !== null, 'options', 'to be an object', options);
+  expectObject('options', options);
   const { app, port = 0, practise = false } = options;
   expect(
     app === undefined || isObservable(app?.received$),

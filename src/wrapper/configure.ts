@@ -3,6 +3,7 @@
  */
 import { fact } from '../agent.ts';
 import type { Bowl, Effect } from '../agent.ts';
+import { expectObject } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../marks/paths.ts';
 import type { GossipConfig } from './config.ts';
@@ -20,6 +21,7 @@ export function configure(change: Partial<GossipConfig>): Effect {
  * @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the agent does not run under `withGossip`
  */
 export function readConfig(bowl: Bowl): GossipConfig {
+  expectObject('bowl', bowl);
   const read = readers.get(bowl.run);
   if (read !== undefined) return read();
   throw new HearsayError('HEARSAY_NOT_SUPPORTED', {

@@ -1,5 +1,6 @@
 import type { Awareness } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
+import { expectKey, expectMethods } from '../arguments.ts';
 import { insideOf } from '../face.ts';
 import type { GroupHandle } from '../groups/group-handle.ts';
 import type { Group } from '../groups/group.ts';
@@ -11,6 +12,11 @@ import { ProviderEmitter } from './provider-events.ts';
 
 /** A group, whatever its messages are. */
 export type AnyGroup = Pick<Group, 'share'>;
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
+export function expectGroup(group: AnyGroup): void {
+  expectMethods('group', insideOf(group), 'a group from `node.group` or `node.accept`', 'share', 'whenShared');
+}
 
 /**
  * Connects a document to a group. Has the shape of the usual Yjs providers, y-webrtc and y-websocket, so editors take
@@ -47,6 +53,9 @@ export class HearsayProvider extends ProviderEmitter {
    */
   constructor(group: AnyGroup, doc: Y.Doc, name: string = 'doc', isWatched: unknown = true) {
     super();
+    expectGroup(group);
+    expectMethods('doc', doc, 'a Y.Doc', 'transact', 'once');
+    expectKey('name', name);
     this.#group = insideOf(group) as GroupHandle;
     this.doc = doc;
     this.roomName = name;

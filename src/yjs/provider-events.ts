@@ -1,3 +1,5 @@
+import { expectFunction, expectText } from '../arguments.ts';
+
 /** The events of the usual Yjs providers, with the arguments that y-webrtc and y-websocket give them. */
 export interface ProviderEvents {
   readonly status: { readonly status: 'connected' | 'disconnected'; readonly connected: boolean };
@@ -18,12 +20,15 @@ export class ProviderEmitter {
   on<Name extends keyof ProviderEvents>(name: Name, listener: Listener<ProviderEvents[Name]>): void;
   on(name: string, listener: Listener<never>): void;
   on(name: string, listener: Listener<never>): void {
+    expectText('name', name);
+    expectFunction('listener', listener);
     this.#listeners.set(name, (this.#listeners.get(name) ?? new Set()).add(listener));
   }
 
   once<Name extends keyof ProviderEvents>(name: Name, listener: Listener<ProviderEvents[Name]>): void;
   once(name: string, listener: Listener<never>): void;
   once(name: string, listener: Listener<never>): void {
+    expectFunction('listener', listener);
     const first = (event: never): void => {
       this.off(name, first);
       listener(event);

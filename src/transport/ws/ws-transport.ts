@@ -3,6 +3,8 @@
  * name that starts with `#`.
  */
 import { wsTransport as ofPlatform } from '#ws';
+import { expectFunction, expectObject } from '../../arguments.ts';
+import { expect } from '../../errors.ts';
 import type { Transport } from '../transport.ts';
 import type { WsTransportOptions } from './options.ts';
 
@@ -12,5 +14,18 @@ import type { WsTransportOptions } from './options.ts';
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function wsTransport(options: WsTransportOptions = {}): Transport {
-  return ofPlatform(options);
+  expectObject('options', options);
+  const { tls, page, onRefused, origins = [], proxies = [] } = options;
+  // Programs switch these off with a condition, as in `tls: isPublic && certificates`.
+  if (tls) expectObject('tls', tls);
+  if (page) expectFunction('page', page);
+  if (onRefused) expectFunction('onRefused', onRefused);
+  const isText = (value: unknown): boolean => typeof value === 'string';
+  // `includes` of a single string would match every part of it, so that becomes a list.
+  const listOf = (field: string, given: readonly string[]): readonly string[] => {
+    const list = [given].flat();
+    expect(list.every(isText), field, 'to be a list of strings', given);
+    return list;
+  };
+  return ofPlatform({ ...options, origins: listOf('origins', origins), proxies: listOf('proxies', proxies) });
 }
