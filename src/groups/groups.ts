@@ -1,4 +1,6 @@
 /** `node.group` and `node.accept`. */
+import { nextTurn } from '#platform';
+import { optionsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { faceOf } from '../face.ts';
 import type { PeerId } from '../ids.ts';
@@ -37,6 +39,9 @@ export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
    */
   readonly as?: string;
 }
+
+/** Callers ahead of one that may each close the group (our choice). It ends the wait for a group that always stops. */
+const MAX_REOPENINGS = 100;
 
 /** What an app sees of a group. */
 const GROUP: Readonly<Record<keyof Group, true>> = {
@@ -78,6 +83,8 @@ export class Groups {
   readonly #newcomer: Newcomer;
   /** By the hash of the invite. */
   readonly #joining = new Map<string, Promise<AnyHandle>>();
+  /** Resolves one turn after the latest caller got that handle. */
+  readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
 
   constructor(port: GroupsPort) {
     this.#port = port;
@@ -111,15 +118,45 @@ export class Groups {
     return this.running.people.some(({ me, devices }) => me && devices.includes(peer));
   }
 
-  async group<T>(name: string, { create = true, ...options }: OpenOptions<T> = {}): Promise<Group<T>> {
+  async group<T>(name: string, given?: OpenOptions<T>): Promise<Group<T>> {
     expectName('name', name);
-    if (!create && !(await this.running.has(name))) throw noGroupError(name);
-    const handle = await this.running.open(name, this.#keep(options), options.keep !== undefined);
-    handle.use(options);
-    return faceOf<Group<T>>(handle, GROUP);
+    const { create = true, ...options } = optionsOf(given);
+    return this.#handOut(await this.#open(name, create, options), create, options);
   }
 
-  async accept<T>(link: string, { as, ...options }: AcceptOptions<T> = {}): Promise<Group<T>> {
+  async #open<T>(name: string, create: boolean, options: GroupOptions<T>): Promise<AnyHandle> {
+    const keep = this.#keep(options);
+    if (!create && !(await this.running.has(name))) throw noGroupError(name);
+    return this.running.open(name, keep, options.keep !== undefined);
+  }
+
+  /**
+   * Callers get a group one turn apart, and open it anew if an earlier one has closed it by then. React's StrictMode
+   * opens, closes and opens within one turn, and the first caller can only close once it has the group.
+   */
+  async #handOut<T>(opened: AnyHandle, create: boolean, options: GroupOptions<T>): Promise<Group<T>> {
+    let handle = opened;
+    for (let tries = 1; tries <= MAX_REOPENINGS; tries += 1) {
+      const earlier = this.#turns.get(handle) ?? Promise.resolve();
+      this.#turns.set(
+        handle,
+        earlier.then(() => new Promise((resolve) => nextTurn(resolve))),
+      );
+      await earlier;
+      if (!this.running.isEnding(handle)) {
+        handle.use(options);
+        return faceOf<Group<T>>(handle, GROUP);
+      }
+      handle = await this.#open(handle.name, create, options);
+    }
+    throw new HearsayError('HEARSAY_CLOSED', {
+      field: 'group',
+      message: `The group "${handle.name}" closed ${MAX_REOPENINGS} times while this call waited for it.`,
+    });
+  }
+
+  async accept<T>(link: string, given?: AcceptOptions<T>): Promise<Group<T>> {
+    const { as, ...options } = optionsOf(given);
     if ((link as unknown) instanceof Promise)
       throw new HearsayError('HEARSAY_BAD_INVITE', {
         field: 'link',
@@ -135,9 +172,7 @@ export class Groups {
     const joining = this.#joining.get(hash) ?? this.#newcomer.join(inviter, as, keep);
     this.#joining.set(hash, joining);
     try {
-      const handle = await joining;
-      handle.use(options);
-      return faceOf<Group<T>>(handle, GROUP);
+      return await this.#handOut(await joining, false, options);
     } finally {
       if (this.#joining.get(hash) === joining) this.#joining.delete(hash);
     }

@@ -14,6 +14,8 @@ interface OpenGroup {
 
 export class OpenGroups {
   readonly #places = new Map<string, OpenGroup>();
+  /** By handle, since the name may belong to a successor already. */
+  readonly #closing = new WeakMap<AnyHandle, Promise<unknown>>();
 
   /** Also those that still close. */
   get handles(): readonly AnyHandle[] {
@@ -24,6 +26,11 @@ export class OpenGroups {
   async has(name: string): Promise<boolean> {
     await this.#places.get(name)?.closing?.catch(() => undefined);
     return this.#places.has(name);
+  }
+
+  /** Whether that group has closed, or closes now. */
+  isEnding(handle: AnyHandle): boolean {
+    return handle.isClosed || this.#closing.has(handle);
   }
 
   /** The open group, or the one that opens now. @param open starts one if there is none */
@@ -44,7 +51,12 @@ export class OpenGroups {
     const place: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
     this.#places.set(name, place);
     opened.then(
-      (found) => (place.handle = found),
+      (found) => {
+        place.handle = found;
+        // It may have begun to close before it had this place.
+        const closing = this.#closing.get(found);
+        if (closing !== undefined) this.closes(found, closing);
+      },
       () => this.#forget(name, place),
     );
     return opened;
@@ -52,10 +64,15 @@ export class OpenGroups {
 
   /** The group closes, and has closed once the promise settles. */
   closes(handle: AnyHandle, closing: Promise<unknown>): void {
-    const place = this.#places.get(handle.name);
-    if (place?.handle !== handle) return;
-    place.closing = closing;
+    const found = this.#places.get(handle.name);
+    const place = found?.handle === handle ? found : undefined;
+    this.#closing.set(handle, closing);
+    if (place !== undefined) place.closing = closing;
     const over = (): void => {
+      // A `close` may follow a `leave` that fails.
+      if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
+      if (!handle.isClosed) this.#closing.delete(handle);
+      if (place === undefined) return;
       if (handle.isClosed) this.#forget(handle.name, place);
       else delete place.closing;
     };

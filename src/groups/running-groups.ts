@@ -2,6 +2,7 @@
 import { Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Agent } from '../agent.ts';
+import { HearsayError } from '../errors.ts';
 import type { FilesPlace } from '../files/port.ts';
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
@@ -123,9 +124,19 @@ export class RunningGroups {
     return (await this.#open.has(name)) || this.#directory.groups.has(name);
   }
 
-  /** Opens a group for the app, or makes it. @param isKeepGiven whether the app chose `keep` itself */
+  /** Whether that group has closed, or closes now. */
+  isEnding(handle: AnyHandle): boolean {
+    return this.#open.isEnding(handle);
+  }
+
+  /**
+   * Opens a group for the app, or makes it. Another caller may close it meanwhile: see {@link isEnding}.
+   * @param isKeepGiven whether the app chose `keep` itself
+   */
   async open(name: string, keep: Keep, isKeepGiven: boolean): Promise<AnyHandle> {
+    if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
     const handle = await this.#open.get(name, () => this.#start(name, keep));
+    if (this.isEnding(handle)) return handle;
     if (this.#directory.groups.get(name)?.isHidden === true) await this.#directory.change(name, { isHidden: false });
     if (this.#unclaimed.delete(handle) || isKeepGiven) await handle.command((core) => core.keep(keep));
     return handle;
