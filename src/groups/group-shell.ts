@@ -174,6 +174,10 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return this.#port.our;
   }
 
+  get limits(): NodeLimits {
+    return this.#port.limits;
+  }
+
   /** Which rules the group has. */
   get rules(): number {
     return this.#credentials.rules ?? 1;

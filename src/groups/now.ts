@@ -22,6 +22,8 @@ import type { Passing } from './wire.ts';
 
 /** In place of an author whom we do not know. All of them have one share. */
 const SOMEBODY = 'somebody';
+/** More than signing and encrypting add to a message. */
+const ENVELOPE_BYTES = 256;
 /** Under this name, a newcomer gets the last signs of life of all. */
 export const SIGNS = 'signs';
 
@@ -64,13 +66,13 @@ export class Now {
     const number = this.#numbers.next(nowMs);
     if (!this.#shares.admits(our, number, nowMs)) return refuse('too-many');
     const bytes = this.#port.sign([kind, number, data]);
-    if (kind === 'here') this.signs.keep({ author: our, kind, number, data, signed: bytes }, nowMs);
     const sealed = ring.seal('now', bytes);
     if (sealed !== undefined && sealed.length > maxRumorBytes)
       throw new HearsayError('HEARSAY_TOO_LARGE', {
         field: 'data',
         message: `Members who are online can get at most ${maxRumorBytes} bytes at once, with \`keep: false\` and \`show\`. This has ${sealed.length}.`,
       });
+    if (kind === 'here') this.signs.keep({ author: our, kind, number, data, signed: bytes }, nowMs);
     const { toSave } = this.#numbers;
     if (toSave !== undefined) outcome.saves.push([LAST_PASSING, toSave]);
     if (sealed !== undefined) outcome.published.push(['now', sealed]);
@@ -79,9 +81,12 @@ export class Now {
 
   /** A sign of life, with the number of our last message. */
   here(status: unknown, plan: Plan | undefined, nowMs: number): void {
-    const { our, sync } = this.#port;
-    this.send('here', this.signs.next(our, status, plan, sync.neighbours), nowMs);
-    if (this.#port.outcome().published.length > 0) this.signs.said();
+    const { our, sync, maxRumorBytes } = this.#port;
+    const sign = this.signs.next(our, status, plan, sync.neighbours);
+    // Beside a large status, statements wait for a later sign. Neighbours get them by anti-entropy anyway.
+    const fits = !('statements' in sign) || encodePayload(sign).length + ENVELOPE_BYTES <= maxRumorBytes;
+    this.send('here', fits ? sign : { ...sign, statements: undefined }, nowMs);
+    if (fits && this.#port.outcome().published.length > 0) this.signs.said();
   }
 
   /** @returns whether it may travel on */
