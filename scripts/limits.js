@@ -13,6 +13,8 @@ const ELSEWHERE = {
       'groups/group-options.ts DEFAULT_KEEP.bytes',
     ],
     ['One message', 'limits.ts HARD_MAX_PAYLOAD_BYTES'],
+    ['A message with `keep: false`, with its signature and encryption', 'limits.ts DEFAULT_LIMITS.maxPayloadBytes'],
+    ['How much smaller than that a status of `show` has to be', 'groups/own-status.ts HEARTBEAT_BYTES'],
     ['Devices in all, and those that one person may let in', 'groups/roll.ts MAX_DEVICES', 'groups/roll.ts MAX_LET_IN'],
     [
       'Messages with `keep: false`: at once, and then a second',
@@ -31,7 +33,16 @@ const ELSEWHERE = {
     ['One value in a document. A larger one stays on its device.', 'yjs/document.ts MAX_VALUE_BYTES'],
     ['A difference of your own shared data', 'groups/replicas.ts MAX_PACKED_BYTES'],
   ],
+  'Names and data': [
+    ['The name of a person, a group, a topic, an agent, a mark or a label', 'marks/names.ts MAX_NAME_BYTES'],
+    ['Labels of one friend', 'pals/core/lists.ts MAX_LISTS_PER_PAL'],
+    [
+      'Levels of nesting in data. A message in a group has one less, and a status two less.',
+      'marks/payload-format.ts MAX_DEPTH',
+    ],
+  ],
   Invites: [
+    ['Characters of a link', 'pals/pasted-link.ts MAX_LINK_LENGTH'],
     ['Characters of a pasted text in which a link is found', 'pals/pasted-link.ts MAX_TEXT_LENGTH'],
     ['People for one invite', 'pals/invite-table.ts MAX_PEOPLE'],
     [
@@ -125,6 +136,24 @@ const ELSEWHERE = {
   ],
   'One computer': [
     ['Characters of a line on standard input', 'cli/text-file.ts MAX_LINE_CHARACTERS'],
+    ['Characters that are read where the six words are asked for', 'cli/commands/me.ts MAX_TYPED'],
+    [
+      'A graph file of `hearsay sim`, its edges, and the characters of one line',
+      'cli/commands/sim.ts MAX_GRAPH_BYTES',
+      'sim/people/graphs.ts MAX_EDGES',
+      'sim/people/graphs.ts MAX_LINE_LENGTH',
+    ],
+    [
+      'Characters and files of a message that you write in the page',
+      'web/commands.ts MAX_TEXT',
+      'web/commands.ts MAX_FILES',
+    ],
+    [
+      'The latest messages of a group that the page shows, and the characters of each',
+      'web/followed-group.ts MAX_STORED',
+      'web/text-of.ts MAX_SHOWN',
+    ],
+    ['The latest files that `/save` knows', 'cli/chat/files.ts MAX_FILES'],
     ['Files of one message that the page shows', 'web/followed-group.ts MAX_FILES'],
     [
       'A turn of one peer, when many keep the node busy. Strangers share one.',
