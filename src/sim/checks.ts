@@ -11,5 +11,5 @@ export function whole(field: string, value: number, min: number, max: number): v
 }
 
 export function part(field: string, value: number): void {
-  expect(value >= 0 && value <= 1, field, 'to be a share from 0 to 1', value);
+  expect(typeof value === 'number' && value >= 0 && value <= 1, field, 'to be a share from 0 to 1', value);
 }

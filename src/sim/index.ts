@@ -4,6 +4,7 @@
  * `removal` is pure.
  */
 import { MAX_HOPS } from '../wrapper/config.ts';
+import { expectObject } from '../arguments.ts';
 import { expect } from '../errors.ts';
 import { among, part, whole } from './checks.ts';
 import { GRAPH_NAMES } from './people/graphs.ts';
@@ -158,6 +159,7 @@ export function simulate<Name extends Scenario>(scenario: Name, given: SimulateO
 }
 
 function checked(given: SimulateOptions): ScenarioOptions {
+  expectObject('options', given);
   const merged = { ...DEFAULT_SIMULATE_OPTIONS, ...given };
   const options = typeof merged.graph === 'object' ? { ...merged, nodes: merged.graph.length } : merged;
   const { nodes, seed, messages, shares, cycles, attackers, targets, churn, latencyMs, jitter, loss } = options;
@@ -171,10 +173,10 @@ function checked(given: SimulateOptions): ScenarioOptions {
   part('churn', churn);
   part('jitter', jitter);
   part('loss', loss);
-  expect(latencyMs.length === 2, 'latencyMs', 'to be a pair, the lowest and the highest', latencyMs);
+  expect(latencyMs?.length === 2, 'latencyMs', 'to be a pair, the lowest and the highest', latencyMs);
   whole('latencyMs', latencyMs[0], 1, MAX_LATENCY_MS);
   whole('latencyMs', latencyMs[1], latencyMs[0], MAX_LATENCY_MS);
-  expect(shares.length > 0, 'shares', 'to name at least one share', shares);
+  expect(Array.isArray(options.shares) && shares.length > 0, 'shares', 'to name at least one share', shares);
   for (const share of shares) part('shares', share);
   return options;
 }

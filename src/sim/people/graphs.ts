@@ -2,6 +2,7 @@
  * Friend graphs: random ones that resemble those of people, and graphs from a file. Pure.
  * Sources: Watts and Strogatz 1998; Holme and Kim 2002.
  */
+import { expectText } from '../../arguments.ts';
 import { HearsayError } from '../../errors.ts';
 import type { Random } from '../../random.ts';
 
@@ -122,6 +123,7 @@ const MAX_LINE_LENGTH = 100_000;
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the line, also past 2,000,000 edges or 100,000 characters in a line
  */
 export function readEdgeList(text: string): FriendGraph {
+  expectText('text', text);
   const numbers = new Map<string, number>();
   const friends: Set<number>[] = [];
   const numberOf = (name: string): number => {

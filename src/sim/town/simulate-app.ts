@@ -1,4 +1,5 @@
 /** `simulateApp`: runs a user's own app for many people, and says who heard what. */
+import { expectObject } from '../../arguments.ts';
 import { expect, HearsayError } from '../../errors.ts';
 import { seededRandom } from '../../random.ts';
 import type { Random } from '../../random.ts';
@@ -25,6 +26,7 @@ const MAX_PEOPLE = 10_000;
  * console.log(town.heard('hello').length);
  */
 export async function simulateApp<App extends Ears>(options: SimulateAppOptions<App>): Promise<Town<App>> {
+  expectObject('options', options);
   const { run, seed = 1 } = options;
   expect(typeof run === 'function', 'run', 'to be a function that starts your app on a node', run);
   whole('seed', seed, 0, 2 ** 32 - 1);
@@ -59,6 +61,7 @@ function friendsOf(
   random: Random,
 ): FriendGraph {
   if (typeof graph === 'object') {
+    expect([graph].every(Array.isArray), 'graph', 'to be a name, or a list of friends for each person', graph);
     const isClosed = graph.flat().every((friend) => graph[friend] !== undefined);
     expect(isClosed, 'graph', 'to name only people from 0 to its length less one', graph);
     whole('graph.length', graph.length, 2, MAX_PEOPLE);

@@ -1,5 +1,6 @@
 /** People who run an app, each on a real node. Only time, dice and links are simulated. */
 import { MemoryLevel } from 'memory-level';
+import { expectMethods } from '../../arguments.ts';
 import { expect } from '../../errors.ts';
 import { loadAll } from '../../lazily.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
@@ -77,7 +78,7 @@ export class SimulatedTown<App extends Ears> implements Town<App> {
   }
 
   async pass(ms: number): Promise<void> {
-    expect(ms >= 0 && ms < Infinity, 'ms', 'to be a time in ms', ms);
+    expect(Number.isFinite(ms) && ms >= 0, 'ms', 'to be a time in ms', ms);
     await this.#time.pass(ms);
     const failure = this.#failure;
     this.#failure = undefined;
@@ -85,6 +86,7 @@ export class SimulatedTown<App extends Ears> implements Town<App> {
   }
 
   until<T>(promise: Promise<T>): Promise<T> {
+    expectMethods('promise', promise, 'a promise', 'then');
     return this.#time.until(promise);
   }
 
@@ -92,7 +94,7 @@ export class SimulatedTown<App extends Ears> implements Town<App> {
     const all = [...this.#people.keys()];
     if (typeof who === 'number') part('who', who);
     const chosen = typeof who === 'number' ? sample(all, Math.round(who * all.length), this.#random) : who;
-    const areKnown = chosen.every((person) => all.includes(person));
+    const areKnown = [chosen].every(Array.isArray) && chosen.every((person) => all.includes(person));
     expect(areKnown, 'who', `to name people from 0 to ${all.length - 1}`, who);
     for (const person of chosen) this.#people[person]!.links.leave();
     return all.filter((person) => this.#people[person]!.links.isAway);
