@@ -29,7 +29,7 @@ export function expectKey(field: string, value: unknown): void {
 
 /** Reads optional options that are all booleans. Text such as `'false'` must not count as a yes. */
 export function flagsOf<Name extends string>(
-  given: Readonly<Partial<Record<NoInfer<Name>, boolean>>> | undefined,
+  given: Readonly<Partial<Record<NoInfer<Name>, boolean | undefined>>> | undefined,
   defaults: Readonly<Record<Name, boolean>>,
 ): Record<Name, boolean> {
   const [flags, options] = [{ ...defaults } as Record<Name, boolean>, optionsOf(given)];
