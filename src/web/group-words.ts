@@ -56,3 +56,8 @@ export function leftOutText(files: readonly LeftOutFile[]): string {
   };
   return (sentence('no-room', 'for lack of room') + sentence('not-here', 'since this device has no copy')).trim();
 }
+
+/** The warning that goes with a link to a group for several people. */
+export function allFriendsText(people: number): string {
+  return `All ${people} also become your friends: they get what your apps share with friends, even after they are out of the group.`;
+}

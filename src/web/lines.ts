@@ -170,7 +170,12 @@ export type Command =
   | { readonly do: 'edit'; readonly group: string; readonly id: string; readonly text: string }
   | { readonly do: 'take-back'; readonly group: string; readonly id: string }
   /** Answers with an {@link Invitation}. `group`: also into that one. "": into a new one. */
-  | { readonly do: 'invite'; readonly group?: string | undefined; readonly people?: number | undefined }
+  | {
+      readonly do: 'invite';
+      readonly group?: string | undefined;
+      readonly people?: number | undefined;
+      readonly befriend?: boolean | undefined;
+    }
   /** Uses a friend's link. */
   | { readonly do: 'accept'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string }
@@ -178,7 +183,13 @@ export type Command =
    * Removes somebody from a group, for good. With `now: false`, not while members are away: it answers with their
    * names, and with an empty list after a removal.
    */
-  | { readonly do: 'remove'; readonly group: string; readonly peer: string; readonly now?: boolean | undefined }
+  | {
+      readonly do: 'remove';
+      readonly group: string;
+      readonly peer: string;
+      readonly now?: boolean | undefined;
+      readonly unfriend?: boolean | undefined;
+    }
   /** Answers whether the user may remove somebody. */
   | { readonly do: 'may-remove'; readonly group: string; readonly peer: string }
   /** Hides somebody's messages on all of the user's devices, or shows them again. */

@@ -146,7 +146,7 @@ export class NodeSource implements Source {
       case 'say':
         return this.#say(command);
       case 'invite':
-        return this.#invite(command.group, command.people);
+        return this.#invite(command.group, command.people, command.befriend);
       case 'accept':
         return this.#accept(command.link.trim());
       case 'meet':
@@ -193,7 +193,7 @@ export class NodeSource implements Source {
       case 'take-back':
         return group.takeBack(command.id);
       case 'remove':
-        return removeMember(group, command.peer as PeerId, command.now ?? true);
+        return removeMember(group, command.peer as PeerId, command.now ?? true, command.unfriend);
       case 'may-remove':
         return this.#mayRemove(command.group, command.peer);
       case 'mute':
@@ -265,11 +265,11 @@ export class NodeSource implements Source {
     return { words, data: Buffer.from(data).toString('base64'), leftOut: leftOutText(leftOut) };
   }
 
-  async #invite(group: string | undefined, people: number | undefined): Promise<Invitation> {
+  async #invite(group: string | undefined, people: number | undefined, befriend?: boolean): Promise<Invitation> {
     const { node } = this.#given;
     if (group === undefined) return this.#invitation(await node.pals.invite({ people }));
     const talk = await (group === '' ? node.group(newTalk(Date.now())) : this.#group(group));
-    return this.#invitation(await talk.invite({ people }));
+    return this.#invitation(await talk.invite({ people, befriend }));
   }
 
   async #invitation(link: string, wanted?: 'device'): Promise<Invitation> {
@@ -280,7 +280,7 @@ export class NodeSource implements Source {
     return { link, isLocal, ...(page !== undefined && { page: `${page}#${link}` }) };
   }
 
-  /** A link of a friend, or of a group. Both begin a friendship. */
+  /** A link of a friend, or of a group. Both begin a friendship, unless the link is for guests. */
   async #accept(link: string): Promise<void> {
     const { node } = this.#given;
     const { inviter } = parseInvite(link, Date.now());

@@ -38,3 +38,12 @@ test('leaving takes the same command twice in a row', async () => {
   await type('leave');
   expect(ann.groups).toEqual([]);
 });
+
+test('/unfriend asks for itself, and ends the friendship with the membership', async () => {
+  const [[ann, trip]] = await new Friends().group('Ann', 'Bob');
+  const type = await typing(ann, trip);
+  await type('remove Bob');
+  expect(await type('unfriend Bob')).toMatch(/Your friendship ends, too\.$/);
+  expect(await type('unfriend Bob')).toBe('Bob is out.');
+  expect(ann.pals.targets()).toEqual([]);
+});

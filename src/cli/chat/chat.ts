@@ -8,7 +8,7 @@ import { enter } from '../../node/control/room.ts';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
 import type { Room, RoomNews } from '../../node/control/room.ts';
 import { createNode } from '../../node/create-node.ts';
-import { eventText } from '../../web/group-words.ts';
+import { allFriendsText, eventText } from '../../web/group-words.ts';
 import { HOME } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask, follow, isRunning } from '../client.ts';
@@ -32,8 +32,8 @@ export interface ChatOptions extends CommonOptions {
   readonly as?: string;
 }
 
-/** Typed alone, or with a number of people, it prints an invite. */
-const INVITE = /^\/invite(?: +(\d+))?$/;
+/** Typed alone, or with a number of people, it prints an invite. With `guests`, that makes no friends. */
+const INVITE = /^\/invite(?: +(\d+))?( +guests?)?$/;
 /** On a terminal, whatever looks like a command is none of the others' business, also with a typo. */
 const COMMAND = /^\/(\w+)\b *(.*)$/;
 /** What a shell acts on, also between quotes. A friend chose the name of the group. */
@@ -89,7 +89,7 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
     ...entered,
     news$: follow(dir, { do: 'listen', group }) as Observable<RoomNews>,
     send: (text) => ask(dir, { do: 'say', group, text }),
-    invite: (people) => ask(dir, { do: 'let-in', group, people }) as Promise<string>,
+    invite: (people, befriend) => ask(dir, { do: 'let-in', group, people, befriend }) as Promise<string>,
     change: (change) => ask(dir, { do: 'change-group', group, change }) as Promise<readonly string[]>,
     sendFile: (path) => ask(dir, { do: 'send-file', group, path }),
     find: (attachment) => ask(dir, { do: 'find-file', group, attachment }) as Promise<string>,
@@ -203,9 +203,9 @@ class Talk {
           this.#patienceMs,
         ));
       if (this.#shutdown.isRequested) return;
-      const [isInvite, people] = INVITE.exec(text) ?? [];
+      const [isInvite, people, guests] = INVITE.exec(text) ?? [];
       if (isInvite !== undefined)
-        await this.#invite(people === undefined ? undefined : Number(people), !screen.isTerminal);
+        await this.#invite(people === undefined ? undefined : Number(people), !screen.isTerminal, guests !== undefined);
       else if (screen.isTerminal && COMMAND.test(text)) void this.#obey(text);
       else if (text !== '') await this.#say(screen.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
       screen.prompt();
@@ -239,7 +239,7 @@ class Talk {
         await this.#files.save('.', (line, isTrouble) => this.#note(line, isTrouble === true ? 'yellow' : undefined));
       else
         this.#note(
-          'There are only /invite, /file PATH, /save, /mute NAME, /unmute NAME, /remove NAME and /leave, and Ctrl-C ends the chat. To say it anyway, begin with a space.',
+          'There are only /invite, /file PATH, /save, /mute NAME, /unmute NAME, /remove NAME, /unfriend NAME and /leave, and Ctrl-C ends the chat. To say it anyway, begin with a space.',
         );
       if (command === 'leave' && this.#members.isLeaving) this.#shutdown.request();
     } catch (error) {
@@ -253,9 +253,12 @@ class Talk {
     this.#note(found === undefined ? `There is no file ${path}` : `${path} is not a file.`, 'yellow');
   }
 
-  async #invite(people = 1, isAsked = false): Promise<void> {
+  async #invite(people = 1, isAsked = false, isForGuests = false): Promise<void> {
     try {
-      const link = await this.#room.invite(people === 1 ? undefined : people);
+      const link = await this.#room.invite(people === 1 ? undefined : people, isForGuests ? false : undefined);
+      if (isForGuests) this.#note('Whoever uses this joins the group, and does not become your friend.');
+      else if (people > 1)
+        this.#note(`${allFriendsText(people)} To avoid that, send what /invite ${people} guests prints.`, 'yellow');
       const [whom, often] = people === 1 ? ['a friend', 'once, '] : [`up to ${people} friends`, ''];
       this.#note(`Send this line to ${whom}. It works ${often}within 7 days, while you are here:`);
       this.#print({ type: 'invite', link }, commandFor(link));

@@ -1,4 +1,4 @@
-/** The commands of a chat about its members: `/mute`, `/unmute`, `/remove` and `/leave`. */
+/** The commands of a chat about its members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
 import type { Person } from '../../groups/group.ts';
 import type { Room } from '../../node/control/room.ts';
 import { unheardText } from '../../web/group-words.ts';
@@ -27,24 +27,31 @@ export class MemberCommands {
     const asked = this.#asked;
     this.#asked = undefined;
     if (command === 'leave') return this.#leave(asked?.about === 'leave');
-    if (command !== 'mute' && command !== 'unmute' && command !== 'remove') return undefined;
+    if (command !== 'mute' && command !== 'unmute' && command !== 'remove' && command !== 'unfriend') return undefined;
     const person = personIn(people, about.trim());
     if (typeof person === 'string') return person;
     const { id, name } = person;
-    if (command === 'remove') return this.#remove(person, asked?.about === id ? asked.isWarned : undefined);
+    if (command === 'remove' || command === 'unfriend')
+      return this.#remove(person, asked?.about === command + id ? asked.isWarned : undefined, command);
     await this.#room.change({ type: command, person: id });
     return command === 'mute' ? `What ${name} says is hidden on all your devices.` : `You see again what ${name} says.`;
   }
 
   /** @param isWarned whether the user knows that members are away; `undefined` before the first question */
-  async #remove({ id, name }: Person, isWarned: boolean | undefined): Promise<string> {
+  async #remove({ id, name }: Person, isWarned: boolean | undefined, command: 'remove' | 'unfriend'): Promise<string> {
+    const unfriend = command === 'unfriend';
     if (isWarned === undefined) {
-      this.#asked = { about: id, isWarned: false };
-      return `${name} keeps what is there, reads nothing new, and needs an invite to come back. To go ahead, type the same again.`;
+      this.#asked = { about: command + id, isWarned: false };
+      const friendship = unfriend ? ' Your friendship ends, too.' : ' To also end a friendship, use /unfriend instead.';
+      return `${name} keeps what is there, reads nothing new, and needs an invite to come back. To go ahead, type the same again.${friendship}`;
     }
-    const away = await this.#room.change({ type: isWarned ? 'remove-now' : 'remove', person: id });
+    const away = await this.#room.change({
+      type: isWarned ? 'remove-now' : 'remove',
+      person: id,
+      ...(unfriend && { unfriend }),
+    });
     if (away.length === 0) return `${name} is out.`;
-    this.#asked = { about: id, isWarned: true };
+    this.#asked = { about: command + id, isWarned: true };
     return `${unheardText(name, away)} To do it anyway, type the same again.`;
   }
 

@@ -45,7 +45,12 @@ export type ControlRequest =
   /** The latest 20 messages and the people, then everything new, each as a `message` or as `people`. */
   | { readonly do: 'listen'; readonly group: string }
   /** An invite to the group. */
-  | { readonly do: 'let-in'; readonly group: string; readonly people?: number | undefined }
+  | {
+      readonly do: 'let-in';
+      readonly group: string;
+      readonly people?: number | undefined;
+      readonly befriend?: false | undefined;
+    }
   /** Answers once the message is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
   /** After `remove`: the names of the members who are away, if that prevented it. Otherwise an empty list. */
@@ -84,13 +89,17 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
   z.strictObject({ do: z.literal('pals'), list: text.nullable() }),
   z.strictObject({ do: z.literal('enter'), place: z.string(), as: text.nullable() }),
   z.strictObject({ do: z.literal('listen'), group: text }),
-  z.strictObject({ do: z.literal('let-in'), group: text, people }),
+  z.strictObject({ do: z.literal('let-in'), group: text, people, befriend: z.literal(false).optional() }),
   z.strictObject({ do: z.literal('say'), group: text, text: z.string() }),
   z.strictObject({
     do: z.literal('change-group'),
     group: text,
     change: z.union([
-      z.strictObject({ type: z.enum(['mute', 'unmute', 'remove', 'remove-now']), person: text }),
+      z.strictObject({
+        type: z.enum(['mute', 'unmute', 'remove', 'remove-now']),
+        person: text,
+        unfriend: z.literal(true).optional(),
+      }),
       z.strictObject({ type: z.literal('leave') }),
     ]),
   }),

@@ -8,9 +8,10 @@ export async function removeMember(
   group: Pick<Group, 'remove'>,
   person: PeerId,
   now: boolean,
+  unfriend = false,
 ): Promise<readonly string[]> {
   try {
-    await group.remove(person, { now });
+    await group.remove(person, { now, ...(unfriend && { unfriend }) });
     return [];
   } catch (error) {
     const names = error instanceof HearsayError && error.code === 'HEARSAY_UNREACHABLE' ? error.value : undefined;

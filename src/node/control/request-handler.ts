@@ -179,7 +179,7 @@ export class RequestHandler {
       case 'find-file':
         return group.file(request.attachment).path();
       case 'let-in':
-        return group.invite({ people: request.people });
+        return group.invite({ people: request.people, befriend: request.befriend });
       case 'say':
         return group.send(request.text);
     }

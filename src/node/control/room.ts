@@ -28,7 +28,7 @@ export interface Room {
   /** First the latest messages, then the people, then everything new. It fails when the node ends. */
   readonly news$: Observable<RoomNews>;
   send(text: string): Promise<unknown>;
-  invite(people?: number): Promise<string>;
+  invite(people?: number, befriend?: false): Promise<string>;
   /** See {@link changeGroup}. */
   change(change: RoomChange): Promise<readonly string[]>;
   sendFile(path: string): Promise<unknown>;
@@ -45,7 +45,12 @@ export interface Room {
 
 /** Muting and leaving hold for all of the user's devices. `remove` refuses while members are away. */
 export type RoomChange =
-  { readonly type: 'mute' | 'unmute' | 'remove' | 'remove-now'; readonly person: string } | { readonly type: 'leave' };
+  | {
+      readonly type: 'mute' | 'unmute' | 'remove' | 'remove-now';
+      readonly person: string;
+      readonly unfriend?: true | undefined;
+    }
+  | { readonly type: 'leave' };
 
 /** `taken-back` and `changed` are about one of the latest messages. */
 export type RoomNews =
@@ -68,7 +73,7 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
     entered,
     news$: defer(() => newsOf(group)),
     send: (text) => group.send(text),
-    invite: (people) => group.invite({ people }),
+    invite: (people, befriend) => group.invite({ people, befriend }),
     change: (change) => changeGroup(group, change),
     sendFile: (path) => sendFile(group, path),
     find: (attachment) => group.file(attachment).path(),
@@ -82,7 +87,7 @@ export async function changeGroup(group: Group, change: RoomChange): Promise<rea
   if (change.type === 'leave') await group.leave({ everywhere: true });
   else if (change.type === 'mute' || change.type === 'unmute')
     await group.mute(peerId(change.person), change.type === 'mute', { everywhere: true });
-  else return removeMember(group, peerId(change.person), change.type === 'remove-now');
+  else return removeMember(group, peerId(change.person), change.type === 'remove-now', change.unfriend);
   return [];
 }
 

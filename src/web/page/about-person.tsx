@@ -99,9 +99,10 @@ function Mute({ of: { devices, name } }: { readonly of: Person }): VNode | null 
 }
 
 /** Being friends and being in a group are two things. Asks first, since there is no way back without an invite. */
-function Membership({ of: { devices, name } }: { readonly of: Person }): VNode | null {
+function Membership({ of: { devices, name, relation } }: { readonly of: Person }): VNode | null {
   const [isSure, beSure] = useState(false);
   const [unheard, warn] = useState<readonly string[]>([]);
+  const [unfriend, setUnfriend] = useState(false);
   const [isBusy, beBusy] = useState(false);
   const [isAllowed, allow] = useState<unknown>();
   const group = groups.value.find((one) => one.name === place.value);
@@ -130,7 +131,13 @@ function Membership({ of: { devices, name } }: { readonly of: Person }): VNode |
   const removeMember = async (): Promise<void> => {
     beBusy(true);
     try {
-      const away = (await ask({ do: 'remove', group: group.name, peer: member.id, now: isWarned })) as string[];
+      const away = (await ask({
+        do: 'remove',
+        group: group.name,
+        peer: member.id,
+        now: isWarned,
+        unfriend,
+      })) as string[];
       if (away.length === 0) look('');
       else warn(away);
     } catch (error) {
@@ -143,6 +150,14 @@ function Membership({ of: { devices, name } }: { readonly of: Person }): VNode |
       <p>
         {name} keeps what is there, and reads nothing new. To come back, {name} needs an invite.
       </p>
+      {(relation === 'friend' || relation === 'asked') && (
+        <p>
+          <label>
+            <input type="checkbox" checked={unfriend} onChange={(event) => setUnfriend(event.currentTarget.checked)} />{' '}
+            Also end our friendship
+          </label>
+        </p>
+      )}
       {isWarned && (
         <p class="problem" role="alert">
           {unheardText(name, unheard)}

@@ -3,6 +3,7 @@ import { computed, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
+import { allFriendsText } from '../group-words.ts';
 import type { Invitation } from '../lines.ts';
 import { TALK } from '../talk.ts';
 import { Dialog } from './dialog.tsx';
@@ -25,17 +26,25 @@ const place = computed(() => chosen.value ?? (all.value?.app === TALK.app ? '' :
 let unused = '';
 /** How many people the invite is for. */
 const people = signal(1);
+/** Whether those who join the group become friends, too. */
+const befriends = signal(true);
+const isForGuests = computed(() => !befriends.value && place.value !== FRIENDSHIP);
 
 async function prepare(): Promise<void> {
-  const [group, count] = [place.value, people.value];
-  const wanted = `${count} ${group}`;
+  const [group, count, guests] = [place.value, people.value, isForGuests.value];
+  const wanted = `${count} ${guests} ${group}`;
   problem.value = '';
   if (wanted === unused) return;
   [invitation.value, isCopied.value, unused] = [undefined, false, ''];
   try {
-    const made = (await ask({ do: 'invite', people: count, ...(group !== FRIENDSHIP && { group }) })) as Invitation;
+    const made = (await ask({
+      do: 'invite',
+      people: count,
+      ...(group !== FRIENDSHIP && { group, befriend: !guests }),
+    })) as Invitation;
     // The user may have chosen something else meanwhile.
-    if (group === place.value && count === people.value) [invitation.value, unused] = [made, wanted];
+    if (group === place.value && count === people.value && guests === isForGuests.value)
+      [invitation.value, unused] = [made, guests ? '' : wanted];
   } catch (error) {
     problem.value = (error as Error).message;
   }
@@ -65,6 +74,7 @@ export function Invite(): VNode {
     <Dialog name="invite" title="Invite a friend" isOpen={inviting}>
       <Place />
       <People />
+      {place.value !== FRIENDSHIP && <Friendship />}
       {invitation.value !== undefined && <Offer of={invitation.value} />}
       {invitation.value === undefined && problem.value === '' && <p class="quiet waits">One moment …</p>}
       <Accept />
@@ -121,6 +131,21 @@ function People(): VNode {
   );
 }
 
+function Friendship(): VNode {
+  const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
+    befriends.value = currentTarget.checked;
+    void prepare();
+  };
+  return (
+    <p>
+      <label>
+        <input type="checkbox" checked={befriends.value} onChange={choose} /> Make them my friends, too
+      </label>{' '}
+      {befriends.value && people.value > 1 && <b role="status">{allFriendsText(people.value)}</b>}
+    </p>
+  );
+}
+
 async function write(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text);
   // Pages over plain http from another computer have no `navigator.clipboard`.
@@ -146,8 +171,8 @@ function Offer({ of: { link, page, isLocal } }: { readonly of: Invitation }): VN
       <div>
         {page !== undefined && (
           <p>
-            <b>On a phone or a computer in your network:</b> scan this code or open the link. A browser is enough, and
-            you are friends.
+            <b>On a phone or a computer in your network:</b> scan this code or open the link. A browser is enough
+            {isForGuests.value ? '.' : ', and you are friends.'}
           </p>
         )}
         {page === undefined && <p>Send your friend this link, to paste into their own hearsay page.</p>}

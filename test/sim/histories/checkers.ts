@@ -251,6 +251,10 @@ export const CHECKERS = {
         }
     },
   },
+  'trust-follows': {
+    promise: 'Blocks and the config of an app hold on all devices of a person, on a new one from its first start',
+    settled: ({ model }) => model.gossip.differences(),
+  },
   'gossip-arrives': {
     promise: 'Friends get the messages of an app that they missed when they come back',
     *settled({ model, nowMs }) {

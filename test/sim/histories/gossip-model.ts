@@ -173,7 +173,7 @@ export class GossipModel {
       const value = JSON.stringify(config[field]);
       // Too few hops for passing turn it off.
       const isWished = this.#wishes.get(person)!.some((wish) => JSON.stringify(wish[field]) === value);
-      if (!isWished && field !== 'pass') this.#model.broke('gossip-audience', `${label} starts with ${field} ${value}`);
+      if (!isWished && field !== 'pass') this.#model.broke('trust-follows', `${label} starts with ${field} ${value}`);
     }
   }
 

@@ -7,7 +7,7 @@ import type { Dice } from './step.ts';
 
 const anywhere = (dice: Dice) => dice.inGroup(() => ({}));
 
-async function invite(world: World, open: Open, options: { people?: number; device?: boolean }) {
+async function invite(world: World, open: Open, options: { people?: number; device?: boolean; befriend?: boolean }) {
   const { device: by, name, room, group } = open;
   const made = await world.try(by, () => group.invite(options));
   if (made.is !== 'done') return undefined;
@@ -110,7 +110,7 @@ export const MEMBERS = {
     1,
     (dice) => dice.inGroup(() => ({ link: dice.number(), people: dice.pick([1, 1, 2, 3]) })),
     async (world, open, { link, people }) => {
-      const invitation = await invite(world, open, { people });
+      const invitation = await invite(world, open, { people, befriend: link % 2 === 0 });
       if (invitation !== undefined) world.invitations.set(link, invitation);
     },
   ),
@@ -151,7 +151,10 @@ export const MEMBERS = {
       const devices = person.me ? [target] : open.listed.filter(({ id }) => person.devices.includes(id));
       const isWhole = target.person !== device.person && coversAll(world, open, target.person, devices);
       const act = model.act(device, room);
-      const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now }));
+      const [{ pals }, unfriend] = [device.node!, !person.me && target.index % 2 === 0];
+      const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now, unfriend }));
+      if (outcome.is === 'done' && unfriend)
+        expectEffect(world, device, 'unfriend', () => !pals.targets().includes(target.id));
       if (outcome.is === 'refused' && world.strict.has('founder-gone') && isOrphan(open, target))
         model.broke('calls-take-effect', `nobody can remove ${whom}, since the founder has left`);
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
