@@ -12,6 +12,7 @@ export class FirstMembers extends Roll implements Membership {
   /** In group protocol v1 only a removal rotates the key, and it carries its own secret. */
   readonly isKeyStale = false;
   readonly suspended: readonly PeerId[] = [];
+  readonly uncounted: readonly PeerId[] = [];
   readonly removalPapers: readonly (readonly Uint8Array[])[] = [];
   readonly removalsLeft: number = Infinity;
 

@@ -44,6 +44,10 @@ export class LaterMembers implements Membership {
     return this.#all.grants;
   }
 
+  get uncounted(): readonly PeerId[] {
+    return this.#all.uncounted;
+  }
+
   mayRead(device: PeerId): boolean {
     return this.isIn(device) && this.#all.access.mayRead(device);
   }
@@ -202,7 +206,17 @@ export class LaterMembers implements Membership {
   }
 
   *renew(newSecret: () => string): Iterable<Statement> {
-    yield this.#all.newSecret(this.#our, newSecret());
+    const our = this.#our;
+    if (this.isIn(our) && !this.#all.mayRotate(our) && this.mayAdd()) {
+      // Another grant has a quota of its own.
+      const { person } = this.members.get(our)!;
+      yield this.#all.add(our, our, true, this.nameOf(person));
+      yield this.#all.agreement(
+        our,
+        this.#all.toAgree(our, person, (signer) => signer === our),
+      );
+    }
+    yield this.#all.newSecret(our, newSecret());
   }
 
   *introduce({ person, name, isOwn }: Profile, _nowMs: number, letterKey: () => Uint8Array): Iterable<Statement> {

@@ -6,7 +6,7 @@ import { KeyAccess, lineOf } from './key-access.ts';
 import type { Member } from './membership.ts';
 import { hasRoom, personAt, takeCensus } from './rules.ts';
 import type { Census, Place } from './rules.ts';
-import { byAge, MAX_REPLACED, MAX_SAID } from './statements.ts';
+import { byAge, MAX_REPLACED, MAX_SAID, QUOTAS } from './statements.ts';
 import type { Add, Agreement, NewSecret, Profile, Removal, Said, Statement } from './statements.ts';
 
 /** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */
@@ -63,6 +63,14 @@ export class Members {
 
   get statements(): readonly Said[] {
     return [...this.#census.stored.values()];
+  }
+
+  /** Devices whose only grants do not count, since a removal of the signer does not keep them. */
+  get uncounted(): readonly PeerId[] {
+    const named = this.statements.flatMap(({ statement }) =>
+      statement.type === 'add' && statement.isKey !== true ? statement.device : [],
+    );
+    return [...new Set(named)].filter((device) => !this.all.has(device));
   }
 
   /** Those that were said with these rules. */
@@ -298,8 +306,29 @@ export class Members {
     const ids = [...this.current, ...this.#counted<NewSecret>('secret')].map(({ id }) => id);
     // The current ones come first, since a statement has no room for more.
     const replaces = [...new Set([...this.#earlier.secrets, ...ids])].slice(0, MAX_REPLACED);
-    const out = this.access.outFor(this.#placeOf(by));
-    return { type: 'secret', ...this.#origin(by), hash, replaces, ...(out !== undefined && { out }) };
+    const place = this.#placeForSecrets(by) ?? this.#placeOf(by);
+    const out = this.access.outFor(place);
+    return { type: 'secret', ...this.#origin(by, place?.add), hash, replaces, ...(out !== undefined && { out }) };
+  }
+
+  /** Whether a new secret of that device would count. */
+  mayRotate(by: PeerId): boolean {
+    return this.#placeForSecrets(by) !== undefined;
+  }
+
+  /** The secrets that a removal keeps use up the quota of a grant, also once that removal is overruled. */
+  #placeForSecrets(device: PeerId): Place | undefined {
+    const hasRoomAt = ({ add }: Place): boolean => {
+      const kept = this.statements.flatMap(({ by, statement }) =>
+        statement.type === 'remove' && by !== device && statement.ends.includes(add) ? statement.keeps : [],
+      );
+      const secrets = this.#counted('secret').filter(
+        ({ id, statement }) => statement.place === add && kept.includes(id),
+      );
+      return secrets.length < QUOTAS.secret;
+    };
+    const own = this.#census.places.filter((one) => one.device === device && one.ends.length === 0 && one.home);
+    return [this.#placeOf(device), ...own].find((place) => place !== undefined && hasRoomAt(place));
   }
 
   /**

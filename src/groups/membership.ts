@@ -48,6 +48,8 @@ export interface Membership {
   readonly isKeyStale: boolean;
   /** Members who were removed, and count again by accident (`key-access.ts`). They may read nothing. */
   readonly suspended: readonly PeerId[];
+  /** Devices that are no members, since a removal of their grant's signer does not keep that grant. */
+  readonly uncounted: readonly PeerId[];
   /** Whether a removal names that grant, which nobody may have seen. */
   isRevoked(grant: string): boolean;
   /** Whether the device has ever signed its profile. */

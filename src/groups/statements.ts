@@ -80,7 +80,7 @@ export const MAX_REPLACED = 512;
 /**
  * Statements of each type that a place can have: of the last three, the newest, and room for what a removal keeps.
  */
-const QUOTAS: Readonly<Record<Statement['type'], number>> = {
+export const QUOTAS: Readonly<Record<Statement['type'], number>> = {
   add: MAX_SAID,
   remove: MAX_SAID,
   agree: 1,

@@ -11,6 +11,8 @@ import type { PeerId } from '../ids.ts';
 export const ME = 'hearsay/me';
 /** The mark by which friends show their devices. */
 export const DEVICES = 'devices';
+/** The mark by which a friend returns statements about our own devices that this one lacks. */
+export const YOUR_DEVICES = 'your-devices';
 const LINK_PATH = '/link';
 /** How long a link for a device works (our choice: long enough to find the phone). */
 export const LINK_MS: number = 60 * 60 * 1000;
@@ -49,6 +51,8 @@ export interface MeAgentPort {
   knocked(knock: Knock): Answer | undefined;
   /** A peer shows its devices. @returns what to save, or `undefined` if it is no friend */
   shown(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
+  /** A peer has statements about our devices that this one did not show. */
+  returned(peer: PeerId, data: unknown): Promise<void>;
 }
 
 export type MeCommand =
@@ -57,9 +61,10 @@ export type MeCommand =
 
 export function meAgent(port: MeAgentPort): Agent {
   return {
-    open: { paths: [LINK_PATH], pokes: [DEVICES] },
+    open: { paths: [LINK_PATH], pokes: [DEVICES, YOUR_DEVICES] },
     onPoke: async ({ mark, data }, bowl) => {
       if (bowl.src === bowl.our) return obey(data as MeCommand);
+      if (mark === YOUR_DEVICES) return port.returned(bowl.src, data).then(() => undefined);
       if (mark !== DEVICES) return refuse('forbidden');
       try {
         return (await port.shown(bowl.src, data, bowl.saved)) ?? refuse('forbidden');

@@ -124,15 +124,17 @@ export class MeHandle implements Me {
       meAgent({
         knocked: (knock: Knock) => this.#door?.knocked(knock),
         shown: async (...shown) => {
-          const { meetDevices, removeLost } = await loadFriends();
+          const { meetDevices, removeLost, returnMissing } = await loadFriends();
           const known = await meetDevices(
             this.#port.pals,
             ...shown,
             (news) => this.#learn(news),
             (loss) => removeLost(this.#port, loss),
           );
+          if (known !== undefined) returnMissing(this.#port, shown[0], shown[1], known[1]);
           return known && [save(...known)];
         },
+        returned: async (peer, data) => this.#mine?.returned(peer, data),
       }),
     );
     for (const [key, known] of this.#app.peek('/') as ReadonlyMap<string, unknown>)

@@ -25,7 +25,7 @@ import type { MyFriendsPort } from './my-friends.ts';
 import { mergedKey, MyGroups } from './my-groups.ts';
 import { DEVICE, FOLLOWS, leftKey, NAME, Notes } from './notes.ts';
 import { Revocation } from './revocation.ts';
-import { shownDevices } from './shown-devices.ts';
+import { returnedStatements, shownDevices } from './shown-devices.ts';
 
 export interface MyDevicesPort extends RunningPort, MyFriendsPort {
   readonly deviceName: string;
@@ -170,9 +170,16 @@ export class MyDevices implements OwnDevices {
     await firstValueFrom(race(answers$, after(clock, HISTORY_MS)));
   }
 
+  /** A friend has statements about our devices that this one lacks. Only a friend may make us verify signatures. */
+  async returned(peer: PeerId, data: unknown): Promise<void> {
+    if (!this.#port.pals.targets().includes(peer)) return;
+    const statements = returnedStatements(this.#group, data);
+    await this.#handle.command((core) => core.bring(statements, []));
+  }
+
   /** Also those that are out. */
   get all(): readonly PeerId[] {
-    return this.#known.flatMap(({ devices }) => devices);
+    return [...this.#known.flatMap(({ devices }) => devices), ...this.#handle.shell!.members.uncounted];
   }
 
   get devices(): readonly Device[] {

@@ -10,7 +10,7 @@ import { groupTag } from './lost-by-friends.ts';
 import { DEVICES } from './me-agent.ts';
 import { PAL } from './notes.ts';
 import type { Notes } from './notes.ts';
-import { MAX_COVERED } from './shown-devices.ts';
+import { isRemoval, MAX_COVERED } from './shown-devices.ts';
 import type { ShownDevices } from './shown-devices.ts';
 
 export interface MyFriendsPort {
@@ -135,7 +135,9 @@ export class MyFriends {
   #show(peer: PeerId): void {
     const { pals, peers, place } = this.#port;
     const { all, inside, shown, groups } = this.#ours();
-    if (all.length < 2 || all.includes(peer) || !pals.targets().includes(peer)) return;
+    // A single device may have revoked a backup, which must not become the friend's friend.
+    if ((all.length < 2 && !shown.statements.some(isRemoval)) || all.includes(peer)) return;
+    if (!pals.targets().includes(peer)) return;
     // Only a friend who hears of a lost device needs to know where we remove it ourselves.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;

@@ -90,7 +90,8 @@ export class MyGroups {
 
   /** Devices and backup keys that were ours. */
   get #out(): readonly PeerId[] {
-    return [...this.#mine.members.members.values()].flatMap(({ device, isIn }) => (isIn ? [] : device));
+    const { members, uncounted } = this.#mine.members;
+    return [...[...members.values()].flatMap(({ device, isIn }) => (isIn ? [] : device)), ...uncounted];
   }
 
   /** Ids of the groups that one of our devices is in, as far as this one knows. */

@@ -12,9 +12,11 @@ import { saidIn } from '../groups/statement-wire.ts';
 import { isPeerId, readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
+import { encodePayload } from '../marks/payload.ts';
 import { PalsHandle } from '../pals/pals-handle.ts';
+import type { RemoteAgents } from '../topic/port.ts';
 import type { Loss } from './lost-by-friends.ts';
-import { FRIEND } from './me-agent.ts';
+import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
 
 export interface ShownDevices {
   readonly creator: PeerId;
@@ -95,6 +97,33 @@ export async function meetDevices(
   return [key, known];
 }
 
+/**
+ * Tells a friend's device of the removals that it has missed. Devices of one person who are never online together
+ * would otherwise go on letting a lost one into their groups.
+ * @param data what the device showed, which {@link meetDevices} has accepted
+ */
+export function returnMissing(
+  { peers, place }: { readonly peers: RemoteAgents; readonly place: string },
+  peer: PeerId,
+  data: unknown,
+  known: KnownDevices,
+): void {
+  const shown = new Set((data as ShownDevices).statements.map((signed) => shortHash(signed)));
+  const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
+  // If this is lost, the device shows its list again at its next start.
+  if (missing.some(isRemoval)) peers.poke(peer, place, YOUR_DEVICES, encodePayload(missing), () => undefined);
+}
+
+/** The genuine statements about our devices in what {@link returnMissing} has sent. */
+export function returnedStatements(group: Credentials, data: unknown): readonly Uint8Array[] {
+  const statements = shape.shape.statements.safeParse(data).data ?? [];
+  return statements.filter((signed) => isGenuine([contextOf(group)], signed));
+}
+
+export function isRemoval(signed: Uint8Array): boolean {
+  return saidIn(signed)?.statement.type === 'remove';
+}
+
 /** @returns `undefined` if something is not signed, or if the peer is none of these devices */
 function devicesIn(
   peer: PeerId,
@@ -113,11 +142,13 @@ function devicesIn(
     (member) => member.person === person && !members.isSpare(member.device),
   );
   if (!members.isIn(peer)) return undefined;
+  // The grant of a device stops counting if a removal of its signer does not keep it.
+  const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.all.has(one));
   return {
     creator,
     name,
     statements: members.statements.map(({ signed }) => signed),
     inside: devices.filter(({ isIn }) => isIn).map(({ device }) => device),
-    removed: devices.filter(({ isIn }) => !isIn).map(({ device }) => device),
+    removed: [...new Set([...devices.filter(({ isIn }) => !isIn).map(({ device }) => device), ...unseated])],
   };
 }

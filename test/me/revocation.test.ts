@@ -178,3 +178,51 @@ test('a backup from before a device was linked stays in the list, and can be rev
   await world.settle();
   expect([restored.texts, restored.eventNames, phone.node.me.backups]).toEqual([[], ['removed'], []]);
 });
+
+test('a device that never meets its sibling hears of a lost one from a friend, and keeps new groups from it', async () => {
+  const world = new Timed();
+  const [laptop] = await world.group('Ann', 'Bob');
+  const [phone, tablet] = [await laptop.link(), await laptop.link()];
+  for (const one of [phone, tablet]) await one.stop();
+  await world.until(laptop.node.me.remove(phone.id, { now: true }));
+  await world.settle();
+  await laptop.stop();
+  await tablet.start();
+  await world.settle();
+  await world.until((await tablet.node.group('diary')).send('private'));
+  await phone.start();
+  await world.settle();
+  expect([tablet.node.me.devices.length, phone.node.groups]).toEqual([2, ['trip']]);
+});
+
+test('a restored device that got in before the revocation was heard loses its groups and friends', async () => {
+  const world = new Timed();
+  const [laptop, bob] = await world.group('Ann', 'Bob');
+  const phone = await laptop.link();
+  const backup = await laptop.node.me.backup();
+  await world.settle();
+  for (const one of [laptop, bob]) await one.stop();
+  await world.until(phone.node.me.revoke(phone.node.me.backups[0]!.id));
+  await phone.stop();
+  const diary = await (await laptop.start()).node.group('diary');
+  await bob.start();
+  const restored = await world.device('Ann', { backup });
+  await world.settle();
+  await phone.start();
+  await world.settle();
+  await world.until(diary.send('private'));
+  await bob.say('after');
+  expect([restored.texts, (await restored.node.group('diary')).history]).toEqual([[], []]);
+  expect(bob.node.pals.targets()).not.toContain(restored.id);
+});
+
+test('friends do not accept a device from a backup that the only device has revoked', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const backup = await ann.node.me.backup();
+  await world.until(ann.node.me.revoke(ann.node.me.backups[0]!.id));
+  await world.settle();
+  await world.device('Ann', { backup });
+  await world.settle();
+  expect(bob.node.pals.targets()).toEqual([ann.id]);
+});

@@ -159,7 +159,7 @@ export class Model {
   /** What happened, for somebody who looks into one history. */
   lines: string[] | undefined;
   readonly said = new Map<string, Said>();
-  /** People with a device that lost its siblings, by another link or by a copy from before the first. */
+  /** People with a device that lost its siblings: by another link, a failed one, or a copy from before the first. */
   readonly relinked = new Set<string>();
   readonly rooms = new Map<string, Room>();
   readonly gossip: GossipModel = new GossipModel(this);
@@ -403,7 +403,9 @@ export class Model {
       !room.admissions.some(
         ({ by, epoch, outcome }) => by.person !== person && epoch < said.epoch && outcome === 'done',
       );
-    const isHeir = (room: Room): boolean => names.some((name) => room.brought.has(name)) || isOwn(room);
+    // A status belongs to the app's group object, which stays when a friend's group takes the place of an empty one.
+    const isHeir = (room: Room): boolean =>
+      names.some((name) => (said.kind === 'status' ? room.names : room.brought).has(name)) || isOwn(room);
     return [said.room, ...[...this.rooms.values()].filter((room) => room !== said.room && isHeir(room))];
   }
 

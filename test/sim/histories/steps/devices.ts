@@ -65,6 +65,8 @@ export const DEVICES = {
       const { is } = await world.meet(by, device, () =>
         world.outcomeOf(device, () => device.start({ link: made.value })),
       );
+      // After the yes, one side may list the other.
+      if (is !== 'done') world.model.relinked.add(by.person);
       if (is !== 'done' || by.node === undefined || isDoubtful) return;
       expectEffect(world, by, 'a link', () => by.node!.me.devices.some(({ id }) => id === device.id));
       const lacking = inGroups.find((open) => open.isMember && !open.listed.includes(device));
