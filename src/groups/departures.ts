@@ -108,13 +108,14 @@ export class Departures {
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => core.membership.isIn && core.remove(devicesNow()));
-    // Nobody can invite us to a group that is empty.
-    if (group.people.length === 0) return true;
     const { members } = group.shell!;
+    // Nobody can bring us back to a group that never had another device.
+    if (group.people.length === 0 && members.members.size === 1) return true;
     // A grant that is on its way needs a goodbye, too.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) return true;
     const out = stayOut(group.shell!, our);
-    const isTaken = await this.isGoodbyeTaken(GOODBYE_MS).finally(() => out.unsubscribe());
+    const taken = group.people.length === 0 ? Promise.resolve(true) : this.isGoodbyeTaken(GOODBYE_MS);
+    const isTaken = await taken.finally(() => out.unsubscribe());
     let past!: Past;
     await group.command((core) => void ({ past } = core));
     await this.#port.remembers(group.name, past);
