@@ -326,6 +326,8 @@ export class MyGroups {
   /** @returns `false` if something waits for another device */
   async #settleGroup(group: AnyHandle, id: string, patience: number): Promise<boolean> {
     const { our } = this.#port;
+    // Another group has taken the name meanwhile, and the notes of this id say nothing about that one.
+    if (!this.#here.has(id)) return false;
     // Our user left with all devices, on another one.
     if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
       await group.leave();
