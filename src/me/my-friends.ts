@@ -30,6 +30,8 @@ export interface Ours {
   groups(): readonly string[];
   /** What friends get to see. */
   readonly shown: ShownDevices;
+  /** `false` while `shown` has a removal that is still being written, and `inside` does not reflect it yet. */
+  readonly isCurrent: boolean;
 }
 
 /** Our user's labels for a friend. */
@@ -134,7 +136,9 @@ export class MyFriends {
   /** Tells a friend which devices are ours, unless it knows. Older versions refuse it. */
   #show(peer: PeerId): void {
     const { pals, peers, place } = this.#port;
-    const { all, inside, shown, groups } = this.#ours();
+    const { all, inside, shown, groups, isCurrent } = this.#ours();
+    // A friend acts on a loss only when it first hears of it, so `covered` has to be right by then.
+    if (!isCurrent) return;
     // A single device may have revoked a backup, which must not become the friend's friend.
     if ((all.length < 2 && !shown.statements.some(isRemoval)) || all.includes(peer)) return;
     if (!pals.targets().includes(peer)) return;
