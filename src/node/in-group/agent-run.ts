@@ -23,7 +23,7 @@ import { noConfig } from './channel.ts';
 import type { Channel, GroupRun, LoggedMessage, Task } from './channel.ts';
 import { Handled } from './handled.ts';
 import type { MessageName } from './handled.ts';
-import { AROUND_BYTES, newSession, payloadOf } from './message.ts';
+import { AROUND_BYTES, nameOf, newSession, payloadOf } from './message.ts';
 import type { AppMessage } from './message.ts';
 import { Outbox } from './outbox.ts';
 
@@ -111,9 +111,9 @@ export class AgentRun implements GroupRun {
     const unsaid = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));
     const gone = this.#handled.besides([...logged, ...unsaid]);
     this.#revoking += gone.length;
-    const known = new Map(gone.length === 0 ? [] : channel.revoked().map((one) => [channel.idOf(one), one]));
+    const contentOf = finderIn(gone.length === 0 ? [] : [...channel.revoked(), ...logged]);
     return [
-      ...gone.map<Task>((name) => (bowl) => this.#revoke(name, known.get(channel.idOf(name)), bowl)),
+      ...gone.map<Task>((name) => (bowl) => this.#revoke(name, contentOf(name), bowl)),
       ...this.added(entries),
       ...waiting.map<Task>((message) => (bowl) => this.#hear(message, bowl)),
     ];
@@ -218,6 +218,23 @@ export class AgentRun implements GroupRun {
     const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);
     return rumorId(this.#channel.agent, mark, payload);
   }
+}
+
+/**
+ * Finds the message behind a handled name. Its device may count as another person by now: then the message is revoked
+ * under its old name, and delivered under its new one. If several devices claim the name, it finds none.
+ */
+function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
+  const claims = new Map<string, LoggedMessage[]>();
+  for (const message of messages) {
+    const key = nameOf(message);
+    (claims.get(key) ?? claims.set(key, []).get(key)!).push(message);
+  }
+  return (name) => {
+    const all = claims.get(nameOf(name)) ?? [];
+    const isOfOneDevice = all.every(({ device }) => device === all[0]!.device);
+    return all.find(({ by }) => by === name.by) ?? (isOfOneDevice ? all[0] : undefined);
+  };
 }
 
 /** The order of the group. */

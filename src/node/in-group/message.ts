@@ -42,6 +42,11 @@ export function newSession(random: Random): string {
   return half() + half();
 }
 
+/** Names a message among those of one person. */
+export function nameOf({ session, number }: Pick<AppMessage, 'session' | 'number'>): string {
+  return `${session}/${number}`;
+}
+
 export function saidOf(app: string, { session, number, mark, data, count }: AppMessage): Said {
   const body = data === undefined ? [mark, count] : [mark, count, data];
   return { data: body, changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };

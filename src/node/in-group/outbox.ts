@@ -6,7 +6,7 @@ import { forget, save } from '../../agent.ts';
 import type { Bowl, Effect } from '../../agent.ts';
 import { TASK_WIRE } from './channel.ts';
 import type { Channel, LoggedMessage, Task } from './channel.ts';
-import { AROUND_BYTES } from './message.ts';
+import { AROUND_BYTES, nameOf } from './message.ts';
 import type { AppMessage } from './message.ts';
 
 /** Followed by the session and the number of a message. */
@@ -128,8 +128,4 @@ export class Outbox {
   #at(key: string): Unsaid | undefined {
     return this.#saved.get(key) as Unsaid | undefined;
   }
-}
-
-function nameOf({ session, number }: AppMessage): string {
-  return `${session}/${number}`;
 }
