@@ -4,6 +4,7 @@
  * the call is made.
  */
 import type { Device, Open } from './device.ts';
+import { appsConverge } from './group-apps.ts';
 import type { Bar, Said, Violation } from './model.ts';
 import type { World } from './world.ts';
 
@@ -285,6 +286,7 @@ export const CHECKERS = {
       }
     },
   },
+  'apps-converge': appsConverge(membersByRoom),
   'keepers-deliver': { promise: 'Members who only ever meet at a keeper get each other’s messages, after any absence' },
   'files-arrive': {
     promise: 'A file arrives unchanged from a member who has it, or from a keeper who was said to have all',

@@ -13,6 +13,8 @@ import { identityFromSeed } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';
 import { runTips, SharedSet } from './apps.ts';
 import type { Tips } from './apps.ts';
+import { runGroupApp } from './group-apps.ts';
+import type { GroupApp } from './group-apps.ts';
 import { Disk } from './machine/disk.ts';
 import { machine } from './machine/machine.ts';
 import type { Data, Room } from './model.ts';
@@ -23,11 +25,15 @@ export interface Open {
   readonly device: Device;
   readonly name: string;
   readonly group: Group<Data>;
+  /** The group as the node gave it, without the counting of its members. */
+  readonly face: Group<Data>;
   readonly room: Room;
   readonly isMember: boolean;
   /** The devices in `people`. */
   readonly listed: readonly Device[];
   shared?: { readonly set: SharedSet; changed(): void };
+  /** The wrapped app that runs in it. */
+  running?: GroupApp | undefined;
 }
 
 /** All that ends with the process. */
@@ -182,7 +188,7 @@ export class Device {
     process.end();
   }
 
-  /** Opens the groups that have come since the app last looked. */
+  /** Opens the groups that have come since the app last looked, and runs the app of groups in them. */
   async openAll(): Promise<void> {
     for (const name of this.node?.groups ?? [])
       if (!this.open.has(name) && !this.closed.has(name) && this.node?.groups.includes(name) === true)
@@ -191,6 +197,10 @@ export class Device {
           // The node may be leaving it just now, as a sibling has asked.
           (error: { code?: string }) => error.code === 'HEARSAY_NOT_A_MEMBER' || Promise.reject(error as Error),
         );
+    for (const open of this.open.values())
+      await runGroupApp(this.#world, open).catch(
+        (error: { code?: string }) => error.code === 'HEARSAY_CLOSED' || Promise.reject(error as Error),
+      );
   }
 
   /** Keeps a group open, and lets the model see all that it emits. */
@@ -204,6 +214,7 @@ export class Device {
       device: this,
       name,
       group,
+      face,
       // The API has no id of a group, so this is the one look behind it.
       get room() {
         return world.model.roomOf((insideOf(face) as GroupHandle).shell!.name, this);

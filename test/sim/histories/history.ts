@@ -9,6 +9,7 @@ import type { Violation } from './model.ts';
 import { DEVICES } from './steps/devices.ts';
 import { FAULTS } from './steps/faults.ts';
 import { FRIENDS } from './steps/friends.ts';
+import { GROUP_APPS } from './steps/group-apps.ts';
 import { MEMBERS } from './steps/members.ts';
 import { MESSAGES } from './steps/messages.ts';
 import { SETTLING } from './steps/settling.ts';
@@ -16,7 +17,8 @@ import { Dice } from './steps/step.ts';
 import type { Kind } from './steps/step.ts';
 import { World } from './world.ts';
 
-const KINDS = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
+const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
+const KINDS = { ...WEIGHTED, ...GROUP_APPS };
 type Kinds = typeof KINDS;
 type Name = keyof Kinds;
 
@@ -48,6 +50,8 @@ export interface History {
 
 /** Steps of a history, after those that set its world up. */
 const MIN_STEPS = 50;
+/** One history in nine runs an app in its groups, so that such apps meet every theme. */
+const hasGroupApps = (seed: number): boolean => seed % 9 === 4;
 const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan'];
 const PAUSES_MS: readonly (readonly number[])[] = [
   [0, 0, 40, 300],
@@ -181,10 +185,12 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   const theme = THEMES[world.seed % THEMES.length]!;
   const weights = drawWeights(dice, theme);
   const total = weights.reduce((sum, [, weight]) => sum + weight, 0);
-  const drawn = function* (name: Name): Iterable<Step> {
-    const args = KINDS[name].draw(dice);
-    if (args !== undefined) yield [name, args, dice.pick(pauses)] as Step;
+  const drawn = function* (name: Name, from: Dice = dice): Iterable<Step> {
+    const args = KINDS[name].draw(from);
+    if (args !== undefined) yield [name, args, from.pick(pauses)] as Step;
   };
+  const apps = hasGroupApps(world.seed) ? new Dice(world, seededRandom(`apps ${world.seed}`)) : undefined;
+  if (apps !== undefined) yield* drawn('runInGroups', apps);
   yield* opening(dice, theme);
   const length = done.length + MIN_STEPS + dice.below(11);
   while (done.length < length) {
@@ -192,6 +198,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     if (world.users.length === 0) yield ['add', { device: `Eve${world.devices.length}` }];
     let left = (dice.below(2 ** 30) / 2 ** 30) * total;
     yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
+    if (apps?.oneIn(3) === true) yield* drawn(apps.oneIn(6) ? 'restartInGroup' : 'callInGroup', apps);
   }
   if (world.isApart || 'absence' in theme.favours || dice.oneIn(6)) yield* drawn('takeTurns');
   yield ['settle', { n: 100_000 }];
@@ -200,7 +207,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
 /** Each seed leaves out some kinds of steps, and favours a few, and those of its theme. */
 function drawWeights(dice: Dice, { favours }: Theme): readonly (readonly [Name, number])[] {
   const share = dice.pick(Object.keys(favours).length === 0 ? [5, 8] : [1, 2, 5]);
-  return (Object.keys(KINDS) as Name[]).map((name) => {
+  return (Object.keys(WEIGHTED) as Name[]).map((name) => {
     const isIn = dice.below(10) < share || BASICS.includes(name);
     const weight = isIn ? KINDS[name].weight * dice.pick([0.3, 0.3, 1, 1, 1, 3]) : 0;
     return [name, weight + (favours[name] ?? 0) * dice.pick([0, 0.5, 1, 1, 1, 2, 2])];

@@ -1,0 +1,17 @@
+/** Shrunk histories in which an app in a group once broke a promise. */
+import { test } from '@jest/globals';
+import { expectToHold } from './expect-to-hold.ts';
+
+test('an agent is told the content of a message whose device comes to count as another person', () =>
+  expectToHold(243, [
+    ['runInGroups', { as: 'agent' }],
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob', latest: 3 }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['backup', { by: 'Bob', file: 1 }],
+    ['restore', { device: 'Bob2', file: 1 }, 300],
+    ['callInGroup', { by: 'Bob2', group: 'trip', n: 50004 }, 40],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: true }, 300],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob', as: 'trip' }],
+  ]));
