@@ -86,6 +86,9 @@ export interface PeersOptions {
   readonly makeLinks?: ((options: LinksOptions) => AnyLinks) | undefined;
 }
 
+/** Peers that `discover('all')` keeps links to (our choice: far below `limits.maxLinks`). */
+export const MAX_MEMBERS = 64;
+
 export class Peers {
   readonly router: Router;
   readonly overlays: Overlays;
@@ -107,18 +110,25 @@ export class Peers {
   readonly #whereabouts: Whereabouts;
   /** See {@link told}. */
   readonly #told = new Map<PeerId, readonly string[]>();
+  #discovers: boolean | 'all';
+  /** Releases each link that only `discover('all')` needs. The member that was named longest ago comes first. */
+  readonly #members = new Map<PeerId, () => void>();
   #endAnswers: () => void = () => undefined;
 
   /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
   constructor(options: PeersOptions) {
     const { identity, config, store, clock, random, host, events } = options;
-    const { limits, network, discover } = config;
+    const { limits, network } = config;
+    this.#discovers = config.discover;
+    const discovers = (): boolean => this.#discovers !== false;
     const isPal = (peer: PeerId): boolean => this.isPal(peer);
     this.#options = options;
     this.#guard = new DialGuard({
       clock,
       maxDialsPerHost: limits.maxDialsPerHost,
-      discover,
+      get discover() {
+        return discovers();
+      },
       isPal,
       hasWorked: (peer, address) => this.#addresses.hasWorked(peer, address),
     });
@@ -165,7 +175,9 @@ export class Peers {
       random: random.fork('overlays'),
       limits,
       network,
-      discover,
+      get discover() {
+        return discovers();
+      },
       overlay: config.overlay,
       addresses: this.#addresses,
       links: this.#links,
@@ -358,6 +370,34 @@ export class Peers {
     this.#guard.named(addresses);
     const releases = addresses.map((address) => this.need(address, Symbol('contact')));
     return () => releases.forEach((release) => release());
+  }
+
+  /** Changes the option `discover`. With `all`, we also keep links to the peers given to {@link linkTo}. */
+  discover(how: boolean | 'all'): void {
+    this.#discovers = how;
+    if (how === 'all') return;
+    for (const release of this.#members.values()) release();
+    this.#members.clear();
+  }
+
+  /** The signed address record of a peer. */
+  recordOf(peer: PeerId): Uint8Array | undefined {
+    return this.#addresses.contact(peer).record;
+  }
+
+  /** Keeps a link to the peer with that address record, which is dialled as a stranger. Ignores a bad record. */
+  linkTo(record: Uint8Array): void {
+    const checked = this.#addresses.checkContact(record);
+    if (this.#discovers !== 'all' || !checked.ok || checked.contact.peer === this.#options.identity.id) return;
+    const { peer } = checked.contact;
+    this.#addresses.learn(record);
+    const release = this.#members.get(peer) ?? this.need(peer, Symbol('member'));
+    this.#members.delete(peer);
+    this.#members.set(peer, release);
+    if (this.#members.size <= MAX_MEMBERS) return;
+    const [oldest, releaseOldest] = this.#members.entries().next().value!;
+    this.#members.delete(oldest);
+    releaseOldest();
   }
 
   /** Whether our user added that peer. */

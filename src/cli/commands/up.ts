@@ -38,6 +38,7 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
       parseNumber,
     )
     .option('-u, --update', 'also connect to peers that other peers tell us about')
+    .option('--update-all', 'as --update, but stay connected to all of them (64 at most), and not to about five')
     .option(
       '-a, --host-alias <host>',
       'host name or address where others can reach this node, or `router` to ask your home router for one; anything but localhost lets other machines in (default: localhost, or all networks of this computer with --web or --nearby)',

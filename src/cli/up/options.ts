@@ -13,6 +13,7 @@ import type { GossipConfig } from '../../wrapper/config.ts';
 import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen.ts';
 import { nameIn } from '../name.ts';
 import { passwordOf, textOf } from '../text-file.ts';
+import { MAX_PERIOD_S } from './settings.ts';
 
 export interface UpOptions {
   readonly port: number;
@@ -20,6 +21,7 @@ export interface UpOptions {
   /** Seconds between random messages, 0 for none. */
   readonly period?: number;
   readonly update?: true;
+  readonly updateAll?: true;
   readonly hostAlias?: string;
   /** Shows the node in a page, on this port or a free one. */
   readonly web?: true | number;
@@ -46,8 +48,6 @@ export interface UpOptions {
   readonly json?: true;
 }
 
-/** A day. Node's timers end after 24. */
-const MAX_PERIOD_S = 86_400;
 /** The same as in topics that apps join. */
 const FIRST_HOPS = 15;
 /** Shorter passwords can be found by trying (our choice: three words). */
@@ -72,7 +72,7 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
     bootstrap: await Promise.all(given.connect.map((address) => addressOf(address, scheme))),
     carry: carry === 'nobody' ? false : carry,
     nearby: given.nearby === true && 'pals',
-    discover: given.update === true,
+    discover: given.update === true || given.updateAll === true,
     admins: admin,
     ...(password !== undefined && { password }),
     ...(ws && { transports: [wsTransport(ws), rtcTransport()] }),

@@ -5,12 +5,16 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { firstValueFrom, merge, ReplaySubject, tap, timer } from 'rxjs';
 import { HearsayError } from '../../errors.ts';
+import { insideOf } from '../../face.ts';
+import type { PeerId } from '../../ids.ts';
 import type { GossipApp } from '../../node/app.ts';
 import { controlPath } from '../../node/control/place.ts';
+import { UP } from '../../node/control/port.ts';
 import type { PageAddress } from '../../node/control/port.ts';
 import { CONNECT_LIST, friendName } from '../../node/control/friend-name.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
+import type { Node } from '../../node/node.ts';
 import { gossiper, textOf } from '../../topics/gossiper.ts';
 import type { TopicMarks } from '../../topics/message.ts';
 import { ask } from '../client.ts';
@@ -21,10 +25,12 @@ import type { Terminal } from '../terminal.ts';
 import { encodingWarning, expectWholeLine, textStream } from '../text-file.ts';
 import { openInBrowser } from './browser.ts';
 import { logLines } from './log-lines.ts';
-import { configs, nodeOptions, passwordWarnings } from './options.ts';
+import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
 import type { UpOptions } from './options.ts';
 import { randomMessage } from './random-message.ts';
 import { UpReport } from './report.ts';
+import { settingsAgent } from './settings.ts';
+import type { PeerLists, UpSettings } from './settings.ts';
 
 /** The same as in p2pgossip. */
 const DEFAULT_PERIOD_S = 5;
@@ -160,12 +166,50 @@ class UpSession {
       daemon,
       period = stdin === true || web !== undefined || daemon === true ? 0 : DEFAULT_PERIOD_S,
     } = this.#given;
-    const talking = period > 0 ? setInterval(() => void this.#say(app, randomMessage()), period * 1_000) : undefined;
+    let talking: NodeJS.Timeout | undefined;
+    let disconnect = (): void => undefined;
+    const apply = async (next: UpSettings): Promise<void> => {
+      const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
+      const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
+      // The new ones first, so that a link in both lists stays.
+      const before = disconnect;
+      disconnect = this.#dialling.contact(addresses);
+      before();
+      this.#dialling.discover(next.update);
+      clearInterval(talking);
+      if (next.period > 0 && !this.#shutdown.isRequested)
+        talking = setInterval(() => void this.#say(app, randomMessage()), next.period * 1_000);
+    };
+    const update = this.#given.updateAll === true ? 'all' : this.#given.update === true;
+    await apply({ period, update, connect: [] });
+    await this.#node.run(UP, settingsAgent({ period, update, connect: [] }, apply, this.#peerLists(app)));
     if (stdin === true) void this.#sayInput(app).then(() => this.#shutdown.request());
     await this.#shutdown.requested;
     clearInterval(talking);
     // An open standard input would keep the process running.
     if (stdin === true) this.#terminal.input.destroy();
+  }
+
+  /** Only a node that tells anybody names peers: those in its topic, without the user's friends. */
+  #peerLists(app: GossipApp<TopicMarks>): PeerLists {
+    const [node, dialling] = [this.#node, this.#dialling];
+    let isPublic = false;
+    app.config$.subscribe(({ tell }) => (isPublic = tell === 'anybody'));
+    return {
+      linked: () => node.peers,
+      heard: (record) => dialling.linkTo(record),
+      shown: () => {
+        const { peers = [] } = (isPublic ? node.metrics().apps.find(({ name }) => name === app.name) : undefined) ?? {};
+        const [friends, named] = [new Set(node.pals.targets()), new Set(node.pals.targets(CONNECT_LIST))];
+        const isShown = (id: PeerId): boolean =>
+          peers.some(({ peer }) => peer === id) && (named.has(id) || !friends.has(id));
+        return node.peers.filter(isShown).flatMap((id) => dialling.recordOf(id) ?? []);
+      },
+    };
+  }
+
+  get #dialling(): Node['dialling'] {
+    return (insideOf(this.#node) as Node).dialling;
   }
 
   async #sayInput(app: GossipApp<TopicMarks>): Promise<void> {

@@ -8,6 +8,8 @@ import type { RemotePort } from './remote-config.ts';
 
 /** The name of the agent that knows where the node's page is. */
 export const PAGE = 'page';
+/** The agent of `hearsay up` that has its period and connections. */
+export const UP = 'hearsay/up';
 
 /** Where a node's page is. */
 export interface PageAddress {

@@ -18,6 +18,7 @@ import { Linking } from './linking.ts';
 import type { LinkAnswer } from './linking.ts';
 import { PeopleSearch } from './people-search.ts';
 import { MAX_REQUEST_BYTES } from './place.ts';
+import { UP } from './port.ts';
 import type { ControlPort, PalOutlook } from './port.ts';
 import { controlRequest, toControlError } from './protocol.ts';
 import type { ConfigTarget, ControlReply, ControlRequest } from './protocol.ts';
@@ -259,7 +260,7 @@ export class RequestHandler {
   }
 
   #onlyTopic(): string {
-    const [name, ...others] = this.#port.adjustable().keys();
+    const [name, ...others] = this.#topics;
     if (name !== undefined && others.length === 0) return name;
     throw new HearsayError('HEARSAY_BAD_CONFIG', {
       field: '--topic',
@@ -267,8 +268,12 @@ export class RequestHandler {
     });
   }
 
+  get #topics(): readonly string[] {
+    return [...this.#port.adjustable().keys()].filter((name) => name !== UP);
+  }
+
   #choice(): string {
-    const names = [...this.#port.adjustable().keys()];
+    const names = this.#topics;
     return names.length === 0 ? '' : ` Use --topic ${names.join(' or ')}.`;
   }
 

@@ -295,12 +295,12 @@ export class Overlays implements LocalSource {
   }
 
   #makeStrangers(): Strangers {
-    const { addresses, clock, discover, isTarget, links } = this.#port;
+    const { addresses, clock, isTarget, links } = this.#port;
     const open = (): readonly RunningOverlay[] => [...this.#running.values()].filter(({ isOpen }) => isOpen);
     return new Strangers({
       clock,
       isTarget,
-      isSeeking: () => discover && open().length > 0,
+      isSeeking: () => this.#port.discover && open().length > 0,
       // Nodes of the first version would end the link.
       hosts: () => this.#hosts().filter((peer) => links.versionOf(peer) > FIRST_VERSION),
       recordOf: (peer) => {
