@@ -5,7 +5,8 @@ const parts: (() => Promise<unknown>)[] = [];
 
 /**
  * Loads code with the first call. If that fails, the next call tries again. Node remembers a failed `import()` for
- * good, so none begins while the system has no room for its files.
+ * good, so none begins while the system has no room for its files. Call it only at the top of a module: the part is
+ * never released.
  */
 export function lazily<Code>(load: () => Promise<Code>): () => Promise<Code> {
   let loading: Promise<Code> | undefined;

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
@@ -19,6 +19,14 @@ test('code that could not be loaded is loaded by the next call, and then kept', 
   await expect(load()).rejects.toThrow('offline');
   expect(await Promise.all([load(), load()])).toEqual([2, 2]);
   expect(await load()).toBe(2);
+});
+
+test('parts are declared only at the top of modules, so their list does not grow with the nodes', () => {
+  const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'));
+  const lines = files.flatMap((file) => readFileSync(join('src', file), 'utf8').split('\n'));
+  const calls = lines.filter((line) => /\blazily[(<]/.test(line));
+  expect(calls.length).toBeGreaterThan(10);
+  expect(calls.filter((line) => line.startsWith(' '))).toEqual([]);
 });
 
 test('a node and each transport start once there is room for their files, though they failed before', () => {

@@ -13,7 +13,11 @@ const loadRtc = /* @__PURE__ */ lazily(() => import('#rtc'));
  * `node-datachannel`.
  */
 export function rtcTransport(): Transport {
-  const load = lazily(async () => (await loadRtc()).rtc());
+  let transport: Transport | undefined;
+  const load = async (): Promise<Transport> => {
+    const { rtc } = await loadRtc();
+    return (transport ??= rtc());
+  };
   return {
     schemes: ['rtc'],
     listen: async (...call) => (await load()).listen(...call),
