@@ -2,8 +2,7 @@
 import { hash } from '#ciphers';
 import { Buffer } from '#platform';
 import { aboutPath, affordedBytes, filmAddress, openFileStore, paysForData } from '#file-store';
-import { firstValueFrom, fromEvent, lastValueFrom, NEVER, ReplaySubject, skipWhile, takeUntil } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { firstValueFrom, lastValueFrom, Observable, ReplaySubject, skipWhile, takeUntil } from 'rxjs';
 import { concat } from '../concat.ts';
 import { primitives } from '../crypto/index.ts';
 import type { HearsayError } from '../errors.ts';
@@ -176,7 +175,7 @@ export class Files {
     if (this.isWhole(file)) await this.#check(file);
     signal?.throwIfAborted();
     this.#loading.hurry(file);
-    const loaded = this.load(file).pipe(takeUntil(signal === undefined ? NEVER : fromEvent(signal, 'abort')));
+    const loaded = this.load(file).pipe(takeUntil(aborted$(signal)));
     const load = this.#loads.get(file);
     await lastValueFrom(loaded, { defaultValue: undefined });
     if (signal?.aborted === true && load !== undefined && this.#loads.get(file) === load && (load.wishes -= 1) === 0)
@@ -484,4 +483,12 @@ export class Files {
     this.#newest = load.file;
     this.#makeRoom().catch((cause: unknown) => this.#warnNotSaved(cause));
   }
+}
+
+function aborted$(signal: AbortSignal | undefined): Observable<void> {
+  return new Observable((subscriber) => {
+    const emit = (): void => subscriber.next();
+    signal?.addEventListener('abort', emit);
+    return () => signal?.removeEventListener('abort', emit);
+  });
 }

@@ -3,7 +3,7 @@ import { bufferCount, concatMap, defer, from, lastValueFrom, reduce } from 'rxjs
 import type { Observable } from 'rxjs';
 import { expectMethods } from '../arguments.ts';
 import { expect } from '../errors.ts';
-import { restoreSeen } from '../store/seen/seen-transfer.ts';
+import { lazily } from '../lazily.ts';
 import type { SeenEntry, Store } from '../store/store.ts';
 
 /** The seen-set of one agent. Get it with `node.seen(name)`. */
@@ -18,6 +18,8 @@ export interface SeenHandle {
   restore(entries$: Observable<SeenEntry>): Promise<number>;
 }
 
+const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-transfer.ts'));
+
 /** Entries in one commit, as in the file transfer. */
 const BATCH_SIZE = 1000;
 
@@ -29,7 +31,7 @@ export function seenHandle(store: Store, agent: string): SeenHandle {
       expectMethods('entries$', entries$, 'an Observable, as from `replay()`', 'pipe');
       const counts$ = entries$.pipe(
         bufferCount(BATCH_SIZE),
-        concatMap((entries) => restoreSeen(store, agent, entries)),
+        concatMap(async (entries) => (await loadTransfer()).restoreSeen(store, agent, entries)),
       );
       return lastValueFrom(counts$.pipe(reduce((sum, count) => sum + count, 0)));
     },

@@ -1,6 +1,6 @@
 /** Makes invites and uses those of friends, on top of the pals agent. For `node.pals` and groups. */
-import { defer, filter, firstValueFrom, ignoreElements, map, merge, throwError, throwIfEmpty, timeout } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { defer, filter, firstValueFrom, ignoreElements, map, merge, Observable, takeUntil, throwIfEmpty } from 'rxjs';
+import { systemClock } from '../clock.ts';
 import { primitives } from '../crypto/index.ts';
 import { expect, HearsayError } from '../errors.ts';
 import type { ErrorCode } from '../errors.ts';
@@ -180,7 +180,8 @@ export class Invites {
       new HearsayError('HEARSAY_TIMEOUT', { field: 'redeem', message, value: `${boundMs} ms` });
     const ended = (): HearsayError =>
       new HearsayError('HEARSAY_CLOSED', { field: 'pals', message: 'The node is closed.' });
-    return firstValueFrom(source.pipe(timeout({ first: boundMs, with: () => throwError(late) }), throwIfEmpty(ended)));
+    const deadline$ = new Observable<never>((waiter) => systemClock.after(boundMs, () => waiter.error(late())));
+    return firstValueFrom(source.pipe(takeUntil(deadline$), throwIfEmpty(ended)));
   }
 
   /** For the friend graph, too. */

@@ -3,16 +3,19 @@
  */
 import { findTorn } from '#database';
 import { expect, HearsayError } from '../errors.ts';
+import { lazily } from '../lazily.ts';
 import type { NodeLimits } from '../limits.ts';
 import { isDamage, rootCause, storeError } from './database/database.ts';
 import { openDatabase } from './database/open-database.ts';
 import type { StorePlace } from './database/open-database.ts';
-import { repairDir, rescued, setAside } from './database/repair.ts';
-import type { Rescue } from './database/repair.ts';
+import { rescued } from './database/rescue.ts';
+import type { Rescue } from './database/rescue.ts';
 import { LevelStore } from './level-store.ts';
 import { readNotes } from './log/compaction.ts';
 import { MAX_IDS } from './seen/id-ring.ts';
 import type { Store } from './store.ts';
+
+const loadRepair = /* @__PURE__ */ lazily(() => import('./database/repair.ts'));
 
 export interface StoreOptions {
   /**
@@ -63,6 +66,7 @@ async function rescueStore(
   nowMs: number,
   load: () => Promise<Store>,
 ): Promise<{ readonly store: Store; readonly rescue: Rescue }> {
+  const { repairDir, setAside } = await loadRepair();
   const rescue = await repairDir(dir, found);
   try {
     if (rescue !== undefined) return { store: await load(), rescue };

@@ -1,9 +1,10 @@
 /** A topic on one node, shared by all its handles: the running agent, its neighbours and its messages. */
-import { repeat, Subject } from 'rxjs';
+import { Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Agent, MarkedData, Publication } from '../agent.ts';
 import { HearsayError } from '../errors.ts';
 import type { PeerId, RumorId } from '../ids.ts';
+import { keepWatching } from '../keep-watching.ts';
 import type { NodeLimits } from '../limits.ts';
 import { Inbox } from './inbox.ts';
 import type { TopicMessage } from './message.ts';
@@ -197,11 +198,7 @@ export class SharedTopic {
     app.published$.subscribe((published) => {
       if (this.#publishing.has(published.id)) this.#publishing.set(published.id, published);
     });
-    // The agent kicks us when it restarts after a failed commit, and refuses once it has stopped.
-    app
-      .watch(MESSAGES)
-      .pipe(repeat())
-      .subscribe({ next: ({ data }) => this.#inbox.push(data as TopicMessage), error: () => undefined });
+    keepWatching(app.watch(MESSAGES), ({ data }) => this.#inbox.push(data as TopicMessage));
     this.#app = app;
     this.#port.listen(this.name, { up: (peer) => this.#up(peer), down: (peer, kicked) => this.#down(peer, kicked) });
     return app;

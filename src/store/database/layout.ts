@@ -19,6 +19,11 @@
 /** The schema that this code writes. Raise it when any key or value changes, and add a step to migrations.ts. */
 export const SCHEMA_VERSION = 5;
 
+/** The schema's number, as stored. */
+export function schemaBytes(version: number): Uint8Array {
+  return Uint8Array.from(String(version), (digit) => digit.charCodeAt(0));
+}
+
 /** Ids expire by the bucket, six hours at a time. Our choice. */
 export const BUCKET_MS: number = 6 * 60 * 60 * 1000;
 

@@ -7,7 +7,16 @@ import { ID_BYTES } from '../../ids.ts';
 import { ID_RECORD_BYTES } from '../seen/packing.ts';
 import { damage, VIEW } from './database.ts';
 import type { Database, Operation } from './database.ts';
-import { hasChecksum, kindOf, LAST_KEY, MIGRATING_KEY, SCHEMA_KEY, SCHEMA_VERSION, valueName } from './layout.ts';
+import {
+  hasChecksum,
+  kindOf,
+  LAST_KEY,
+  MIGRATING_KEY,
+  SCHEMA_KEY,
+  SCHEMA_VERSION,
+  schemaBytes,
+  valueName,
+} from './layout.ts';
 import { withChecksum } from './checksum.ts';
 
 /** Turns a value into that of the next schema; `undefined` deletes it. */
@@ -20,11 +29,6 @@ const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;
 const NOTHING: Uint8Array = new Uint8Array(0);
 const SCHEMA_1_RECORD_BYTES = 33;
-
-/** The schema's number, as stored. */
-export function schemaBytes(version: number): Uint8Array {
-  return Uint8Array.from(String(version), (digit) => digit.charCodeAt(0));
-}
 
 /**
  * Brings a database to {@link SCHEMA_VERSION}. An interrupted migration is finished first.

@@ -4,13 +4,13 @@
 import { openDir, renewerOf } from '#database';
 import { expect, HearsayError } from '../../errors.ts';
 import { readHex, writeHex } from '../../ids.ts';
+import { lazily } from '../../lazily.ts';
 import { JournalLevel } from '../journal/journal-level.ts';
 import { SOURCES_SECRET_BYTES } from '../seen/sources.ts';
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './database.ts';
 import type { AnyLevel, Database } from './database.ts';
 import type { Handle } from './handle.ts';
-import { SOURCES_KEY, INCARNATION_KEY, SCHEMA_KEY, SCHEMA_VERSION } from './layout.ts';
-import { migrate, schemaBytes } from './migrations.ts';
+import { SOURCES_KEY, INCARNATION_KEY, MIGRATING_KEY, SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from './layout.ts';
 
 /**
  * A directory for this node alone, or a database that the caller closes. `wait`: until no other node uses the
@@ -30,6 +30,8 @@ export interface OpenedDatabase extends Handle {
 type Header = Pick<OpenedDatabase, 'incarnation' | 'sourcesSecret'>;
 
 const INCARNATION_BYTES = 16;
+
+const loadMigrations = /* @__PURE__ */ lazily(() => import('./migrations.ts'));
 
 /** Databases that callers opened, with the prefixes of the sublevels in use. Directories have a lock. */
 const inUse = new WeakMap<Database, Set<string>>();
@@ -92,7 +94,9 @@ async function readHeader(db: Database, where: string): Promise<Header> {
   if (schema === undefined) {
     await makeHeader(db, where);
   } else {
-    await migrate(db, versionOf(schema));
+    const version = versionOf(schema);
+    const wasInterrupted = (await db.get<Uint8Array, Uint8Array>(MIGRATING_KEY, VIEW)) !== undefined;
+    if (version < SCHEMA_VERSION || wasInterrupted) await (await loadMigrations()).migrate(db, version);
   }
   const incarnation = await readChecked(db, INCARNATION_KEY, 'an incarnation');
   if (incarnation?.length !== INCARNATION_BYTES) throw damage('the incarnation is missing');

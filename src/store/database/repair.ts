@@ -3,39 +3,13 @@
  * wrong checksum. If no valid database is left, the whole folder is set aside under a dated name.
  */
 import { moveAside, moveBack, repairFiles } from '#database';
-import { HearsayError } from '../../errors.ts';
 import { CHECKPOINT_KEY } from '../journal/write-behind.ts';
 import { isPackedIds } from '../seen/packing.ts';
 import { isDamage, storeError, VIEW } from './database.ts';
 import type { Database } from './database.ts';
 import { hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY, SCHEMA_VERSION } from './layout.ts';
 import { withoutChecksum } from './checksum.ts';
-
-/** How a damaged database was rescued. */
-export interface Rescue {
-  /** The damage, in words of LevelDB or hearsay. */
-  readonly found: string;
-  readonly outcome: 'repaired' | 'set-aside';
-  /** The losses in words: numbers of entries, and names of files. */
-  readonly lost: readonly string[];
-  /** Where the damaged files are now, if they were moved. */
-  readonly kept: string | undefined;
-}
-
-/** The rescue as an error that can be reported. */
-export function rescued(rescue: Rescue, cause?: unknown): HearsayError {
-  const { found, outcome, lost, kept } = rescue;
-  const result =
-    outcome === 'repaired'
-      ? `It was repaired. Lost: ${lost.join(', ') || 'nothing'}.`
-      : `It was moved to ${kept}, and a new one was started.`;
-  return new HearsayError('HEARSAY_STORE_DAMAGED', {
-    field: 'store',
-    message: `The database was damaged (${found}). ${result}`,
-    value: rescue,
-    cause,
-  });
-}
+import type { Rescue } from './rescue.ts';
 
 /**
  * Repairs the database in place.

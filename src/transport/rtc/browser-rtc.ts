@@ -4,7 +4,7 @@ import type { Transport } from '../transport.ts';
 import { cannotListen } from '../ws/browser-ws.ts';
 import { rtcAddress } from './address.ts';
 import { DataConnection } from './data-connection.ts';
-import { describeEnd, readOwnEnd } from './description.ts';
+import { describeEnd, readOwnEnd } from './sdp.ts';
 import type { End } from './description.ts';
 import { dial, meet } from './end.ts';
 import type { EndOptions, RtcEnd } from './end.ts';

@@ -4,8 +4,9 @@ import type { PeerConnection, RtcConfig } from 'node-datachannel';
 import { HearsayError } from '../../errors.ts';
 import { lazily } from '../../lazily.ts';
 import { DataConnection } from './data-connection.ts';
-import { describeEnd, readOwnEnd, withoutNames } from './description.ts';
+import { withoutNames } from './description.ts';
 import type { End } from './description.ts';
+import { describeEnd, readOwnEnd } from './sdp.ts';
 import type { EndOptions, RtcEnd } from './end.ts';
 
 export type Library = typeof nodeDatachannel;

@@ -11,7 +11,7 @@ import type { AnyLevel } from '../../../src/store/database/database.ts';
 import { logKey, SCHEMA_KEY, SCHEMA_VERSION } from '../../../src/store/database/layout.ts';
 import type { StorePlace } from '../../../src/store/database/open-database.ts';
 import { setAside } from '../../../src/store/database/repair.ts';
-import type { Rescue } from '../../../src/store/database/repair.ts';
+import type { Rescue } from '../../../src/store/database/rescue.ts';
 import { withChecksum } from '../../../src/store/database/checksum.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import type { Store } from '../../../src/store/store.ts';

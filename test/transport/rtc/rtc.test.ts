@@ -7,7 +7,7 @@ import { afterAll, expect, test } from '@jest/globals';
 import { parseAddress } from '../../../src/transport/address/address.ts';
 import { rtcAddress } from '../../../src/transport/rtc/address.ts';
 import { certificateFrom } from '../../../src/transport/rtc/certificate.ts';
-import { describeEnd, readOwnEnd } from '../../../src/transport/rtc/description.ts';
+import { describeEnd, readOwnEnd } from '../../../src/transport/rtc/sdp.ts';
 import { rtcTransport } from '../../../src/transport/rtc/rtc-transport.ts';
 import { writeRequest } from '../../../src/transport/rtc/stun.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
