@@ -4,7 +4,7 @@ import type { GroupHandle } from '../../groups/group-handle.ts';
 import type { InGroup } from '../run-options.ts';
 
 /** The share of the limit from which apps are warned (our choice). */
-const NEARLY_FULL = 0.8;
+const NEARLY_FULL_SHARE = 0.8;
 
 export class LogStatus implements InGroup {
   readonly #group: GroupHandle;
@@ -31,7 +31,7 @@ export class LogStatus implements InGroup {
     const warnings: AgentEvent[] = [];
     if (!this.isComplete)
       warnings.push({ name: 'incomplete', reason: 'this device lacks messages of apps, and asks members for them' });
-    if (storage.usedBytes >= NEARLY_FULL * storage.maxBytes) {
+    if (storage.usedBytes >= NEARLY_FULL_SHARE * storage.maxBytes) {
       const reason = `the apps in this group have used ${storage.usedBytes} of ${storage.maxBytes} bytes`;
       warnings.push({ name: 'nearly-full', reason, detail: storage });
     }
