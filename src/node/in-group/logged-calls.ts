@@ -10,6 +10,7 @@ import { byOrder } from '../../wrapper/object/call.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
 import type { Calls, Ordered } from '../../wrapper/object/replica.ts';
 import type { Channel, LoggedMessage } from './channel.ts';
+import { nameOf } from './message.ts';
 
 const SNAPSHOT = '/~/group/snapshot';
 
@@ -64,12 +65,15 @@ export class LoggedCalls implements Calls<GroupCall> {
 
   /** The calls in these entries that the object lacks, in order. */
   newIn(entries: readonly Entry[]): readonly GroupCall[] {
-    const calls = entries.flatMap((entry) => {
+    const calls = new Map<string, GroupCall>();
+    let prefixes: SavedSnapshot['prefixes'] | undefined;
+    for (const entry of entries) {
       const call = this.#callIn(entry);
-      if (call === undefined || this.known.has(call.id) || !this.#channel.isStored(entry)) return [];
-      return entry.number <= (this.snapshot?.prefixes[entry.author]?.[1] ?? 0) ? [] : call;
-    });
-    return [...new Map(calls.map((call) => [call.id, call])).values()].sort(byOrder);
+      if (call === undefined || this.known.has(call.id) || !this.#channel.isStored(entry)) continue;
+      prefixes ??= this.snapshot?.prefixes ?? {};
+      if (entry.number > (prefixes[entry.author]?.[1] ?? 0)) calls.set(call.id, call);
+    }
+    return [...calls.values()].sort(byOrder);
   }
 
   unpacked(): readonly GroupCall[] {
@@ -92,8 +96,8 @@ export class LoggedCalls implements Calls<GroupCall> {
   }
 
   callOf(message: LoggedMessage): GroupCall {
-    const { session, number, by, count, mark: method } = message;
-    const name = `${session}/${number}`;
+    const { by, count, mark: method } = message;
+    const name = nameOf(message);
     const id = `${name}/${by}`;
     // Our user's id changes when a private group is merged into a friend's.
     return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
