@@ -241,8 +241,8 @@ export class Files {
     const { file, chunk, at, bytes, number, form, key } = question;
     // Each transfer begins with the hashes. If the disk fails, reading says so below.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
-    if (!this.#store.files.has(file)) await this.#port.copy(file);
-    if (!this.#has(file, chunk)) return answer(this.#lacks(file));
+    const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
+    if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
     const giving = this.#giving.get(from) ?? 0;
     if (giving + bytes > MAX_GIVING_BYTES || this.#port.parcels.isFull(from)) return answer(BUSY);
     this.#giving.set(from, giving + bytes);

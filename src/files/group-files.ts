@@ -142,6 +142,11 @@ export class GroupFiles {
     return this.#files !== undefined;
   }
 
+  /** Whether this group could store the file, and does not have all of it. */
+  async lacks(file: string): Promise<boolean> {
+    return this.#port.dir !== undefined && !this.#isClosed && !(await this.#open()).isWhole(file);
+  }
+
   /** A file for another group. @param mayLoad whether to load it if it is not all here */
   async lend(file: string, mayLoad: boolean): Promise<Blob | undefined> {
     if (this.#isClosed) return undefined;

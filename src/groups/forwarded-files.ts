@@ -10,20 +10,27 @@ export interface ForwardedPort {
   isSentHere(file: string): boolean;
   /** The other open groups of the node that may have it, and whether a message there does. */
   sources(file: string): readonly { readonly files: Pick<GroupFiles, 'lend'>; readonly isNamed: boolean }[];
+  now(): number;
   failed(cause: unknown): void;
 }
+
+/** How long members are told to ask again soon for a file that another group loads, in ms (our choice). */
+const COMING_MS = 30_000;
 
 export class ForwardedFiles {
   readonly #port: ForwardedPort;
   readonly #copying = new Map<string, Promise<void>>();
-  /** Files that another group has yet to load. */
-  readonly #awaited = new Set<string>();
+  /** Files that another group has yet to load, and since when. */
+  readonly #awaited = new Map<string, number>();
 
   constructor(port: ForwardedPort) {
     this.#port = port;
   }
 
-  /** Resolves once the file is copied, or no other group has all of it. Then one loads it, and the copy follows. */
+  /**
+   * Resolves once the file is copied, or no other group has all of it. Then one loads it, and the copy follows.
+   * Rejects if the copy fails.
+   */
   copy(file: string): Promise<void> {
     if (!this.#port.isSentHere(file)) return Promise.resolve();
     const copying = this.#copying.get(file) ?? this.#copy(file).finally(() => this.#copying.delete(file));
@@ -31,13 +38,21 @@ export class ForwardedFiles {
     return copying;
   }
 
+  /** Like {@link copy}, but reports a failure. @returns whether the file is likely to be here soon */
+  async tryCopy(file: string): Promise<boolean> {
+    await this.copy(file).catch((cause: unknown) => this.#port.failed(cause));
+    return this.#port.now() < (this.#awaited.get(file) ?? -Infinity) + COMING_MS;
+  }
+
   async #copy(file: string): Promise<void> {
     const sources = this.#port.sources(file);
     for (const { files } of sources) if (await this.#copyFrom(files, file, false)) return;
     const source = sources.find(({ isNamed }) => isNamed);
     if (source === undefined || this.#awaited.has(file)) return;
-    this.#awaited.add(file);
-    void this.#copyFrom(source.files, file, true).finally(() => this.#awaited.delete(file));
+    this.#awaited.set(file, this.#port.now());
+    void this.#copyFrom(source.files, file, true)
+      .catch((cause: unknown) => this.#port.failed(cause))
+      .finally(() => this.#awaited.delete(file));
   }
 
   /** @returns whether that group had it */
@@ -45,9 +60,7 @@ export class ForwardedFiles {
     // If that group closes or stops loading, the next question for the file begins anew.
     const blob = await source.lend(file, mayLoad).catch(() => undefined);
     if (blob === undefined) return false;
-    await this.#port.files
-      .take(blob, () => this.#port.isSentHere(file))
-      .catch((cause: unknown) => this.#port.failed(cause));
+    await this.#port.files.take(blob, () => this.#port.isSentHere(file));
     return true;
   }
 }

@@ -45,7 +45,7 @@ class Member {
     tell: (_to, _question, answer) => answer(undefined),
     ownerOf: () => undefined,
     kept: () => Promise.resolve(undefined),
-    copy: () => Promise.resolve(),
+    copy: () => Promise.resolve(false),
     arrived: () => undefined,
     keptBytes: () => undefined,
     warn: () => undefined,

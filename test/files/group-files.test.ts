@@ -391,6 +391,30 @@ test.each([
   expect((await bytesOf(await cat.group.file(photo).blob())).equals(content(300_000))).toBe(true);
 });
 
+test.each<[string, (group: Group<Post>, data: Post) => Promise<void>]>([
+  ['send', (group, data) => group.send(data)],
+  ['send without keep', (group, data) => group.send(data, { keep: false })],
+  ['edit', (group, data) => group.edit(group.history[0]!.id, data)],
+])('%s of a photo of another group resolves with a copy, so the original may go', async (_how, forward) => {
+  const ann = await new Friends().join();
+  const family = await ann.node.group<Post>('family');
+  await family.send({ text: 'soon' });
+  const photo = await ann.group.attach(content(900_000));
+  await ann.group.send({ text: 'wrong group', photo });
+  await forward(family, { text: 'the view', photo });
+  expect(filesAt(ann)).toEqual([photo.file, photo.file]);
+  await ann.group.leave();
+  expect((await bytesOf(await family.file(photo).blob())).equals(content(900_000))).toBe(true);
+});
+
+test('a forward is not overtaken by the next message', async () => {
+  const ann = await new Friends().join();
+  const family = await ann.node.group<Post>('family');
+  const photo = await ann.group.attach(content(900_000));
+  await Promise.all([family.send({ text: 'first', photo }), family.send({ text: 'second' })]);
+  expect(family.history.map(({ data }) => data.text)).toEqual(['first', 'second']);
+});
+
 test('a member who names a file of another group does not get it, and hears that nobody has it', async () => {
   const friends = new Friends();
   const bob = await friends.join();

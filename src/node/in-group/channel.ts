@@ -126,7 +126,7 @@ export class Channel {
   /** As a rule the log has the message when this returns. Resolves once it is on disk. */
   say(message: AppMessage): Promise<void> {
     const group = this.#group;
-    const say = (): Promise<void> => group.command((core) => core.say(saidOf(this.app, message)));
+    const say = (): Promise<void> => group.say(saidOf(this.app, message));
     return group.isJoining ? group.admitted().then(say) : say();
   }
 
