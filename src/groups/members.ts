@@ -183,12 +183,16 @@ export class Members {
   /** The same, and the removals of devices that let it in too late for that to count. */
   reasonsAgainst(device: PeerId): readonly Said[] {
     const asked = new Set([device]);
-    const { counted } = this.#census;
+    const { counted, places } = this.#census;
     const reasons: Said[] = [];
     for (const one of asked) {
       reasons.push(...this.endsOf(one));
       for (const { id, by, statement } of this.statements)
-        if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) asked.add(by);
+        if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
+          asked.add(by);
+          // The signer may be back, under another grant.
+          reasons.push(...(places.find(({ add }) => add === statement.place)?.ends ?? []));
+        }
     }
     return reasons;
   }
