@@ -1,5 +1,5 @@
 /** `node.pals`: the API of the friend graph, on top of the pals agent. */
-import { map, merge, Subject } from 'rxjs';
+import { catchError, concat, EMPTY, map, merge, repeat, Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { expectText, optionsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
@@ -55,8 +55,7 @@ const NO_MORE: Acquaintance = { devicesOf: (peer) => [peer], isOurs: () => false
 export class PalsHandle {
   /**
    * Emits `meet` for each target and `near` for each leeche, then every change: `meet` or `part` when you add or drop a
-   * peer,
-   * `near` or `away` when a peer adds or drops you.
+   * peer, `near` or `away` when a peer adds or drops you. After a failed write, it begins again with all of them.
    * @example node.pals.changes$.subscribe(({ type, peer }) => console.log(type, peer));
    */
   readonly changes$: Observable<PalsEvent>;
@@ -69,7 +68,13 @@ export class PalsHandle {
     this.#app = app;
     this.#invites = invites;
     this.#known = known;
-    this.changes$ = merge(app.watch('/targets'), app.watch('/leeches')).pipe(map(({ data }) => data as PalsEvent));
+    const once$ = merge(app.watch('/targets'), app.watch('/leeches')).pipe(map(({ data }) => data as PalsEvent));
+    // The agent ends its watches when it reloads after a failed write. Once the node has closed, it refuses new ones.
+    const again$ = once$.pipe(
+      repeat(),
+      catchError(() => EMPTY),
+    );
+    this.changes$ = concat(once$, again$);
   }
 
   /**
