@@ -331,8 +331,12 @@ function tipsAt({ tips }: Device): readonly string[] {
   return tips?.list() ?? [];
 }
 
-/** The members of each group. Two devices that began with backups may know nobody who runs, and so never meet. */
-function membersByRoom({ opens }: World): Iterable<readonly Open[]> {
+/**
+ * The members of each group. Two devices may never meet if both began with backups, or if the only one that knew both
+ * addresses was destroyed.
+ */
+function membersByRoom({ opens, devices }: World): Iterable<readonly Open[]> {
+  const isAnyGone = devices.some(({ isGone }) => isGone);
   const left = new Set(opens.filter(({ isMember }) => isMember));
   const all: Open[][] = [];
   for (const first of left) {
@@ -342,7 +346,8 @@ function membersByRoom({ opens }: World): Iterable<readonly Open[]> {
       for (const other of left) {
         const areKnown = one.listed.includes(other.device) || other.listed.includes(one.device);
         const isRestored = one.device.isRestored && other.device.isRestored;
-        if (other.room === one.room && (areKnown || !isRestored) && left.delete(other)) members.push(other);
+        const mayMeet = (areKnown || !isRestored) && (!isAnyGone || one.device.met.has(other.device));
+        if (other.room === one.room && mayMeet && left.delete(other)) members.push(other);
       }
     all.push(members);
   }

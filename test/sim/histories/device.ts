@@ -80,6 +80,8 @@ export class Device {
   node: HearsayNode | undefined;
   tips: Tips | undefined;
   topic: Topic | undefined;
+  /** The devices that it has ever had a link to. */
+  readonly met = new Set<Device>();
   readonly open = new Map<string, Open>();
   /** Groups that the app has closed, and leaves closed. */
   readonly closed = new Set<string>();

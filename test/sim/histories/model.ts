@@ -287,6 +287,7 @@ export class Model {
     const peer = 'peer' in event && event.peer !== undefined ? this.world.find(event.peer) : undefined;
     this.trace.addName(event.type);
     this.emitted(device, 'events$', peer?.index ?? 0);
+    if (event.type === 'link-up' && peer !== undefined) device.met.add(peer);
     if (event.type.startsWith('link-')) this.log(`${device.label}: ${event.type} ${peer?.label}`);
     if (event.type === 'stopped' && !device.disk.isFull)
       this.broke('no-crash', `the agent ${event.agent} of ${device.label} stopped: ${event.error.message}`);

@@ -1,0 +1,192 @@
+/** Histories that once broke a promise, as `--shrink` printed them. */
+import { test } from '@jest/globals';
+import { expectToHold } from './expect-to-hold.ts';
+
+test('a device that joins late marks nothing as read on its sibling', () =>
+  expectToHold(502, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['open', { by: 'Bob', group: 'trip' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann', as: 'trip' }],
+    ['send', { by: 'Ann', group: 'trip', n: 2 }],
+    ['add', { device: 'Bob2' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Bob2' }],
+    ['link', { by: 'Bob2', device: 'Bob' }],
+  ]));
+
+test('a device that merges its private group into a shared one marks nothing as read', () =>
+  expectToHold(788, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['keepApart', {}],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann2', group: 'home' }],
+    ['open', { by: 'Ann', group: 'home' }],
+    ['join', { by: 'Ann', group: 'home', who: 'Bob', as: 'home' }],
+    ['send', { by: 'Bob', group: 'home', n: 8 }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('a link fails in time if the other device crashes after the yes', () =>
+  expectToHold(350, [
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['crashAtWrite', { device: 'Bob2', write: 1, isWritten: false }],
+    ['link', { by: 'Bob2', device: 'Bob3' }],
+  ]));
+
+test('a device returns to a group that it merged away while its sibling invited a friend', () =>
+  expectToHold(598, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob', keep: 3 }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['settle', {}],
+    ['link', { by: 'Ann2', device: 'Ann3' }, 40],
+    ['open', { by: 'Ann2', group: 'home' }, 40],
+    ['open', { by: 'Ann3', group: 'home' }],
+    ['send', { by: 'Ann', group: 'trip', n: 21 }, 300],
+    ['join', { by: 'Ann2', group: 'home', who: 'Bob' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('a device that rejoins a group under the name of a private one stays in it', () =>
+  expectToHold(2208, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['leave', { by: 'Ann', group: 'trip' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['join', { by: 'Bob2', group: 'trip', who: 'Ann', as: 'trip' }, 300],
+    ['open', { by: 'Ann2', group: 'trip' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('a member learns of a removal whose author was reinstated', () =>
+  expectToHold(222, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['lose', { by: 'Ann2', device: 'Ann', now: true }],
+    ['link', { by: 'Ann2', device: 'Ann' }],
+    ['stop', { device: 'Ann' }],
+    ['start', { device: 'Ann' }],
+    ['lose', { by: 'Ann', device: 'Ann2', now: false }],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: false }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('somebody invited by a removed member learns that it is out, also once that member is back', () =>
+  expectToHold(2004, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['add', { device: 'Dan', keeps: true }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['keepApart', {}],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: true }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Dan' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('two members who only ever knew the founder find each other after she has left', () =>
+  expectToHold(629, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Cat' }],
+    ['add', { device: 'Dan' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Dan' }],
+    ['stop', { device: 'Dan' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat', as: 'trip' }],
+    ['leave', { by: 'Ann', group: 'trip', everywhere: true }],
+    ['settle', {}],
+  ]));
+
+test('a device whose disk was full catches up with a restored one', () =>
+  expectToHold(1323, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['backup', { by: 'Bob', file: 2 }],
+    ['fillDisk', { device: 'Bob' }],
+    ['restore', { device: 'Bob2', file: 2 }],
+    ['restore', { device: 'Bob3', file: 2 }],
+    ['backup', { by: 'Bob3', file: 4 }],
+    ['restore', { device: 'Bob4', file: 4 }],
+    ['broadcast', { by: 'Bob4', n: 12 }],
+    ['settle', {}],
+  ]));
+
+test('a device that was removed and linked again can rotate the key', () =>
+  expectToHold(3412, [
+    ['add', { device: 'Bob', keeps: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['link', { by: 'Bob', device: 'Bob3' }],
+    ['link', { by: 'Bob2', device: 'Bob4' }],
+    ['lose', { by: 'Bob2', device: 'Bob3', now: true }],
+    ['lose', { by: 'Bob2', device: 'Bob4', now: true }],
+    ['lose', { by: 'Bob', device: 'Bob2', now: true }, 300],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['lose', { by: 'Bob2', device: 'Bob', now: true }],
+  ]));
+
+test('a device that was reinstated can rotate the key', () =>
+  expectToHold(3423, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['add', { device: 'Cat', keeps: true }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }, 300],
+    ['settle', {}],
+    ['send', { by: 'Bob', group: 'trip', n: 1 }, 300],
+    ['backup', { by: 'Bob', file: 2 }],
+    ['backup', { by: 'Ann', file: 3 }, 3000],
+    ['leave', { by: 'Cat', group: 'trip', everywhere: true }, 300],
+    ['leave', { by: 'Ann', group: 'trip', everywhere: true }],
+    ['restore', { device: 'Bob2', file: 2 }],
+    ['restore', { device: 'Bob3', file: 2 }, 3000],
+    ['remove', { by: 'Bob2', group: 'trip', whom: 'Bob', now: true }],
+    ['join', { by: 'Bob3', group: 'trip', who: 'Bob' }, 3000],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Bob2', now: true }],
+    ['send', { by: 'Bob', group: 'trip', n: 16 }],
+  ]));
+
+test('the last member to leave uses no message number again when a sibling brings it back', () =>
+  expectToHold(2992, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['send', { by: 'Ann', group: 'trip', n: 1 }, 3000],
+    ['send', { by: 'Bob', group: 'trip', n: 2 }],
+    ['leave', { by: 'Bob', group: 'trip' }],
+    ['settle', { n: 1300 }],
+    ['lose', { by: 'Ann2', device: 'Ann', now: true }, 300],
+    ['leave', { by: 'Ann2', group: 'trip', everywhere: true }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['send', { by: 'Ann2', group: 'trip', n: 4 }],
+    ['join', { by: 'Ann2', group: 'trip', who: 'Ann' }],
+    ['takeBack', { by: 'Ann2', group: 'trip', of: 4 }, 3000],
+  ]));
+
+test('the changes of friends go on after a full disk', () =>
+  expectToHold(2509, [
+    ['runTips', { as: 'agent' }],
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Dan' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Dan' }, 300],
+    ['fillDisk', { device: 'Dan' }, 1000],
+    ['settle', {}],
+    ['join', { by: 'Dan', group: 'trip', who: 'Bob', as: 'trip' }],
+    ['publish', { by: 'Ann', n: 20 }, 1000],
+  ]));
