@@ -36,7 +36,7 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   if (isDead) for (const admission of admissions) admission.outcome = 'refused';
   if (outcome.is !== 'done' || device.node === undefined) return;
   const open = device.hold(outcome.value);
-  for (const one of open.listed) if (one.person === device.person) open.room.leavers.delete(one);
+  open.listed.filter(({ person }) => person === device.person).forEach((one) => open.room.leavers.delete(one));
   // The same link opens the group again, and lets nobody in.
   if (!users.has(device) && open.room === room && !wasKnown) admissions[0]!.outcome = 'done';
   if (!wasKnown) takePlace(world, device, invitation);
