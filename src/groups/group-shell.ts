@@ -413,11 +413,14 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     const isFirst = this.#toThank.size === 0;
     if (author !== this.#port.our) this.#toThank.add(author);
     if (!isFirst || this.#toThank.size === 0) return;
-    this.#port.clock.after(THANK_MS, () => {
-      const thanked = [...this.#toThank];
-      this.#toThank.clear();
-      this.command((core) => core.got(thanked)).catch(() => undefined);
-    });
+    this.#port.clock.after(THANK_MS, () => this.sendReceipts());
+  }
+
+  /** Tells authors now that their last messages are here. */
+  sendReceipts(): void {
+    const thanked = [...this.#toThank];
+    this.#toThank.clear();
+    if (thanked.length > 0) this.command((core) => core.got(thanked)).catch(() => undefined);
   }
 }
 

@@ -57,7 +57,10 @@ export type TopicEvent =
   | { readonly type: 'Lagged'; readonly count: number; readonly subscription: TopicSubscription }
   /** `count` messages came while there was no reader, and could not be kept: see `limits.maxUnread`. */
   | { readonly type: 'Missed'; readonly count: number }
-  /** We leave, and this neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`. */
+  /**
+   * We leave, and this neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`, or before its
+   * link broke in the last minute.
+   */
   | { readonly type: 'Undelivered'; readonly peer: PeerId; readonly count: number }
   /** The last event: we left, or the node closed. */
   | { readonly type: 'Left' };

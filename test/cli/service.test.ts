@@ -81,3 +81,16 @@ test('the end of a piped chat is reported as a failure if a friend who is online
   expect([ending.code, bob.errors]).toEqual([1, expect.stringMatching(/^Not confirmed by Ann\./m)]);
   await end(ann);
 });
+
+test('the end of a piped chat is reported as a failure if a friend goes offline without confirming', async () => {
+  const ann = hearsay('chat', 'trip', '--name', 'Ann', '-d', newDir(), '-a', 'localhost', '--json');
+  const { link } = JSON.parse(await ann.line()) as { readonly link: string };
+  const bob = hearsay('chat', link, '--name', 'Bob', '-d', newDir(), '-a', 'localhost');
+  await complains(bob, /^Ann is here$/m);
+  ann.process.kill('SIGSTOP');
+  bob.write('hello');
+  await bob.line().finally(() => ann.process.kill('SIGKILL'));
+  await complains(bob, /^Ann is gone$/m);
+  bob.hangUp();
+  expect([(await bob.ended).code, bob.errors]).toEqual([1, expect.stringMatching(/^Not confirmed by Ann\./m)]);
+});

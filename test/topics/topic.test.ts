@@ -447,6 +447,29 @@ describe('joining and leaving', () => {
     expect((await events).slice(-2)).toEqual([{ type: 'Undelivered', peer: bob.id, count: 1 }, { type: 'Left' }]);
   });
 
+  test.each(['during', 'before'])('leave names a neighbour whose link breaks %s the wait', async (when) => {
+    const { atAnn, bob, network } = await pair({}, { clock: new ManualClock() });
+    const events = firstValueFrom(atAnn.events$.pipe(toArray()));
+    network.memory.stall('bob');
+    await atAnn.gossip(bytes('stuck'));
+    const over = when === 'during' ? atAnn.leave() : next(atAnn.events$, ({ type }) => type === 'NeighborDown');
+    await new Promise(setImmediate);
+    network.memory.cut('ann', 'bob');
+    await over;
+    await atAnn.leave();
+    expect(await events).toContainEqual({ type: 'Undelivered', peer: bob.id, count: 1 });
+  });
+
+  test('leave does not name a neighbour that heard the message and closed its node', async () => {
+    const { atAnn, atBob, bob } = await pair({}, { clock: new ManualClock() });
+    const events = firstValueFrom(atAnn.events$.pipe(toArray()));
+    const down = next(atAnn.events$, ({ type }) => type === 'NeighborDown');
+    await Promise.all([hears(atBob, 'bye'), atAnn.gossip(bytes('bye'))]);
+    await Promise.all([bob.close(), down]);
+    await atAnn.leave();
+    expect((await events).map(({ type }) => type)).not.toContain('Undelivered');
+  });
+
   test('joining and leaving the same topic at the same time works', async () => {
     const network = new TestNetwork();
     const ann = await network.node('ann');

@@ -111,6 +111,8 @@ class Talk {
   readonly #people$ = new BehaviorSubject<readonly Person[]>([]);
   /** Lines that were sent and have not come back yet. */
   readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
+  /** Those who have yet to confirm our lines. */
+  readonly #lacking$ = new BehaviorSubject<readonly string[]>([]);
   #screen: Screen | undefined;
   /** When the last message on the screen was written. */
   #lastMs = Infinity;
@@ -145,6 +147,7 @@ class Talk {
     await this.#until(this.#people$, (people) => people.length > 0);
     const screen = new Screen(this.#terminal, promptOf(this.#room.me));
     this.#screen = screen;
+    if (!screen.isTerminal) news.add(this.#room.lacking$?.subscribe((names) => this.#lacking$.next(names)));
     screen.lines.on('SIGINT', () => this.#shutdown.request());
     void this.#shutdown.requested.then(() => screen.lines.close());
     const invited = this.#people$.value.length === 1 ? this.#invite() : undefined;
@@ -166,10 +169,8 @@ class Talk {
 
   /** Our node ends with the pipe, and friends who are online would get the rest only at its next start. */
   async #awaitReceipts(): Promise<void> {
-    const { lacking$ } = this.#room;
-    if (lacking$ === undefined) return;
-    await this.#until(lacking$, (names) => names.length === 0, RECEIPTS_MS);
-    const names = await firstValueFrom(lacking$, { defaultValue: [] });
+    await this.#until(this.#lacking$, (names) => names.length === 0, RECEIPTS_MS);
+    const names = this.#lacking$.value;
     if (names.length === 0 || this.#shutdown.isRequested) return;
     this.#isFine = false;
     this.#note(

@@ -22,6 +22,7 @@ import type { Subscriber } from '../subscriptions/subscriber.ts';
 import type { RemoteWatch } from '../../topic/port.ts';
 import { ExchangePort } from './exchange-port.ts';
 import type { AgentRumorsPort } from './exchange-port.ts';
+import { CutPeers } from './cut-peers.ts';
 import { Flush } from './flush.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
@@ -59,6 +60,7 @@ export class AgentRumors {
   /** Waits until the agent is done with rumors up to a number. */
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
   readonly #flushes = new Set<Flush>();
+  readonly #cut = new CutPeers();
   #savedHanded = 0;
   #isWriting = false;
   #hasFailed = false;
@@ -129,13 +131,15 @@ export class AgentRumors {
   /**
    * Calls `done` once all connected subscribers have acknowledged the rumors that are here now.
    * @param nudge sends a barrier to the peer, which then acknowledges at once
-   * @returns ends the wait, and says how many rumors each subscriber has not acknowledged
+   * @returns ends the wait, and says how many rumors each subscriber has not acknowledged, also one whose link has
+   *   just broken
    */
   flush(nudge: (peer: PeerId) => void, done: () => void): () => ReadonlyMap<PeerId, number> {
     const flush = new Flush(this.#exchange, nudge, done);
     if (flush.advance()) done();
     else this.#flushes.add(flush);
-    return () => (this.#flushes.delete(flush) ? flush.left : new Map());
+    return () =>
+      new Map([...this.#cut.recent(this.#port.clock.now()), ...(this.#flushes.delete(flush) ? flush.left : [])]);
   }
 
   /** Calls back once the agent is done with every rumor that is here now. Their acknowledgements leave at once. */
@@ -255,6 +259,7 @@ export class AgentRumors {
     const before = this.#exchangePort.subscribers.get(peer);
     this.#exchangePort.subscribers.set(peer, subscriber);
     before?.end('replaced');
+    this.#cut.returned(subscriber.peer);
     this.#exchange.startTelling(peer, this.#port.clock.now());
     subscriber.receipts = (frame) => {
       this.#exchange.answered(peer, frame);
@@ -268,6 +273,8 @@ export class AgentRumors {
       if (this.#exchangePort.subscribers.get(peer) !== subscriber) return;
       this.#exchangePort.subscribers.delete(peer);
       if (how === 'kicked' && this.#isReady) this.#exchange.disown(peer);
+      const lacking = how === 'cut' ? this.#exchange.unacknowledged(this.#exchange.last).get(peer) : undefined;
+      if (lacking !== undefined) this.#cut.add(subscriber.peer, lacking, this.#port.clock.now());
       this.#exchange.stopTelling(peer, this.#port.clock.now());
       this.#port.soon();
     });

@@ -9,10 +9,10 @@ import type { OutgoingFact } from './outgoing-fact.ts';
 export type Unsent = 'slow-reader' | 'too-large';
 
 /**
- * `left`: by the subscriber or with its link. `kicked`: by our agent, which may also have refused it. `slow-reader`:
+ * `left`: by the subscriber. `cut`: with its link. `kicked`: by our agent, which may also have refused it. `slow-reader`:
  * too many facts waited for it.
  */
-export type Ending = 'left' | 'kicked' | 'slow-reader';
+export type Ending = 'left' | 'cut' | 'kicked' | 'slow-reader';
 
 /** Where a subscriber's facts go. */
 export interface FactSink {
@@ -89,6 +89,11 @@ export class Subscriber {
   /** Ends it. With a reason, the other side gets a kick. Later calls do nothing. */
   end(kickReason?: string): void {
     this.#end(kickReason === undefined ? 'left' : 'kicked', kickReason);
+  }
+
+  /** Its link has ended. */
+  cut(): void {
+    this.#end('cut');
   }
 
   /** The agent refuses it after it had accepted it: the other side gets a kick, and the agent its `onLeave`. */

@@ -37,8 +37,8 @@ export interface Room {
   /** Whether {@link find} would answer without waiting for anybody. */
   has(attachment: Attachment): Promise<boolean>;
   /**
-   * Emits the names of those who are online and lack the user's last message. Only where the node ends with the
-   * command, and only in groups that have receipts.
+   * Emits the names of those who lack a message that the user sent while, or before, they were online. It counts from
+   * the subscription on. Only where the node ends with the command, and only in groups that have receipts.
    */
   readonly lacking$?: Observable<readonly string[]>;
 }
@@ -78,7 +78,10 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
     sendFile: (path) => sendFile(group, path),
     find: (attachment) => group.file(attachment).path(),
     has: (attachment) => isHere(group, attachment),
-    lacking$: combineLatest([group.history$, group.people$]).pipe(map(() => lackingIn(group))),
+    lacking$: defer(() => {
+      const due = new Map<string, string>();
+      return combineLatest([group.history$, group.people$]).pipe(map(() => lackingIn(group, due)));
+    }),
   };
 }
 
@@ -91,13 +94,19 @@ export async function changeGroup(group: Group, change: RoomChange): Promise<rea
   return [];
 }
 
-function lackingIn(group: Group): readonly string[] {
+/** @param due by person: the id of our last new message when they were last online. This call updates it */
+function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
   const hasReceipts =
     (insideOf(group) as GroupHandle).rules > 1 && people.flatMap(({ devices }) => devices).length <= MAX_TELLERS;
-  const { reached } = history.findLast(({ from }) => from.me) ?? {};
-  if (!hasReceipts || reached === undefined) return [];
-  return people.filter(({ id, me, online }) => online && !me && !reached.includes(id)).map(({ name }) => name);
+  const last = history.findLast(({ from }) => from.me);
+  if (!hasReceipts || last === undefined) return [];
+  if (last.isNew) for (const { id, online } of people) if (online) due.set(id, last.id);
+  const lacks = ({ id, me, online }: Person): boolean => {
+    const message = online || !due.has(id) ? last : history.findLast((one) => one.id === due.get(id));
+    return !me && (online || due.has(id)) && message?.reached?.includes(id) === false;
+  };
+  return people.filter(lacks).map(({ name }) => name);
 }
 
 export async function isHere(group: Pick<Group, 'file'>, attachment: Attachment): Promise<boolean> {

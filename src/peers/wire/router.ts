@@ -183,7 +183,7 @@ export class Router {
       watch.answered = false;
       watch.watcher.lost();
     }
-    for (const subscriber of [...session.subscribers.values()]) subscriber.end();
+    for (const subscriber of [...session.subscribers.values()]) subscriber.cut();
     for (const [number, poke] of [...session.pokes]) {
       if (poke.message === undefined) this.#pokeAnswered(peer, session, number, 'unreachable');
     }
