@@ -24,6 +24,13 @@ export function faceOf<Type extends object>(inside: Type, names: Readonly<Record
   return face;
 }
 
+/** @returns another face of the same inside, with these members in place of its own */
+export function variantOf<Type extends object>(face: Type, members: Partial<Type>): Type {
+  const variant = Object.defineProperties({}, Object.getOwnPropertyDescriptors(face)) as Type;
+  insides.set(variant, insideOf(face));
+  return Object.assign(variant, members);
+}
+
 /** @returns what is behind a face, or the object itself if it has none */
 export function insideOf(face: object): object {
   return insides.get(face) ?? face;

@@ -145,7 +145,7 @@ export class Groups {
       await earlier;
       if (!this.running.isEnding(handle)) {
         handle.use(options);
-        return faceOf<Group<T>>(handle, GROUP);
+        return handle.faces.for(handle, faceOf<Group>(handle, GROUP), options.schema) as Group<T>;
       }
       handle = await this.#open(handle.name, create, options);
     }

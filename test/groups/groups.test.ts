@@ -217,6 +217,22 @@ describe('types', () => {
     const wider = await annNode.group('trip', { schema: z.union([line, z.string()]) });
     expect(wider.history).toHaveLength(2);
   });
+
+  test('each opener sends and edits with its own schema, and schemas that are built alike give one object', async () => {
+    const [[annNode], [, bob]] = await new Friends().group('Ann', 'Bob');
+    const open = (more: z.ZodRawShape = {}) =>
+      annNode.group('trip', { schema: z.object({ text: z.string(), ...more }) });
+    const narrow = await open();
+    const wide = await open({ place: z.string() });
+    const loose = await annNode.group('trip', { schema: z.looseObject({ text: z.string() }) });
+    const row = { text: 'hi', place: 'home', pin: 1 };
+    for (const group of [narrow, wide, loose, loose]) await group.send(row);
+    await narrow.edit(narrow.history[3]!.id, row);
+    const got = await firstValueFrom(bob.history$.pipe(filter((all) => all[3]?.edited === true)));
+    expect(got.map(({ data }) => data)).toEqual([{ text: 'hi' }, { text: 'hi', place: 'home' }, row, { text: 'hi' }]);
+    expect(await open()).toBe(narrow);
+    expect(await open({ place: z.string() })).toBe(wide);
+  });
 });
 
 describe('people', () => {
