@@ -15,6 +15,11 @@ const ERASED = 'erased/';
 const HERE = 'here';
 /** Places in one note: this device, and all keepers that a group can ask. */
 const MAX_PLACES = 32;
+/** The key of the starts of the keys of attachments that were taken back. They outlast their messages. */
+const SPENT = 'spent';
+/** How many of them we keep, and how many characters of each (our choice). */
+const MAX_SPENT = 256;
+const SPENT_CHARACTERS = 8;
 
 export interface TakenBackPort {
   readonly our: PeerId;
@@ -28,6 +33,7 @@ export class TakenBackFiles {
   readonly #port: TakenBackPort;
   /** By message: the places where its files are gone. Read at the first use. */
   #notes: Map<string, readonly string[]> | undefined;
+  #spentKeys: readonly string[] | undefined;
   #messages: FileIndex['takenBack'] | undefined;
 
   constructor(index: FileIndex, port: TakenBackPort) {
@@ -45,6 +51,14 @@ export class TakenBackFiles {
     return this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key);
   }
 
+  /** Like {@link has}, but also for the latest ones whose messages are no longer stored. */
+  had(attachment: Attachment): boolean {
+    const { file, key } = attachment;
+    if (this.has(attachment)) return true;
+    if (!this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) || this.#index.usesOf(file).length > 0) return false;
+    return !filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
+  }
+
   /** The files that are still to be deleted on this device. Call `done` once they are. */
   erasures(): { readonly files: readonly Erasure[]; done(): void } {
     const messages = this.#lacking(HERE);
@@ -55,7 +69,12 @@ export class TakenBackFiles {
       files.set(file, { file, keys: [...keys, key], isOurs: isOurs || this.#isOurs(use) });
     }
     const ids = messages.map(([id]) => id);
-    return { files: [...files.values()], done: () => this.#note(ids, HERE) };
+    const spent = [...files.values()].flatMap(({ keys }) => keys.map((key) => key.slice(0, SPENT_CHARACTERS)));
+    const done = (): void => {
+      if (spent.length > 0) this.#spentKeys = [...new Set([...this.#spent, ...spent])].slice(-MAX_SPENT);
+      this.#note(ids, HERE, spent.length > 0 ? { [SPENT]: this.#spent } : {});
+    };
+    return { files: [...files.values()], done };
   }
 
   /** The next files of our user to delete at a keeper. Call `done` once they are. */
@@ -71,6 +90,10 @@ export class TakenBackFiles {
     return (this.#messages ??= this.#index.takenBack);
   }
 
+  get #spent(): readonly string[] {
+    return (this.#spentKeys ??= (this.#port.saved(SPENT)[SPENT] as readonly string[] | undefined) ?? []);
+  }
+
   get #noted(): Map<string, readonly string[]> {
     return (this.#notes ??= new Map(
       Object.entries(this.#port.saved(ERASED)).map(([key, places]) => [key.slice(ERASED.length), places as string[]]),
@@ -83,7 +106,7 @@ export class TakenBackFiles {
   }
 
   /** Also drops the notes of messages that are no longer stored. */
-  #note(ids: readonly string[], place: string): void {
+  #note(ids: readonly string[], place: string, more: object = {}): void {
     if (ids.length === 0) return;
     const noted = this.#noted;
     const gone = [...noted.keys()].filter((id) => !this.#takenBack.has(id));
@@ -95,7 +118,7 @@ export class TakenBackFiles {
       );
     }
     for (const id of gone) noted.delete(id);
-    this.#port.save(Object.fromEntries([...ids, ...gone].map((id) => [ERASED + id, noted.get(id)])));
+    this.#port.save({ ...more, ...Object.fromEntries([...ids, ...gone].map((id) => [ERASED + id, noted.get(id)])) });
   }
 
   #lostUsesOf(files: readonly string[]): readonly FileUse[] {

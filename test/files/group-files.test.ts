@@ -407,6 +407,22 @@ test.each<[string, (group: Group<Post>, data: Post) => Promise<void>]>([
   expect((await bytesOf(await family.file(photo).blob())).equals(content(900_000))).toBe(true);
 });
 
+test('a photo that was taken back is refused in another group, and after its message is dropped and a restart', async () => {
+  const friends = new Friends({ keep: { messages: 5 } });
+  const ann = await friends.join();
+  const family = await ann.node.group<Post>('family');
+  const data = { text: 'oops', photo: await ann.group.attach(content(1_000)) };
+  await ann.group.send(data);
+  await ann.group.takeBack(ann.group.history[0]!.id);
+  await expect(family.send(data)).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
+  while (filesAt(ann).length > 0) await new Promise(setImmediate);
+  for (let i = 0; i < 40; i += 1) await ann.group.send({ text: String(i) });
+  await ann.node.close();
+  const { group } = await friends.join(undefined, ann.dir);
+  await expect(group.send(data)).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
+  await group.send({ text: 'again', photo: await group.attach(content(1_000)) });
+});
+
 test('a forward is not overtaken by the next message', async () => {
   const ann = await new Friends().join();
   const family = await ann.node.group<Post>('family');
