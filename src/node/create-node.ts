@@ -1,4 +1,5 @@
 /** Loads everything that a node needs when the first one starts, so that importing the package stays cheap. */
+import { isBytes } from '../is-bytes.ts';
 import { lazily } from '../lazily.ts';
 import type { HearsayNode } from './hearsay-node.ts';
 import type { NodeOptions } from './options.ts';
@@ -13,6 +14,17 @@ const load = /* @__PURE__ */ lazily(() => import('./node.ts'));
  *   `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
  */
 export async function createNode(given: NodeOptions): Promise<HearsayNode> {
+  const options = withOwnBackup(given);
   const { startNode } = await load();
-  return startNode(given);
+  return startNode(options);
+}
+
+/** The caller may reuse the memory of a backup as soon as the call returns. Bad options are refused later. */
+function withOwnBackup(given: NodeOptions): NodeOptions {
+  const data: unknown = (given as NodeOptions | undefined)?.backup?.data;
+  const isBuffer = Object.prototype.toString.call(data) === '[object ArrayBuffer]';
+  if (!isBytes(data) && !isBuffer) return given;
+  const bytes = data as Uint8Array;
+  if (bytes.byteLength === 0) return given;
+  return { ...given, backup: { words: given.backup!.words, data: new Uint8Array(isBuffer ? bytes.slice(0) : bytes) } };
 }

@@ -31,8 +31,11 @@ export function findLink(pasted: unknown): FoundLink | undefined {
   const words = text.split(/\s+/);
   // A link with one more parameter is not a link that we can read.
   if (parameter === '&') words.pop();
-  return { version: Number(version.replace(/\s/g, '')), candidates: joined(words) };
+  return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }
+
+/** `_` and `-` occur in links, and also right behind one: in `_italics_`, or before a signature. */
+const pieces = (word: string): readonly string[] => word.split(/(?=[_-])/);
 
 /** Takes out invisible characters and the marks of a quoted reply, and undoes the escapes of HTML and of URLs. */
 function unescaped(text: string): string {

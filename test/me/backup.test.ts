@@ -20,6 +20,17 @@ async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise((resolve) => setImmediate(resolve));
 }
 
+test.each(['bytes', 'an ArrayBuffer'])('createNode copies a backup that comes as %s', async (form) => {
+  const [[ann]] = await new Friends().group('Ann');
+  const { data, words } = await ann.me.backup();
+  const bytes = new Uint8Array(data);
+  const backup = { data: (form === 'bytes' ? bytes : bytes.buffer) as Uint8Array, words };
+  const starting = createNode({ dir: newDir(), transports: [], backup });
+  bytes.fill(0);
+  await using next = await starting;
+  expect(next.name).toBe('Ann');
+});
+
 test('a new device has everything with nobody online, and then nothing is lost or repeated', async () => {
   const friends = new Friends();
   const [[ann, trip], [bobNode, bob]] = await friends.group('Ann', 'Bob');

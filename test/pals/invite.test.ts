@@ -60,6 +60,8 @@ describe('invites', () => {
     ['a full stop', `${link}.`],
     ['brackets and curly quotes', `(\u201c${link}\u201d)`],
     ['the words that the guides print', `For one friend: ${link}`],
+    ['underscores around', `_${link}_`],
+    ['a signature right behind', `${link}--Ann`],
     ['a name below', `${link}\n\nAnn`],
     ['the marks of a quoted reply', `> Look:\n> > ${link.replace(/.{70}/g, '$&\n> > ')}\n> See you`],
     ['a capital letter', `H${link.slice(1)}`],
