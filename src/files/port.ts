@@ -86,7 +86,7 @@ export interface FilesPort {
   ownerOf(file: string): PeerId | undefined;
   /** Looks for a file at friends who keep for the group. `undefined` if none of them has all of it. */
   kept(file: string): Promise<Uint8Array | undefined>;
-  /** Copies a file that this device sent from another group, if that has it. Never rejects. @returns whether it is on its way */
+  /** Copies a file that this device sent from another group. Never rejects. @returns whether it is yet to come */
   copy(file: string): Promise<boolean>;
   /** All of a file is here now. */
   arrived(file: string): void;

@@ -19,6 +19,7 @@ import { offlineText } from './offline-text.ts';
 import { noGroupError } from './refusals.ts';
 import { RunningGroups } from './running-groups.ts';
 import type { RunningPort } from './running-groups.ts';
+import { SchemaFaces } from './schema-faces.ts';
 
 export type GroupsPort = InviterPort & RunningPort;
 
@@ -85,6 +86,7 @@ export class Groups {
   readonly #joining = new Map<string, Promise<AnyHandle>>();
   /** Resolves one turn after the latest caller got that handle. */
   readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
+  readonly #faces = new WeakMap<AnyHandle, SchemaFaces>();
 
   constructor(port: GroupsPort) {
     this.#port = port;
@@ -145,7 +147,9 @@ export class Groups {
       await earlier;
       if (!this.running.isEnding(handle)) {
         handle.use(options);
-        return handle.faces.for(handle, faceOf<Group>(handle, GROUP), options.schema) as Group<T>;
+        const faces = this.#faces.get(handle) ?? new SchemaFaces();
+        this.#faces.set(handle, faces);
+        return faces.for(handle, faceOf<Group>(handle, GROUP), options.schema) as Group<T>;
       }
       handle = await this.#open(handle.name, create, options);
     }

@@ -9,8 +9,8 @@ import type { OutgoingFact } from './outgoing-fact.ts';
 export type Unsent = 'slow-reader' | 'too-large';
 
 /**
- * `left`: by the subscriber. `cut`: with its link. `kicked`: by our agent, which may also have refused it. `slow-reader`:
- * too many facts waited for it.
+ * `left`: by the subscriber. `cut`: with its link. `kicked`: by our agent, which may also have refused it.
+ * `slow-reader`: too many facts waited for it.
  */
 export type Ending = 'left' | 'cut' | 'kicked' | 'slow-reader';
 
