@@ -54,7 +54,7 @@ export class HearsayProvider extends ProviderEmitter {
   constructor(group: AnyGroup, doc: Y.Doc, name: string = 'doc', isWatched: unknown = true) {
     super();
     expectGroup(group);
-    expectMethods('doc', doc, 'a Y.Doc', 'transact', 'once');
+    expectMethods('doc', doc, 'a document of Yjs', 'transact', 'once');
     expectKey('name', name);
     this.#group = insideOf(group) as GroupHandle;
     this.doc = doc;

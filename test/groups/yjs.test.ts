@@ -89,7 +89,7 @@ describe('documents', () => {
     const group = insideOf(await ann.node.group('home')) as GroupHandle;
     expect([ann.notes.toString(), Object.keys(group.saved(''))]).toEqual([
       'tea',
-      [expect.stringMatching(/^chain\/doc%2Fdoc\/[0-9a-f]{32}$/), 'marks', 'baseline'],
+      ['baseline', expect.stringMatching(/^chain\/doc%2Fdoc\/[0-9a-f]{32}$/), 'marks'],
     ]);
   });
 

@@ -331,6 +331,7 @@ describe('documents of version 0.1.0', () => {
       '',
     ]);
     expect(Object.keys(group.saved('')).sort()).toEqual([
+      'baseline',
       expect.stringMatching(/^chain\/doc%2Fnotes\//),
       'doc/notes/2024/000000001',
       'marks',

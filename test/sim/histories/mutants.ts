@@ -133,9 +133,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change(
         'groups/personal.ts',
-        'return this.#port.history.othersWhere(({ author, number }) => number > (this.#marks?.[keyOf(author)] ?? 0));',
+        'return this.#port.history.othersWhere((entry) => isAfter(this.#marks, entry) && isAfter(this.#baseline, entry));',
         `const { history } = this.#port;
-        const isRead = ({ id }) => Object.entries(this.#marks ?? {}).some(([author, last]) => id.startsWith(author) && Number(/\\d+$/.exec(id)) <= last);
+        const isRead = ({ id }) => Object.entries({ ...this.#baseline, ...this.#marks }).some(([author, last]) => id.startsWith(author) && Number(/\\d+$/.exec(id)) <= last);
         return history.messages.slice(history.messages.findLastIndex(isRead) + 1).filter(({ from }) => !from.me);`,
       ),
     ],
