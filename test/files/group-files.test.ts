@@ -18,7 +18,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import { filter, firstValueFrom, lastValueFrom, toArray } from 'rxjs';
-import { createNode, MemoryNetwork } from '../../src/index.ts';
+import { z } from 'zod';
+import { createNode, MemoryNetwork, withGossip } from '../../src/index.ts';
 import type { Attachment, Group, GroupOptions, HearsayNode } from '../../src/index.ts';
 import { serveFile } from '../../src/files/serve-file.ts';
 
@@ -421,6 +422,18 @@ test('a photo that was taken back is refused in another group, and after its mes
   const { group } = await friends.join(undefined, ann.dir);
   await expect(group.send(data)).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
   await group.send({ text: 'again', photo: await group.attach(content(1_000)) });
+});
+
+test('the call of an app with a photo of another group resolves with a copy', async () => {
+  const ann = await new Friends().join();
+  const family = await ann.node.group('family');
+  const photos: unknown[] = [];
+  const album = { add: (photo: unknown) => void photos.push(photo) };
+  const shared = withGossip(album, { methods: { add: z.unknown() }, reset: () => void photos.splice(0) });
+  const app = await ann.node.run('album', shared, { in: family });
+  const photo = await ann.group.attach(content(900_000));
+  await app.call.add(photo);
+  expect(filesAt(ann)).toEqual([photo.file, photo.file]);
 });
 
 test('a forward is not overtaken by the next message', async () => {
