@@ -37,6 +37,8 @@ const ELSEWHERE = {
     ['Invites, and removals, that one device can sign in a group', 'groups/statements.ts MAX_SAID'],
     ['Take-backs that members remember after the history has dropped them', 'groups/retractions.ts MAX_RETRACTIONS'],
     ['Live messages of a group whose ids a member holds in RAM, whatever `keep` says', 'topic/spread.ts MAX_MESSAGES'],
+    ['Taken-back attachments of a group that `send` still refuses', 'groups/taken-back-files.ts MAX_SPENT'],
+    ['Different schemas with which a group is open that keep their own object', 'groups/schema-faces.ts MAX_SCHEMAS'],
     ['Groups that were left offline, and whose goodbye waits', 'groups/directory-agent.ts MAX_FAREWELLS'],
     ['Groups that were left, and whose goodbye a device remembers', 'groups/directory-agent.ts MAX_PASTS'],
     ['Messages that a device repairs after it ran on an old copy', 'groups/forks.ts MAX_COMPARED'],

@@ -1,6 +1,7 @@
 /** What a newcomer runs into, and what it says. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import type { PeerId } from '../../src/index.ts';
+import { Invites } from '../../src/pals/invites.ts';
 import { ManualClock } from '../support/clock.ts';
 import { Friends, history, linesOf } from './friends.ts';
 import type { Friend } from './friends.ts';
@@ -96,16 +97,16 @@ async function silenced(): Promise<{
   const [[, ann]] = await friends.group('Ann');
   const clock = new ManualClock(Date.now());
   const bob = await friends.node('Bob', { clock });
-  const redeem = bob.pals.redeem.bind(bob.pals);
   const link = await ann.invite();
   const isSilent = new Promise<void>((resolve) => {
-    bob.pals.redeem = async (given) => {
-      bob.pals.redeem = redeem;
-      const inviter = await redeem(given);
+    const spy = jest.spyOn(Invites.prototype, 'redeem');
+    spy.mockImplementation(async function (this: Invites, ...given) {
+      spy.mockRestore();
+      const inviter = await this.redeem(...given);
       friends.network.memory.stall('Ann');
       resolve();
       return inviter;
-    };
+    });
   });
   const outcome = bob.accept(link).catch((error: unknown) => error);
   await isSilent;
