@@ -12,6 +12,7 @@ import { rumorId } from '../../marks/rumor-bytes.ts';
 import type { Run } from '../../wrapper/audiences.ts';
 import { AROUND_BYTES, messageIn, saidOf } from './message.ts';
 import type { AppMessage } from './message.ts';
+import { ownerOf } from './owners.ts';
 
 /** A message with its proven author. */
 export interface LoggedMessage extends AppMessage {
@@ -78,7 +79,7 @@ export class Channel {
   }
 
   personOf(device: PeerId): PeerId {
-    return this.#shell.members.members.get(device)?.person ?? device;
+    return ownerOf(this.#shell.members, device);
   }
 
   /** News of an entry may be older than its revocation. */
