@@ -26,7 +26,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: Answer } & (
     }
   /**
    * `from`: if it is known. `run`: the agent's, when the rumor came. `done` is called once the agent has dealt with it,
-   * before the commit.
+   * before the commit. With `isStuck`, it is an object whose log has no room for the call.
    */
   | {
       readonly handler: 'onRumor';
@@ -34,7 +34,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: Answer } & (
       readonly reach: number;
       readonly from: PeerId | undefined;
       readonly run: object;
-      readonly done: () => void;
+      readonly done: (isStuck?: boolean) => void;
     }
   | { readonly handler: 'onWake'; readonly wire: string }
   | { readonly handler: 'onFail'; readonly error: Error }

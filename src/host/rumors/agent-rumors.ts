@@ -109,6 +109,7 @@ export class AgentRumors {
   }
 
   reloaded(state: SavedAgent | undefined): void {
+    this.#exchangePort.isStuck = false;
     if (!this.#port.keepsRumors) return this.#exchange.rewind(this.#exchange.handed);
     this.#savedHanded = state?.handed ?? 0;
     this.#exchange.rewind(this.#savedHanded);
@@ -146,7 +147,7 @@ export class AgentRumors {
   barrier(done: () => void): void {
     if (this.#exchange.hurry()) this.#port.soon();
     const number = this.#exchange.last;
-    if (number <= this.#exchange.handed || !this.#isReady) done();
+    if (number <= this.#exchange.handed || !this.#isReady || this.#exchangePort.isStuck) done();
     else this.#barriers.push({ number, done });
   }
 
@@ -377,8 +378,9 @@ export class AgentRumors {
     this.#exchangePort.reportLag();
     const { handed } = this.#exchange;
     if (handed !== this.#savedHanded && this.#port.keepsRumors) this.#port.soon();
-    const over = this.#barriers.filter(({ number }) => number <= handed);
-    this.#barriers = this.#barriers.filter(({ number }) => number > handed);
+    const upTo = this.#exchangePort.isStuck ? Infinity : handed;
+    const over = this.#barriers.filter(({ number }) => number <= upTo);
+    this.#barriers = this.#barriers.filter(({ number }) => number > upTo);
     for (const { done } of over) done();
     for (const flush of this.#flushes) if (flush.advance() && this.#flushes.delete(flush)) flush.done();
   }

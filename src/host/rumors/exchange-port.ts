@@ -47,6 +47,11 @@ export class ExchangePort implements Port<ReadRumor> {
   readonly watches: Map<Peer, RemoteWatch> = new Map();
   /** Rumors up to here came before this process began. */
   replayUntil = 0;
+  /**
+   * An object has no room for the rumor that it got last. That one and all behind it wait for the next start, in the
+   * journal or at their senders.
+   */
+  isStuck = false;
   readonly #port: AgentRumorsPort;
   #lagged = 0;
   /** Whether the agent is done with the rumor that it got last, and whether it took longer than the call. */
@@ -94,13 +99,14 @@ export class ExchangePort implements Port<ReadRumor> {
     if (rumor.report !== undefined && number > this.replayUntil) this.#port.report(rumor.report);
     this.#isDone = this.#isLate = false;
     if (number > this.replayUntil) runner.hear(rumor, reach, peer, this.#done);
-    else void this.#replay(rumor, number, reach, peer, this.#done);
+    else void this.#replay(rumor, number, reach, peer);
     this.#isLate = true;
     return this.#isDone;
   }
 
   /** The exchange hands over one rumor at a time. */
-  readonly #done = (): void => {
+  readonly #done = (isStuck = false): void => {
+    if (isStuck) return this.#stuck();
     this.#isDone = true;
     if (!this.#isLate) return;
     this.#isLate = false;
@@ -108,10 +114,19 @@ export class ExchangePort implements Port<ReadRumor> {
     this.#port.soon();
   };
 
-  #replay(rumor: ReadRumor, number: number, reach: number, peer: PeerId | undefined, done: () => void): Promise<void> {
+  #stuck(): void {
+    this.isStuck = true;
+    // The process has not died of it.
+    this.#port.replay.end();
+    const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
+    this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
+    this.#port.soon();
+  }
+
+  #replay(rumor: ReadRumor, number: number, reach: number, peer: PeerId | undefined): Promise<void> {
     const handOver = (over: () => void): void =>
-      this.#port.runner.hear(rumor, reach, peer, () => {
-        done();
+      this.#port.runner.hear(rumor, reach, peer, (isStuck) => {
+        this.#done(isStuck);
         over();
       });
     return this.#port.replay.run(`rumor ${number}`, handOver, (count) => {
@@ -125,7 +140,7 @@ export class ExchangePort implements Port<ReadRumor> {
           ...(peer !== undefined && { peer }),
         },
       });
-      done();
+      this.#done();
     });
   }
 
