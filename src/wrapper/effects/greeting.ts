@@ -27,12 +27,18 @@ export class Greeting {
     this.#bowl = bowl;
   }
 
-  /** @returns `undefined` if the answer is dropped */
-  add(encode: () => { readonly id: RumorId; readonly body: Required<Body> }): Input<Body> | undefined {
+  /**
+   * @param isLastHop it goes to this subscriber although it has no hops left, and no further
+   * @returns `undefined` if the answer is dropped
+   */
+  add(
+    encode: () => { readonly id: RumorId; readonly body: Required<Body> },
+    isLastHop: boolean,
+  ): Input<Body> | undefined {
     try {
       const { id, body } = encode();
       this.#reserve(body.bytes.length + OVERHEAD_BYTES);
-      return { type: 'FirstAnswerGiven', to: this.#to, id, seen: this.#bowl.seen(id), body };
+      return { type: 'FirstAnswerGiven', to: this.#to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
     } catch (error) {
       if (!(error instanceof HearsayError && OF_THE_DATA.includes(error.code))) throw error;
       this.#dropped += 1;

@@ -61,7 +61,7 @@ export function ordersFor(
       continue;
     }
     if (effect.paths.length === 0 && greeting !== undefined) {
-      const input = greeting.add(() => ownBody(effect, code.marks, bowl));
+      const input = greeting.add(() => ownBody(effect, code.marks, bowl), effect.hops === 0);
       if (input !== undefined) orders.push({ input });
       continue;
     }

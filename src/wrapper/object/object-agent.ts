@@ -4,6 +4,7 @@
  */
 import { fact, wait } from '../../agent.ts';
 import type { Agent, Bowl, Effect, MarkedData, Sign, WrappedObject } from '../../agent.ts';
+import type { PeerId } from '../../ids.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
 import { rumorId } from '../../marks/rumor-bytes.ts';
@@ -109,13 +110,22 @@ class ObjectRun {
     return andThen(applied, () => [...effects, ...this.#timer()]);
   }
 
-  /** Every call that has hops left here, whoever made it. So a greeting does not show which unsigned calls are ours. */
-  greeting({ seen, trust }: Bowl): readonly Effect[] {
-    return this.#log
-      .all()
-      .filter(({ id, mayTravel }) => mayTravel || (seen(id)?.hops ?? 0) > 0)
-      .filter(({ by }) => by === undefined || trust?.isBlocked(by) !== true)
-      .map(({ method, count, payload }) => fact([], method, { count, payload } satisfies CallMessage));
+  /**
+   * Every call that has hops left here, whoever made it. So a greeting does not show which unsigned calls are ours.
+   *
+   * A signed call needs no hop to reach another device of a person who has it: ours, or its author. And we offer the
+   * calls of our other devices as their author would. A call that this device made with `hops: 0` stays here.
+   */
+  greeting({ our, src, seen, trust }: Bowl): readonly Effect[] {
+    const personOf = (device: PeerId): PeerId => trust?.personOf?.(device) ?? device;
+    const [us, subscriber] = [personOf(our), personOf(src)];
+    const needsNoHop = (by: PeerId): boolean => subscriber === us || [us, subscriber].includes(personOf(by));
+    return this.#log.all().flatMap(({ id, method, count, payload, by, mayTravel }): Effect | [] => {
+      if (by !== undefined && trust?.isBlocked(by) === true) return [];
+      const answer = { type: 'fact', paths: [], mark: method, data: { count, payload } satisfies CallMessage } as const;
+      if (mayTravel || (seen(id)?.hops ?? 0) > 0) return answer;
+      return by !== undefined && by !== our && by !== src && needsNoHop(by) ? { ...answer, hops: 0 } : [];
+    });
   }
 
   wake(bowl: Bowl): Step<readonly Effect[]> {
