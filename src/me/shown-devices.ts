@@ -54,10 +54,10 @@ export function shownDevices(group: Credentials, statements: readonly Uint8Array
 
 /**
  * A peer shows its devices. Those of a friend become our friends, until the friend removes them. Only changes since the
- * last time count, so our user can drop one of them.
+ * last time count, so our user can drop one of them. Those of a blocked person are followed too, friend or not.
  * @param learn called before that, since all devices of a friend count as one person
  * @param remove ends the access of newly lost devices to our groups
- * @returns what to save, and under which key, or `undefined` if it is no friend
+ * @returns what to save, and under which key, or `undefined` if it is neither a friend nor blocked
  * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
  */
 export async function meetDevices(
@@ -70,31 +70,47 @@ export async function meetDevices(
 ): Promise<readonly [key: string, known: KnownDevices] | undefined> {
   const shown = shape.safeParse(data).data;
   const targets = new Set(pals.targets());
-  // A stranger must not make us check signatures.
-  if (shown === undefined || ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one)))
-    return undefined;
+  if (shown === undefined) return undefined;
   const key = FRIEND + readHex(shown.name, 0, NAME_BYTES);
   const before = saved.get(key) as KnownDevices | undefined;
+  const blocked = new Set(pals.blocked());
+  const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
+  // A stranger must not make us check signatures.
+  if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
   // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
   const known = devicesIn(peer, shown, before);
   const friend = known && [...known.inside, ...known.removed].find((device) => targets.has(device));
-  if (known === undefined || friend === undefined) return undefined;
+  if (known === undefined || (friend === undefined && !isBlocked)) return undefined;
   const { inside, removed } = known;
   const lost = removed.filter((device) => before?.removed.includes(device) !== true);
   const { covered } = shown;
-  const removing = lost.length > 0 && covered !== undefined ? remove({ lost, inside, covered }) : undefined;
+  const isLoss = friend !== undefined && lost.length > 0 && covered !== undefined;
+  const removing = isLoss ? remove({ lost, inside, covered }) : undefined;
   await Promise.allSettled([removing]);
   learn(known);
-  const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
-  // First, so that a lost device goes even if there is no room for others.
-  for (const device of lost) if (targets.has(device)) await PalsHandle.drop(pals, device);
-  for (const device of inside)
-    if (before?.inside.includes(device) !== true && !targets.has(device)) await pals.meet(device, lists);
+  // The block must not end with the device that it names.
+  if (lost.some((device) => blocked.has(device) && before?.inside.includes(device) === true)) await pals.block(peer);
+  if (friend === undefined) return [key, known];
+  const added = inside.filter((device) => before?.inside.includes(device) !== true);
+  await changeDevices(pals, friend, lost, added);
   // If a group failed, nothing is saved, and the friend shows the list again at the next link.
   await removing;
   return [key, known];
+}
+
+async function changeDevices(
+  pals: PalsHandle,
+  friend: PeerId,
+  lost: readonly PeerId[],
+  added: readonly PeerId[],
+): Promise<void> {
+  const targets = new Set(pals.targets());
+  const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
+  // First, so that a lost device goes even if there is no room for others.
+  for (const device of lost) if (targets.has(device)) await PalsHandle.drop(pals, device);
+  for (const device of added) if (!targets.has(device)) await pals.meet(device, lists);
 }
 
 /**

@@ -113,7 +113,7 @@ export class PalsHandle {
    * Blocks a person with all devices, in all apps under `withGossip` and all topics of your devices. They are neither
    * heard nor told, whatever the config says, and their signed messages are neither delivered nor relayed. Friendship
    * and groups stay as they are. Resolves once that is saved.
-   * @param peer any of the devices, also of a stranger
+   * @param peer any of a friend's devices. Of a stranger, only this one is blocked
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_REFUSED` for a device of your own, `HEARSAY_OVERLOADED` past
    *   10,000 blocked devices
    */
