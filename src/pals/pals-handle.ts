@@ -1,6 +1,5 @@
 /** `node.pals`: the API of the friend graph, on top of the pals agent. */
-import { catchError, concat, EMPTY, map, merge, repeat, Subject } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { concat, map, merge, Observable, Subject } from 'rxjs';
 import { expectText, optionsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { peerId } from '../ids.ts';
@@ -70,10 +69,13 @@ export class PalsHandle {
     this.#known = known;
     const once$ = merge(app.watch('/targets'), app.watch('/leeches')).pipe(map(({ data }) => data as PalsEvent));
     // The agent ends its watches when it reloads after a failed write. Once the node has closed, it refuses new ones.
-    const again$ = once$.pipe(
-      repeat(),
-      catchError(() => EMPTY),
-    );
+    // The `repeat` of RxJS would add its schedulers to every page.
+    const again$ = new Observable<PalsEvent>((subscriber) => {
+      const next = (change: PalsEvent): void => subscriber.next(change);
+      const watch = (): void =>
+        subscriber.add(once$.subscribe({ next, complete: watch, error: () => subscriber.complete() }));
+      watch();
+    });
     this.changes$ = concat(once$, again$);
   }
 
