@@ -34,4 +34,4 @@ await app.configure({ hop: 2 }); // expect: TS2561
 
 const undeclared = await node.run('any', withGossip({ onPoke: () => undefined }, { marks }));
 await undeclared.poke('anything', 1);
-await node.run('any', counter, { hops: 2 }); // expect: TS2322
+await node.run('any', counter, { hops: 2 }); // expect: TS2769
