@@ -10,6 +10,9 @@ import type { Group } from './group.ts';
 /** Different schemas of a group whose objects we hand out again (our choice). Older objects keep working. */
 const MAX_SCHEMAS = 16;
 
+/** Parts of a schema whose fields come from a function. Equal code says nothing of the values that it closes over. */
+const COMPUTED = /"(type|typeName|kind)":"string(Zod)?(lazy|transform|preprocess|custom)/i;
+
 interface Writer {
   /** That of the first face. */
   schema: Schema | undefined;
@@ -57,7 +60,7 @@ function shapeOf(schema: Schema): unknown {
   };
   try {
     const text = JSON.stringify(schema, shown);
-    return /[[{].*[[{]/.test(text) ? text : schema;
+    return /[[{].*[[{]/.test(text) && !COMPUTED.test(text) ? text : schema;
   } catch {
     return schema;
   }

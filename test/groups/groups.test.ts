@@ -233,6 +233,19 @@ describe('types', () => {
     expect(await open()).toBe(narrow);
     expect(await open({ place: z.string() })).toBe(wide);
   });
+
+  test.each([
+    ['lazy', (keys: string[]) => z.lazy(() => z.object(Object.fromEntries(keys.map((key) => [key, z.string()]))))],
+    [
+      'transforming',
+      (keys: string[]) =>
+        z.record(z.string(), z.string()).transform((row) => Object.fromEntries(keys.map((key) => [key, row[key]]))),
+    ],
+  ])('%s schemas with the same code are not taken for the same schema', async (_, schemaOf) => {
+    const [[annNode]] = await new Friends().group('Ann');
+    const narrow = await annNode.group('trip', { schema: schemaOf(['text']) });
+    expect(await annNode.group('trip', { schema: schemaOf(['text', 'place']) })).not.toBe(narrow);
+  });
 });
 
 describe('people', () => {
