@@ -5,6 +5,10 @@ export function stopped(): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'Loading was stopped. Ask again to go on.' });
 }
 
+export function closed(): HearsayError {
+  return new HearsayError('HEARSAY_CLOSED', { field: 'group', message: 'The group is closed. Open it again.' });
+}
+
 export function gone(file: string): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'The file is no longer here.', value: file });
 }

@@ -436,7 +436,8 @@ export class Files {
     const { parcels } = this.#port;
     const key = primitives().randomBytes(KEY_BYTES);
     const pieces: Uint8Array[] = [];
-    const ended = (mayHaveIt: boolean): void => this.#loading.refused(number, mayHaveIt, this.#nowMs);
+    const ended = (mayHaveIt: boolean, isForbidden?: boolean): void =>
+      this.#loading.refused(number, mayHaveIt, this.#nowMs, isForbidden);
     const number = parcels.expect(peer, (piece, leftBytes, form) => {
       if (pieces.length === 0 && piece.length + leftBytes !== part.bytes + TAG_BYTES) return ended(false);
       pieces.push(piece);
@@ -450,7 +451,8 @@ export class Files {
     const question = encodeQuestion({ ...part, number, key, form: formHere() });
     // The answer may come at once, and Loading does not know the number yet.
     this.#port.tell(peer, question, (refused) => {
-      if (refused !== undefined) void Promise.resolve(![LACKS, 'forbidden'].includes(refused)).then(ended);
+      if (refused !== undefined)
+        void Promise.resolve().then(() => ended(![LACKS, 'forbidden'].includes(refused), refused === 'forbidden'));
     });
     return number;
   }

@@ -33,6 +33,7 @@ import { isFile, MAX_FILE_BYTES, sizeOf } from './attachment.ts';
 import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from './chunks.ts';
 import { US } from './fair-room.ts';
 import type { StoredFile } from './fair-room.ts';
+import { closed } from './file-errors.ts';
 import { FileLocks } from './file-locks.ts';
 import { chunksIn, expectSize, HashList } from './reading.ts';
 import type { FileSource, FileStore } from './file-store.ts';
@@ -370,7 +371,7 @@ class Folder implements FileStore {
   }
 
   #handle(file: string): Promise<FileHandle> {
-    if (this.#isClosed) return Promise.reject(new Error('The group is closed.'));
+    if (this.#isClosed) return Promise.reject(closed());
     const handle = this.#open.get(file) ?? this.#openFile(file);
     this.#open.delete(file);
     this.#open.set(file, handle);

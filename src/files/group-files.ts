@@ -8,7 +8,7 @@ import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
-import { gone, takenBack } from './file-errors.ts';
+import { closed, gone, takenBack } from './file-errors.ts';
 import type { Files } from './files.ts';
 import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './port.ts';
 import type { FileSource } from './file-store.ts';
@@ -62,6 +62,8 @@ export class GroupFiles {
   #isClosed = false;
   /** The app has opened the group, and something may still load from the last time. */
   #mayGoOn = false;
+  /** The group has closed, or was left. */
+  protected hasEnded = false;
 
   constructor(port: GroupFilesPort) {
     this.#port = port;
@@ -83,6 +85,8 @@ export class GroupFiles {
       if (value !== undefined && typeof value !== 'string')
         throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
     const checked = sourceOf(source);
+    // A later object of this group has its own index of the folder, and would never see the file.
+    if (this.hasEnded) throw closed();
     return (await this.#open()).attach(checked, { name, type });
   }
 

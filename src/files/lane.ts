@@ -38,6 +38,8 @@ interface Best {
 }
 
 export class Lane {
+  /** Since when the member is online. */
+  sinceMs: number | undefined;
   /** A friend carries the link. */
   isCarried = false;
   #window = FIRST_WINDOW;

@@ -30,6 +30,8 @@ const PATIENCE_MS = 10_000;
 /** When to ask a member again that did not have the file, and one that may have it, in ms (our choice). */
 const AGAIN_MS = 30_000;
 const SOON_MS = 200;
+/** The first pause after a member did not know this device, in ms (our choice). It doubles up to {@link AGAIN_MS}. */
+const UNKNOWN_MS = 1_000;
 
 /** What we know of a chunk. */
 const MISSING = 0;
@@ -221,6 +223,7 @@ export class Loading {
     for (const { peer, isCarried } of peers) {
       const lane = this.#lanes.get(peer) ?? new Lane();
       lane.isCarried = isCarried;
+      lane.sinceMs ??= nowMs;
       this.#lanes.set(peer, lane);
     }
     this.#ask(nowMs);
@@ -252,14 +255,20 @@ export class Loading {
     this.#ask(nowMs);
   }
 
-  /** No answer comes. @param mayHaveIt the member is busy, or its link broke */
-  refused(number: number, mayHaveIt: boolean, nowMs: number): void {
+  /**
+   * No answer comes.
+   * @param mayHaveIt the member is busy, or its link broke
+   * @param isForbidden the member may not have heard of this device yet, as right after a restore
+   */
+  refused(number: number, mayHaveIt: boolean, nowMs: number, isForbidden: boolean = false): void {
     const question = this.#questions.get(number);
     if (question === undefined) return;
     this.#drop(number);
     this.#lanes.get(question.peer)?.ended(question.bytes);
     if (!mayHaveIt) this.#of(question.file)?.lacking.add(question.peer);
-    this.#of(question.file)?.leaveOut(question.peer, nowMs + (mayHaveIt ? SOON_MS : AGAIN_MS));
+    const onlineMs = nowMs - (this.#lanes.get(question.peer)?.sinceMs ?? nowMs);
+    const againMs = isForbidden ? Math.min(AGAIN_MS, Math.max(UNKNOWN_MS, onlineMs)) : AGAIN_MS;
+    this.#of(question.file)?.leaveOut(question.peer, nowMs + (mayHaveIt ? SOON_MS : againMs));
     this.#ask(nowMs);
   }
 

@@ -487,3 +487,9 @@ test('delete frees the room of a file, also of an unsent one, and a file that so
   expect(filesAt(bob)).toEqual([]);
   expect((await hers.blob()).size).toBe(1_000);
 });
+
+test.each(['close', 'leave'] as const)('attach is refused after %s', async (end) => {
+  const { group } = await new Friends().join();
+  await group[end]();
+  await expect(group.attach(content(10))).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
+});

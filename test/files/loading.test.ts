@@ -213,3 +213,13 @@ test('a chunk that arrived before somebody stopped the file does not count for t
   loading.kept(file, HASHES, 0);
   expect(loading.has(file, HASHES)).toBe(false);
 });
+
+test('a member who does not know this device yet is asked again after a second, and then less and less often', () => {
+  const askedMs: number[] = [];
+  let nowMs = 0;
+  const loading = new Loading({ ask: () => askedMs.push(nowMs), forget: () => undefined, arrived: () => undefined });
+  loading.setPeers([{ peer: 'a'.repeat(64) as PeerId, isCarried: false }], nowMs);
+  loading.begin(`${'0'.repeat(64)}-10`, [], nowMs);
+  for (; nowMs < 70_000; loading.tick((nowMs += 1_000))) loading.refused(askedMs.length, false, nowMs, true);
+  expect(askedMs.map((ms) => ms / 1_000)).toEqual([0, 1, 2, 4, 8, 16, 32, 62]);
+});
