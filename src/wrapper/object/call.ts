@@ -31,6 +31,8 @@ export interface Call {
   readonly by?: PeerId;
   /** It had hops left at this node, so new subscribers may get it. */
   readonly mayTravel: boolean;
+  /** Our user made it with `hops: 0`. No greeting offers it, also not that of a device restored from a backup. */
+  readonly isLocal?: true;
 }
 
 /** The data of a call's rumor, between the object's agent and the wrapper. */

@@ -83,7 +83,8 @@ class ObjectRun {
     const [count, isSigned] = [this.replica.clock + 1, config.pass === false];
     const payload = this.#codec.payloadOf(method, count, data, isSigned, bowl);
     const id = rumorId(bowl.agent, method, payload);
-    const call: Call = { count, id, method, payload, ...(isSigned && { by: bowl.our }), mayTravel: config.hops > 0 };
+    const audience = config.hops > 0 ? { mayTravel: true } : ({ mayTravel: false, isLocal: true } as const);
+    const call: Call = { count, id, method, payload, ...(isSigned && { by: bowl.our }), ...audience };
     const logged = this.#append(call, bowl);
     const published = fact([SOURCE_PATH], method, { count, payload, data } satisfies CallMessage);
     // The method decides on the state that it will see at other nodes.
@@ -120,8 +121,8 @@ class ObjectRun {
     const personOf = (device: PeerId): PeerId => trust?.personOf?.(device) ?? device;
     const [us, subscriber] = [personOf(our), personOf(src)];
     const needsNoHop = (by: PeerId): boolean => subscriber === us || [us, subscriber].includes(personOf(by));
-    return this.#log.all().flatMap(({ id, method, count, payload, by, mayTravel }): Effect | [] => {
-      if (by !== undefined && trust?.isBlocked(by) === true) return [];
+    return this.#log.all().flatMap(({ id, method, count, payload, by, mayTravel, isLocal }): Effect | [] => {
+      if (isLocal === true || (by !== undefined && trust?.isBlocked(by) === true)) return [];
       const answer = { type: 'fact', paths: [], mark: method, data: { count, payload } satisfies CallMessage } as const;
       if (mayTravel || (seen(id)?.hops ?? 0) > 0) return answer;
       return by !== undefined && by !== our && by !== src && needsNoHop(by) ? { ...answer, hops: 0 } : [];

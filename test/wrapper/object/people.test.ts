@@ -94,3 +94,21 @@ test('a block follows the later devices of a former friend, also once the blocke
   expect([atBob.list.items, atAnn.list.items]).toEqual([['linked', 'alone', 'bob'], ['bob']]);
   expect(ann.node.pals.targets()).toEqual([bob.id]);
 });
+
+test('a call that was made with no hops stays at home after a restore', async () => {
+  const world = new Timed();
+  const [ann, bob] = [await world.device('Ann'), await world.device('Bob')];
+  await ann.befriend(bob);
+  const atAnn = await listAt(world, ann);
+  await world.until(atAnn.app.configure({ hops: 0 }));
+  await atAnn.add('private');
+  await world.until(atAnn.app.configure({ hops: 1 }));
+  await atAnn.add('shared');
+  const backup = await ann.node.me.backup();
+  await ann.stop();
+  const atRestored = await listAt(world, await world.device('Ann', { backup }));
+  await world.settle();
+  const atBob = await listAt(world, bob);
+  await world.settle();
+  expect([atRestored.list.items, atBob.list.items]).toEqual([['private', 'shared'], ['shared']]);
+});
