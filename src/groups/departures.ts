@@ -29,6 +29,7 @@ export interface DeparturesHost {
 
 /** How long a removal waits for members to come online, and then for their news, in ms (our choice). */
 const CATCH_UP_MS = 2_000;
+const LOOK_MS = 50;
 /** How long `leave` waits for somebody to take the goodbye, in ms (our choice). Then a farewell takes over. */
 const GOODBYE_MS = 2_000;
 
@@ -71,17 +72,28 @@ export class Departures {
    */
   async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
     const group = this.#group;
-    const absent = (): readonly string[] => {
-      if (devices.every((one) => this.#online.has(one))) return [];
-      const others = group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
-      return others.filter(({ online }) => !online).map(({ name }) => name);
-    };
+    const others = (): readonly Person[] =>
+      group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
+    const absent = (): readonly string[] =>
+      devices.every((one) => this.#online.has(one)) ? [] : others().flatMap(({ online, name }) => (online ? [] : name));
     // A keeper may have more than this device, but it need not have all that an absent member has.
     const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
     const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0 && !isReading()));
     if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
-    if (this.#online.has(this.#port.our)) await group.caughtUp(CATCH_UP_MS);
-    return absent();
+    if (!this.#online.has(this.#port.our)) return absent();
+    await group.caughtUp(CATCH_UP_MS);
+    return others().length === 0 || (await this.#isInStep()) ? absent() : others().map(({ name }) => name);
+  }
+
+  /** Members show a restored device their messages only once they have its grant, which takes a few round trips. */
+  async #isInStep(): Promise<boolean> {
+    for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
+      let isInStep = false;
+      // A group that cannot be written to fails at the removal itself.
+      await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => (isInStep = true));
+      if (isInStep || waitedMs >= CATCH_UP_MS) return isInStep;
+      await firstValueFrom(this.#group.after(LOOK_MS));
+    }
   }
 
   warnUnheard(device: PeerId, people: readonly string[]): void {

@@ -25,7 +25,7 @@ export interface GroupMembersPort {
   readonly saved: ReadonlyMap<string, unknown>;
   readonly members: Membership;
   readonly ring: Keyring;
-  readonly sync: Pick<Sync, 'neighbours' | 'changed' | 'isCaughtUp'>;
+  readonly sync: Pick<Sync, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
   readonly keepers: GroupKeepers;
   now(): number;
   /** Collects the effects of the current event. */
@@ -59,6 +59,11 @@ export class GroupMembers {
     this.#letters = port.saved.get(LETTERS) as Uint8Array | undefined;
     this.#renewal = new Renewal(port.our, port.saved.get(RENEWAL) as Since | undefined);
     this.isIn = this.#isActive(port.our);
+  }
+
+  /** Whether a neighbour takes this device for a member, and all that it has is here. */
+  get isInStep(): boolean {
+    return this.#port.sync.isCaughtUp && this.#port.sync.hasSummary('secrets');
   }
 
   /** Call it every few seconds. */

@@ -204,6 +204,11 @@ export class Sync {
     return this.#asked.size === 0 && [...this.#neighbours.values()].some(({ isKnown }) => isKnown);
   }
 
+  /** Whether a neighbour has summarised that replica. One that does not take us for a member yet has not. */
+  hasSummary(name: string): boolean {
+    return [...this.#neighbours.values()].some(({ has }) => has.get(name)?.summary !== undefined);
+  }
+
   /** Whether everything that we gave has arrived. */
   get isDelivered(): boolean {
     return [...this.#neighbours.values()].every(({ line, sent }) => line.length + sent === 0);

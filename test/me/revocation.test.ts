@@ -226,3 +226,15 @@ test('friends do not accept a device from a backup that the only device has revo
   await world.settle();
   expect(bob.node.pals.targets()).toEqual([ann.id]);
 });
+
+test('a restored device that removes the lost one at once keeps what that one wrote after the backup', async () => {
+  const world = new Timed();
+  const [bob, laptop] = await world.group('Bob', 'Ann');
+  const backup = await laptop.node.me.backup();
+  await laptop.say('after the backup');
+  await laptop.stop();
+  const restored = await world.device('Ann', { backup });
+  expect(await world.until(restored.node.me.remove(laptop.id))).toEqual([]);
+  await world.settle();
+  expect([bob.texts, restored.texts]).toEqual([['after the backup'], ['after the backup']]);
+});
