@@ -146,6 +146,10 @@ export class GroupFiles {
     return this.#files !== undefined;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed || this.hasEnded;
+  }
+
   /** Whether this group could store the file, and does not have all of it. */
   async lacks(file: string): Promise<boolean> {
     return this.#port.dir !== undefined && !this.#isClosed && !(await this.#open()).isWhole(file);

@@ -493,3 +493,13 @@ test.each(['close', 'leave'] as const)('attach is refused after %s', async (end)
   await group[end]();
   await expect(group.attach(content(10))).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
 });
+
+test('a forward that the closing node interrupts says that its file was not copied', async () => {
+  const { node, group } = await new Friends().join();
+  const family = await node.group<Post>('family');
+  const photo = await group.attach(content(700_000));
+  await group.send({ text: 'the view', photo });
+  const outcome = family.send({ text: 'the view', photo }).catch((error: unknown) => error);
+  await node.close();
+  expect(await outcome).toMatchObject({ code: 'HEARSAY_CLOSED', value: photo.file });
+});
