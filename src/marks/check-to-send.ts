@@ -125,7 +125,8 @@ function lackingFields(data: unknown, output: unknown, within?: string): string[
   const found = new Set<string>();
   withoutFields(data, output, (path, above) => {
     if (within === undefined || above === within) found.add(path);
-    return within === undefined;
+    // The last items may be needed, and then their fields have to be judged one by one.
+    return within === undefined && !path.endsWith(`\0${REST}`);
   });
   return [...found];
 }

@@ -230,3 +230,14 @@ describe('checkToSend', () => {
     );
   });
 });
+
+test.each<[string, (rows: { t: string }[]) => unknown]>([
+  ['filters', (rows) => rows.filter(({ t }) => t !== 'b')],
+  ['drops the start of', (rows) => rows.slice(1)],
+  ['counts', (rows) => [rows.length]],
+  ['joins', (rows) => rows.map(({ t }) => t).join()],
+])('an undeclared field stays at home if a transform %s its list', (_, change) => {
+  const schema = z.object({ rows: z.array(z.object({ t: z.string() })).transform(change) });
+  const checked = checkToSend(schema, { rows: ['b', 'a', 'c'].map((t) => ({ t, secret: 1 })) });
+  expect(checked.ok && checked.toSend).toEqual({ rows: [{ t: 'b' }, { t: 'a' }, { t: 'c' }] });
+});
