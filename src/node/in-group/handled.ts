@@ -59,6 +59,8 @@ export class Handled {
   }
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
-    return `${HANDLED}${by === this.#me() ? ME : by}/${session}`;
+    const key = `${HANDLED}${by}/${session}`;
+    // This device may have handled a sibling's messages before it counted as the same person.
+    return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

@@ -190,3 +190,17 @@ test('the changes of friends go on after a full disk', () =>
     ['join', { by: 'Dan', group: 'trip', who: 'Bob', as: 'trip' }],
     ['publish', { by: 'Ann', n: 20 }, 1000],
   ]));
+
+test('an agent gets the message of a sibling once, also if its own device counts as that person only later', () =>
+  expectToHold(1012, [
+    ['runInGroups', { as: 'agent' }],
+    ['add', { device: 'Ann' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['settle', {}],
+    ['callInGroup', { by: 'Ann', group: 'trip', n: 50003 }],
+    ['lose', { by: 'Ann', device: 'Ann2', now: true }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['stop', { device: 'Ann2' }],
+    ['start', { device: 'Ann2' }],
+  ]));
