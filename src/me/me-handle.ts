@@ -255,6 +255,12 @@ export class MeHandle implements Me {
     return this.#friends.get(peer)?.inside ?? [peer];
   }
 
+  /** The devices of a friend whose id is that of a first device which the friend has removed. */
+  heirsOf(person: PeerId): readonly PeerId[] {
+    if (this.#friends.has(person)) return [];
+    return [...this.#friends.values()].find(({ creator }) => creator === person)?.inside ?? [];
+  }
+
   /** See `Trust.personOf`. */
   personOf(peer: PeerId): PeerId | undefined {
     if (peer !== this.#port.our && !this.isOurs(peer)) return this.#friends.get(peer)?.creator;

@@ -32,6 +32,8 @@ export interface BlockChange {
 export interface Acquaintance {
   /** All devices of whoever has this one, as that person signed it. */
   devicesOf(peer: PeerId): readonly PeerId[];
+  /** The devices of a friend who has removed the first one, whose id still names the person. */
+  heirsOf?(person: PeerId): readonly PeerId[];
   /** Whether it is another device of our own user. */
   isOurs(peer: PeerId): boolean;
   nameOf(peer: PeerId): string | undefined;
@@ -97,7 +99,7 @@ export class PalsHandle {
 
   /**
    * Drops a friend with all devices, or only takes them off these lists. Resolves once that is saved.
-   * @param peer any of the devices
+   * @param peer any of the devices, or the id of the person
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
   async part(peer: PeerId, lists: readonly string[] = []): Promise<void> {
@@ -115,7 +117,7 @@ export class PalsHandle {
    * Blocks a person with all devices, in all apps under `withGossip` and all topics of your devices. They are neither
    * heard nor told, whatever the config says, and their signed messages are neither delivered nor relayed. Friendship
    * and groups stay as they are. Resolves once that is saved.
-   * @param peer any of a friend's devices. Of a stranger, only this one is blocked
+   * @param peer any of a friend's devices, or `heard.person`. Of a stranger, only this one is blocked
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_REFUSED` for a device of your own, `HEARSAY_OVERLOADED` past
    *   10,000 blocked devices
    */
@@ -149,7 +151,7 @@ export class PalsHandle {
 
   #devicesOf(peer: PeerId): readonly PeerId[] {
     const id = peerId(peer);
-    return [...new Set([id, ...this.#known.devicesOf(id)])];
+    return [...new Set([id, ...this.#known.devicesOf(id), ...(this.#known.heirsOf?.(id) ?? [])])];
   }
 
   /** Emits when friends may be on other lists. @internal */

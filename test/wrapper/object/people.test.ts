@@ -112,3 +112,17 @@ test('a call that was made with no hops stays at home after a restore', async ()
   await world.settle();
   expect([atRestored.list.items, atBob.list.items]).toEqual([['private', 'shared'], ['shared']]);
 });
+
+test.each(['block', 'part'] as const)('%s takes the id of a person whose first device is gone', async (call) => {
+  const world = new Timed();
+  const [ann, laptop] = [await world.device('Ann'), await world.device('Bob')];
+  await ann.befriend(laptop);
+  const phone = await laptop.link();
+  await laptop.stop();
+  await world.until(phone.node.me.remove(laptop.id));
+  const [atAnn, atBob] = [await listAt(world, ann), await listAt(world, phone)];
+  await atAnn.add('before');
+  await world.until(ann.node.pals[call](laptop.id));
+  await atAnn.add('after');
+  expect(atBob.list.items).toEqual(['before']);
+});
