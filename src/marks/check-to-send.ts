@@ -49,20 +49,28 @@ export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
   const read = traced.withoutUnread();
   const data = read !== given && compare(read) !== 'different' ? read : given;
   const needless = new Set<string>();
+  /** Fields that only have to be there, as to rule out a branch of a union. They go as `null`. */
+  const blanked = new Set<string>();
+  const less = (leftOut: ReadonlySet<string>): unknown =>
+    withoutFields(data, value, (path) => (blanked.has(path) ? null : leftOut.has(path)));
+  const isBlankable = (path: string): boolean => {
+    blanked.add(path);
+    if (path.endsWith(REST) || compare(less(needless)) !== 'same') blanked.delete(path);
+    return blanked.has(path);
+  };
   let tries = 0;
   /** A transform may need some fields. We find them by halves, then look into them. @returns one that is in doubt */
   const leaveOut = (paths: readonly string[]): string | undefined => {
     if (paths.length === 0 || (tries += 1) > MAX_TRIES) return paths[0];
-    const leftOut = new Set([...needless, ...paths]);
-    const comparison = compare(withoutFields(data, value, (path) => leftOut.has(path)));
+    const comparison = compare(less(new Set([...needless, ...paths])));
     if (comparison === 'same') return void paths.forEach((path) => needless.add(path));
     const half = Math.ceil(paths.length / 2);
     if (paths.length > 1) return leaveOut(paths.slice(0, half)) ?? leaveOut(paths.slice(half));
-    return comparison === 'unknown' ? paths[0] : leaveOut(lackingFields(data, value, paths[0]));
+    if (comparison === 'unknown') return paths[0];
+    return isBlankable(paths[0]!) ? undefined : leaveOut(lackingFields(data, value, paths[0]));
   };
   const doubtful = leaveOut(lackingFields(data, value));
-  if (doubtful === undefined)
-    return { ok: true, value, toSend: withoutFields(data, value, (path) => needless.has(path)) };
+  if (doubtful === undefined) return { ok: true, value, toSend: less(needless) };
   const name = oneLine(doubtful.slice(1, SHOWN_CHARACTERS).replaceAll('\0', '.'), ' ');
   return {
     ok: false,
@@ -134,11 +142,12 @@ function lackingFields(data: unknown, output: unknown, within?: string): string[
 /**
  * Leaves out some of the fields that a schema's output lacks. What stays whole is not copied.
  * @param isNeedless gets the path to such a field, and to the object that has it. All items of an array share theirs.
+ *   `null` keeps the field, without its value.
  */
 function withoutFields(
   data: unknown,
   output: unknown,
-  isNeedless: (path: string, above: string) => boolean,
+  isNeedless: (path: string, above: string) => boolean | null,
   above = '',
 ): unknown {
   if (data === output || typeof data !== 'object' || data === null) return data;
@@ -151,10 +160,10 @@ function withoutFields(
     if (!isLacking && typeof member !== 'object') continue;
     const path = `${above}\0${key}`;
     const isLeftOut = isLacking && isNeedless(path, above);
-    const part = isLeftOut ? undefined : withoutFields(member, memberOf(output, key), isNeedless, path);
-    if (part === member) continue;
+    const part = isLeftOut === false ? withoutFields(member, memberOf(output, key), isNeedless, path) : null;
+    if (part === member && isLeftOut !== true) continue;
     less ??= { ...data };
-    if (isLeftOut) Reflect.deleteProperty(less, key);
+    if (isLeftOut === true) Reflect.deleteProperty(less, key);
     else less[key] = part;
   }
   return less ?? data;
@@ -163,10 +172,11 @@ function withoutFields(
 function withoutItems(
   data: readonly unknown[],
   output: unknown,
-  isNeedless: (path: string, above: string) => boolean,
+  isNeedless: (path: string, above: string) => boolean | null,
   above: string,
 ): unknown {
-  const kept = isShorter(output, data) && isNeedless(`${above}\0${REST}`, above) ? data.slice(0, output.length) : data;
+  const kept =
+    isShorter(output, data) && isNeedless(`${above}\0${REST}`, above) === true ? data.slice(0, output.length) : data;
   const items = kept.map((item, i) => withoutFields(item, memberOf(output, String(i)), isNeedless, above));
   return kept === data && items.every((item, i) => item === data[i]) ? data : items;
 }

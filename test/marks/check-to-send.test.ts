@@ -84,7 +84,7 @@ const rows: Row[] = [
   },
   {
     name: 'needs a hundred fields, and not the last one',
-    schema: copying(({ secret: _, ...rest }) => Object.keys(rest).length),
+    schema: copying(({ secret: _, ...rest }) => Object.values(rest).join()),
     data: { ...columns(100), secret },
     toSend: columns(100),
   },
@@ -240,4 +240,12 @@ test.each<[string, (rows: { t: string }[]) => unknown]>([
   const schema = z.object({ rows: z.array(z.object({ t: z.string() })).transform(change) });
   const checked = checkToSend(schema, { rows: ['b', 'a', 'c'].map((t) => ({ t, secret: 1 })) });
   expect(checked.ok && checked.toSend).toEqual({ rows: [{ t: 'b' }, { t: 'a' }, { t: 'c' }] });
+});
+
+test.each([
+  ['strict', z.strictObject({ name: z.string(), age: z.number().default(1) })],
+  ['mismatched', z.object({ name: z.string(), secret: z.number().default(0) })],
+])('a field that only rules out a %s branch of a union goes without its value', (_, branch) => {
+  const checked = checkToSend(z.union([branch, person]), { name: 'Ann', secret });
+  expect(checked).toEqual({ ok: true, value: { name: 'Ann' }, toSend: { name: 'Ann', secret: null } });
 });
