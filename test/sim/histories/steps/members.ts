@@ -151,7 +151,7 @@ export const MEMBERS = {
       const devices = person.me ? [target] : open.listed.filter(({ id }) => person.devices.includes(id));
       const isWhole = target.person !== device.person && coversAll(world, open, target.person, devices);
       const act = model.act(device, room);
-      const [{ pals }, unfriend] = [device.node!, !person.me && target.index % 2 === 0];
+      const [{ pals }, unfriend] = [device.node!, target.person !== device.person && target.index % 2 === 0];
       const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now, unfriend }));
       if (outcome.is === 'done' && unfriend)
         expectEffect(world, device, 'unfriend', () => !pals.targets().includes(target.id));
