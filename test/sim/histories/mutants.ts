@@ -107,7 +107,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ],
     checker: 'only-members-read',
     ignored: ['private-stays-private'],
-    seed: 158,
+    seed: 768,
   },
   'stale-handle': {
     fault: 'A device that is linked after a group was closed does not get into it',
