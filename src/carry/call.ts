@@ -1,4 +1,4 @@
-/** What a carrier and its callee agree on: the secret with which the callee waits, its call, tags and greetings. */
+/** The wire format between a relay and its callee: the reservation secret, the call, tags and greetings. */
 import { primitives } from '../crypto/index.ts';
 import type { PeerId } from '../ids.ts';
 import type { Identity } from '../transport/identity.ts';

@@ -1,4 +1,4 @@
-/** What a group does for the entries of apps: it bounds them, asks members for missing ones, and notes revoked ones. */
+/** Manages the app entries of a group's log: bounds them, asks members for missing ones, and notes revoked ones. */
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
@@ -43,12 +43,12 @@ type Span = readonly [author: PeerId, after: number, upTo: number];
 
 export class AppEntries {
   readonly log: AppLog<Entry>;
-  /** What all apps of the group may write together, in bytes. */
+  /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;
   readonly #port: AppEntriesPort;
   /** As under {@link appBlocksKey}. The saved values show a change only after its event. */
   readonly #blocks = new Map<PeerId, readonly number[]>();
-  /** Of the current event. */
+  /** Entries that the current event has added. */
   readonly #added: Entry[] = [];
   #revoked: readonly Entry[] = [];
   #wasComplete: boolean | undefined;

@@ -13,7 +13,7 @@ export const APP_ENTRY = '~';
 const MAX_HOLES = 1_024;
 /** Stands for the holes past {@link MAX_HOLES}. No entry fills it, and the next start counts anew. */
 const UNLISTED = 0;
-/** What the disk adds to the signed bytes of an entry. */
+/** The storage overhead of an entry, in bytes. */
 const SAVED_BYTES = 12;
 
 interface Logged {
@@ -32,7 +32,7 @@ export class AppLog<E extends Logged> {
   readonly lines: Map<PeerId, E[]> = new Map<PeerId, E[]>();
   /** The numbers of the missing entries, by author. No set is empty. */
   readonly holes: Map<PeerId, Set<number>> = new Map<PeerId, Set<number>>();
-  /** What all entries take on disk. */
+  /** The size of all entries on disk, in bytes. */
   bytes = 0;
 
   get entries(): readonly E[] {

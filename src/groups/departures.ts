@@ -29,6 +29,7 @@ export interface DeparturesHost {
 
 /** How long a removal waits for members to come online, and then for their news, in ms (our choice). */
 const CATCH_UP_MS = 2_000;
+/** The polling interval while a removal waits to be in step, in ms (our choice). */
 const LOOK_MS = 50;
 /** How long `leave` waits for somebody to take the goodbye, in ms (our choice). Then a farewell takes over. */
 const GOODBYE_MS = 2_000;
@@ -89,8 +90,8 @@ export class Departures {
   async #isInStep(): Promise<boolean> {
     for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
       let isInStep = false;
-      // A group that cannot be written to fails at the removal itself.
-      await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => (isInStep = true));
+      // A failed command proves nothing, so it counts as not in step.
+      await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => undefined);
       if (isInStep || waitedMs >= CATCH_UP_MS) return isInStep;
       await firstValueFrom(this.#group.after(LOOK_MS));
     }

@@ -56,7 +56,7 @@ export class Inviter {
     this.#directory = directory;
   }
 
-  /** What a guest saves with the group. Empty for a link that makes friends. */
+  /** The fields that a guest saves with the group. Empty for a link that makes friends. */
   get asHost(): { readonly guestOf?: Contact } {
     const { isGuest, inviter: id, addresses } = this.#invite;
     return isGuest === true ? { guestOf: { id, addresses } } : {};

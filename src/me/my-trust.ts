@@ -67,7 +67,7 @@ export class MyTrust {
     this.#stale = new Set(port.store.agents.filter(mayBeApp));
   }
 
-  /** What every app that gossips has to know. */
+  /** Warnings that every app under `withGossip` raises as events. */
   get warnings(): readonly AgentEvent[] {
     return this.#warnings;
   }

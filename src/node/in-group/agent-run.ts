@@ -39,7 +39,7 @@ export class AgentRun implements GroupRun {
   readonly #ruleOf: RuleOf;
   readonly #channel: Channel;
   readonly #session: string;
-  /** Of our last message in this session. */
+  /** The number of our last message in this session. */
   #number = 0;
   /** Queued revocations. Their messages still count as handled, and may come back behind them. */
   #revoking = 0;

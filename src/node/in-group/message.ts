@@ -27,7 +27,7 @@ export interface AppMessage {
   readonly count: number;
 }
 
-/** What an entry takes beside its data, in bytes, at most: author, signature, link, numbers, mark and id. */
+/** The largest overhead of an entry, in bytes: author, signature, link, numbers, mark and id. */
 export const AROUND_BYTES = 384;
 /** The containers around the data: the body of the entry, and the array with the mark. */
 const AROUND_DEPTH = 2;

@@ -23,7 +23,7 @@ export class ObjectRun implements GroupRun {
   readonly #calls: LoggedCalls;
   readonly #replica: Replica<GroupCall>;
   readonly #session: string;
-  /** Of our last call in this session. */
+  /** The number of our last call in this session. */
   #number = 0;
   /** Our call whose method has not returned. If its event times out, the call must not be published. */
   #pending: GroupCall | undefined;

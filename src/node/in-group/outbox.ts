@@ -38,7 +38,7 @@ export class Outbox {
     }
   }
 
-  /** What the messages will take in the log, at most. */
+  /** An upper bound on the size of the messages in the log, in bytes. */
   get bytes(): number {
     return this.#bytes;
   }
