@@ -16,6 +16,7 @@ const { table } = await import('./lib/table.js');
 const SHORT = {
   throughput: ['--nodes', '10', '--bytes', '256', '--processes', '2', '--seconds', '0.3'],
   latency: ['--nodes', '10', '--seconds', '0.5', '--systems', 'ws'],
+  'low-rate': ['--nodes', '6', '--seconds', '0.3', '--systems', 'ws'],
   idle: ['--nodes', '12', '--seconds', '0.2', '--systems', 'ws'],
   join: ['--nodes', '10', '--messages', '1', '--systems', 'gossipsub-unsigned,ws'],
   burst: ['--nodes', '10', '--messages', '100', '--systems', 'gossipsub-unsigned,ws'],
@@ -28,6 +29,10 @@ const SHORT = {
   devices: ['--topics', '2', '--messages', '20', '--seconds', '0.3'],
   restore: ['--topics', '2', '--messages', '20'],
   groups: ['--topics', '2', '--messages', '500', '--seconds', '0.3'],
+  chat: ['--nodes', '3', '--messages', '20', '--seconds', '0.3'],
+  newcomer: ['--messages', '200'],
+  tab: ['--messages', '200'],
+  'cold-start': ['--topics', '2', '--messages', '300'],
 };
 
 /** @param {keyof typeof SHORT} name */
@@ -45,7 +50,9 @@ async function check(name) {
 const faults = [];
 const began = performance.now();
 const names = /** @type {(keyof typeof SHORT)[]} */ ([...scenarios.keys()]);
-await Promise.all(names.map(check));
+await Promise.all(names.filter((name) => name !== 'tab').map(check));
+// Alone, because it finds the browser as the one new child of this process.
+await check('tab');
 for (const fault of faults) console.error(`\n${fault}`);
 console.log(
   `\n${faults.length === 0 ? 'Every scenario delivered everything' : 'The check failed'}, in ${((performance.now() - began) / 1000).toFixed(0)} s.`,

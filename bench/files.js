@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process, { argv, env } from 'node:process';
 import { WebSocketServer } from 'ws';
-import { openTab } from './lib/photo-tab.js';
+import { openPhotoTab } from './lib/photo-tab.js';
 
 const MB = 1e6;
 const FILM_BYTES = Number(env['MEGABYTES'] ?? 200) * MB;
@@ -170,7 +170,7 @@ const scenarios = {
   },
   /** The tab dials, as a page does. */
   async photo() {
-    const tab = await openTab();
+    const tab = await openPhotoTab();
     if (tab === undefined) return console.log('No Chromium starts on this machine.');
     const ann = friend();
     await ann.ask('start', { dir: folder(), origins: ['*'] });

@@ -1,6 +1,6 @@
 /** Installs missing packages, and builds hearsay if its sources have changed. Needs no packages itself. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 export function prepare() {
   if (!existsSync(join(root, 'node_modules'))) npm(root, 'ci');
-  if (!existsSync(join(bench, 'node_modules'))) npm(bench, 'ci');
+  const { dependencies } = JSON.parse(readFileSync(join(bench, 'package.json'), 'utf8'));
+  if (!Object.keys(dependencies).every((name) => existsSync(join(bench, 'node_modules', name)))) npm(bench, 'ci');
   if (newest(join(root, 'src')) > oldestBuilt()) npm(root, 'run', 'build');
 }
 

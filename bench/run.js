@@ -1,5 +1,7 @@
 /** Measures a scenario and prints its tables: npm run bench -- <scenario> [options] */
+import { resolve } from 'node:path';
 import process, { argv, exit } from 'node:process';
+import { BASELINE_VARIABLE } from './lib/baseline.js';
 import { prepare } from './prepare.js';
 
 prepare();
@@ -33,6 +35,7 @@ function options() {
 }
 
 const given = options();
+if (given.baseline !== undefined) process.env[BASELINE_VARIABLE] = resolve(given.baseline);
 if (given.scenario === 'all') {
   const beganMs = performance.now();
   setTimeout(() => {

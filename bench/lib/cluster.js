@@ -1,67 +1,16 @@
 /** Runs the nodes of one system in one or more processes, linked in a graph, and adds up what the processes count. */
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
+import { Child } from './child.js';
 import { nowMs } from './message.js';
 
-/** @import { ChildProcess } from 'node:child_process' */
 /** @import { ClusterOptions, Load, Phase } from './types.d.mts' */
-/** @import { Verb, WorkerApi } from './worker.js' */
+/** @import { WorkerApi } from './worker.js' */
+/** @typedef {Child<WorkerApi>} Member */
 
 /** Enough for 150 links, in all systems. */
 const LINK_TIMEOUT_MS = 60_000;
 /** Gossipsub builds its mesh at heartbeats, once a second. All systems get the same time. */
 const MESH_MS = 2_500;
-
-class Member {
-  /** @type {ChildProcess} */
-  #child;
-  #last = 0;
-  /** @type {Map<number, { resolve: (result: never) => void, reject: (error: Error) => void }>} */
-  #asked = new Map();
-
-  /** @param {string | undefined} profile a directory for a CPU profile */
-  constructor(profile) {
-    const execArgv = ['--expose-gc', ...(profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`])];
-    this.#child = fork(fileURLToPath(new URL('worker.js', import.meta.url)), { execArgv, serialization: 'advanced' });
-    this.#child.on(
-      'message',
-      (/** @type {{ id: number, result?: unknown, error?: string }} */ { id, result, error }) => {
-        const asked = this.#asked.get(id);
-        this.#asked.delete(id);
-        if (error === undefined) asked?.resolve(/** @type {never} */ (result));
-        else asked?.reject(new Error(error));
-      },
-    );
-    this.#child.on('exit', (code, signal) => {
-      for (const { reject } of this.#asked.values())
-        reject(new Error(`A measured process ended early: ${code ?? signal}.`));
-    });
-  }
-
-  /**
-   * @template {Verb} V
-   * @param {V} verb
-   * @param {Parameters<WorkerApi[V]>[0]} [value]
-   * @returns {Promise<Awaited<ReturnType<WorkerApi[V]>>>}
-   */
-  ask(verb, value) {
-    this.#last += 1;
-    const id = this.#last;
-    return new Promise((resolve, reject) => {
-      this.#asked.set(id, { resolve, reject });
-      this.#child.send({ id, verb, value });
-    });
-  }
-
-  async end() {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    const ended = once(this.#child, 'exit');
-    this.#child.disconnect();
-    await ended;
-  }
-}
 
 /**
  * @typedef {object} Total the counts of all processes in one phase
@@ -88,7 +37,7 @@ class Cluster {
   constructor({ nodes, processes, options = {}, profile }) {
     this.#nodes = nodes;
     this.#options = options;
-    this.#members = Array.from({ length: processes }, () => new Member(profile));
+    this.#members = Array.from({ length: processes }, () => new Child(new URL('worker.js', import.meta.url), profile));
   }
 
   /**

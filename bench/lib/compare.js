@@ -2,7 +2,7 @@
 import { LoadWatch, MAX_FOREIGN_SHARE } from './machine.js';
 import { median } from './statistics.js';
 
-/** @import { Column, Options, Sample, Scenario, Setting } from './types.d.mts' */
+/** @import { Column, Fixture, Options, Sample, Scenario, Setting } from './types.d.mts' */
 
 const REPETITIONS = 5;
 /** For each repetition, if other load disturbs it. */
@@ -20,33 +20,65 @@ const PATIENCE_SECONDS = 180;
  */
 
 /** @typedef {Result & Record<string, unknown>} Measured */
+/** @typedef {Record<string, { sample: Sample, foreignShare: number }>} Turn one repetition, by system */
 
 /**
  * @param {Scenario} scenario
  * @param {Setting} setting
  * @param {Options} options
  * @param {(line: string) => void} say
- * @returns {Promise<{ results: Measured[], ratios: Record<string, number> }>}
+ * @returns {Promise<{ results: Measured[], ratios: Record<string, number>, turns: Turn[] }>}
  */
 export async function compare(scenario, setting, options, say) {
+  /** @type {Map<string, Promise<Fixture | undefined>>} */
+  const fixtures = new Map();
+  const fixtureOf = (/** @type {string} */ system) => {
+    if (!fixtures.has(system) && scenario.prepare !== undefined)
+      fixtures.set(system, within(PATIENCE_SECONDS, scenario.prepare(system, setting)));
+    return fixtures.get(system);
+  };
+  try {
+    return await inTurns(scenario, setting, options, say, fixtureOf);
+  } finally {
+    // A fixture that failed is among the failures of its system.
+    await Promise.allSettled([...fixtures.values()].map(async (fixture) => (await fixture)?.end()));
+  }
+}
+
+/**
+ * @param {Scenario} scenario
+ * @param {Setting} setting
+ * @param {Options} options
+ * @param {(line: string) => void} say
+ * @param {(system: string) => Promise<Fixture | undefined> | undefined} fixtureOf
+ */
+async function inTurns(scenario, setting, options, say, fixtureOf) {
   const systems = scenario.systems.filter(
     (system) => system === 'hearsay' || options.systems === undefined || options.systems.includes(system),
   );
+  if (options.baseline !== undefined && (scenario.hasBaseline ?? scenario.systems.length > 1)) systems.push('baseline');
   /** @type {Map<string, { samples: Sample[], disturbed: number, failures: string[] }>} */
   const taken = new Map(systems.map((system) => [system, { samples: [], disturbed: 0, failures: [] }]));
+  /** @type {Turn[]} */
+  const turns = [];
   for (let turn = 0; turn < (options.repetitions ?? REPETITIONS); turn += 1) {
+    /** @type {Turn} */
+    const measured = {};
+    turns.push(measured);
     for (const [system, into] of taken) {
       say(`${scenario.name} ${describe(setting)} · repetition ${turn + 1} · ${system}`);
       try {
         const seconds = PATIENCE_SECONDS + (options.seconds ?? Number(setting['seconds'] ?? 0));
-        const measure = () => within(seconds, scenario.measure(system, setting, options));
-        const { sample, disturbed } = await undisturbed(measure, options, say);
+        const fixture = await fixtureOf(system);
+        const measure = () => within(seconds, scenario.measure(system, setting, options, fixture));
+        const { sample, foreignShare } = await undisturbed(measure, options, say);
         if (sample === undefined) {
           taken.delete(system);
           continue;
         }
         into.samples.push(sample);
-        if (disturbed) into.disturbed += 1;
+        measured[system] = { sample, foreignShare };
+        if (foreignShare > MAX_FOREIGN_SHARE) into.disturbed += 1;
       } catch (error) {
         into.failures.push(String(error instanceof Error ? error.message : error));
         say(`  failed: ${into.failures.at(-1)}`);
@@ -61,7 +93,7 @@ export async function compare(scenario, setting, options, say) {
     ...(failures.length > 0 && { failures }),
     ...figures(scenario.columns, samples),
   }));
-  return { results, ratios: ratios(scenario, taken) };
+  return { results, ratios: ratios(scenario, taken), turns };
 }
 
 /** @param {Setting} setting */
@@ -96,7 +128,7 @@ async function undisturbed(measure, options, say) {
     const foreign = watch.foreignShare() ?? 0;
     const disturbed = foreign > MAX_FOREIGN_SHARE;
     if (disturbed) say(`  disturbed: others used ${(foreign * 100).toFixed(1)} % of the machine`);
-    if (!disturbed || options.tolerateLoad || attempt === MAX_TRIES) return { sample, disturbed };
+    if (!disturbed || options.tolerateLoad || attempt === MAX_TRIES) return { sample, foreignShare: foreign };
   }
 }
 

@@ -1,5 +1,5 @@
 /** Describes the machine, and detects other load on it. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { cpus, release, totalmem } from 'node:os';
 import process from 'node:process';
@@ -34,7 +34,7 @@ export function versionOf(name) {
 
 /**
  * A repetition counts if other processes used at most 3 % of the machine's processors. Their share is the time that the
- * kernel reports for all processes, and as taken by a hypervisor, minus our own and that of our ended children.
+ * kernel reports for all processes, and as taken by a hypervisor, minus our own and that of our descendants.
  */
 export const MAX_FOREIGN_SHARE = 0.03;
 /** The unit of /proc/stat and /proc/<pid>/stat. Linux always reports 100 per second. */
@@ -44,12 +44,13 @@ const TICKS_PER_SECOND = 100;
 export class LoadWatch {
   #startedMs = nowMs();
   #all = busyTicks();
-  #own = ownTicks();
+  #own = treeCpuMs(process.pid);
 
   /** The share of all processors that others used, or `undefined` on systems without /proc. */
   foreignShare() {
-    if (this.#all === undefined || this.#own === undefined) return undefined;
-    const foreign = (busyTicks() ?? 0) - this.#all - ((ownTicks() ?? 0) - this.#own);
+    if (this.#all === undefined) return undefined;
+    const own = ((treeCpuMs(process.pid) - this.#own) / 1000) * TICKS_PER_SECOND;
+    const foreign = (busyTicks() ?? 0) - this.#all - own;
     const possible = ((nowMs() - this.#startedMs) / 1000) * TICKS_PER_SECOND * cpus().length;
     return Math.max(0, foreign / possible);
   }
@@ -63,11 +64,31 @@ function busyTicks() {
   return user + nice + system + steal;
 }
 
-/** Time used by this process and its ended children. */
-function ownTicks() {
-  // The second field is the name in brackets, which can contain spaces. The 14th is utime.
-  const fields = contents('/proc/self/stat')?.split(') ')[1]?.split(' ');
-  return fields?.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0);
+/**
+ * The CPU time of a process and of its descendants, running or ended. NaN on systems without /proc.
+ * @param {number} pid
+ */
+export function treeCpuMs(pid, all = processes()) {
+  const ticks = all.find((one) => one.pid === pid)?.ticks ?? NaN;
+  return children(pid, all).reduce(
+    /** @returns {number} */ (sum, child) => sum + treeCpuMs(child, all),
+    (ticks / TICKS_PER_SECOND) * 1000,
+  );
+}
+
+/** The ids of the running children of a process. */
+export function children(pid = process.pid, all = processes()) {
+  return all.filter(({ parent }) => parent === pid).map((child) => child.pid);
+}
+
+/** All running processes, each with the time that it and its ended children used. */
+function processes() {
+  const pids = process.platform === 'linux' ? readdirSync('/proc').map(Number).filter(Number.isInteger) : [];
+  return pids.map((pid) => {
+    // The second field is the name in brackets, which can contain spaces. The 4th is the parent, the 14th is utime.
+    const fields = contents(`/proc/${pid}/stat`)?.split(') ').at(-1)?.split(' ').map(Number) ?? [];
+    return { pid, parent: fields[1], ticks: fields.slice(11, 15).reduce((sum, ticks) => sum + ticks, 0) };
+  });
 }
 
 /** @param {string} path */

@@ -8,15 +8,16 @@ export const USAGE = `usage: npm run bench -- <scenario> [options]
 
   --json               also print one JSON object per setting, at the end
   --systems a,b        measure only these systems, and hearsay
+  --baseline dir       also measure the build of hearsay in that directory
   --repetitions n      repetitions for each system (default: 5)
   --seconds n          length of a repetition
   --seed n             seed of the graph (default: 1)
   --nodes n  --bytes n  --processes n
                        use these values instead of the usual settings
   --window n           throughput, link: messages on their way at once
-  --messages n         burst, store, devices, restore: number of messages; join: number of newcomers
+  --messages n         join: number of newcomers; elsewhere: number of messages
   --ids n              store: number of ids
-  --topics n           topics: number of topics; devices, restore: number of groups
+  --topics n           topics: number of topics; elsewhere: number of groups
   --tolerate-load      accept repetitions that other load disturbed, and mark them
   --profile dir        write a CPU profile of each measured process`;
 
@@ -34,6 +35,7 @@ export function parseOptions(args) {
       json: flag,
       'tolerate-load': flag,
       systems: text,
+      baseline: text,
       repetitions: text,
       seconds: text,
       seed: text,
@@ -54,6 +56,7 @@ export function parseOptions(args) {
     json: values.json,
     tolerateLoad: values['tolerate-load'],
     systems: values.systems?.split(','),
+    baseline: values.baseline,
     profile: values.profile,
     seed: number('seed', values.seed) ?? 1,
     repetitions: number('repetitions', values.repetitions),

@@ -4,8 +4,8 @@ import { compare, describe } from './compare.js';
 import { machine, versionOf } from './machine.js';
 import { table } from './table.js';
 
-/** @import { Measured } from './compare.js' */
-/** @import { Options, Setting, System } from './types.d.mts' */
+/** @import { Measured, Turn } from './compare.js' */
+/** @import { Chat, Options, Setting, System } from './types.d.mts' */
 
 /**
  * @param {Options} options
@@ -14,26 +14,26 @@ import { table } from './table.js';
 export async function section(options, say) {
   const scenario = scenarios.get(options.scenario);
   if (scenario === undefined) throw new RangeError(`There is no scenario "${options.scenario}".`);
-  const { name, about, columns, headline } = scenario;
+  const { name, about, columns, headline, folder = 'systems' } = scenario;
   const tables = [`## ${name}`, about];
   /**
    * @type {{ scenario: string, setting: Setting, machine: ReturnType<typeof machine>, results: Measured[], ratios:
-   *   Record<string, number> }[]}
+   *   Record<string, number>, turns: Turn[] }[]}
    */
   const lines = [];
   const beganMs = performance.now();
   for (const setting of scenario.settings(options)) {
-    const { results, ratios } = await compare(scenario, setting, options, say);
+    const { results, ratios, turns } = await compare(scenario, setting, options, say);
     const settings = describe(setting);
     tables.push(...(settings === '' ? [] : [`**${settings}**`]), table(columns, results, ratios, headline));
-    lines.push({ scenario: name, setting, machine: machine(), results, ratios });
+    lines.push({ scenario: name, setting, machine: machine(), results, ratios, turns });
   }
   say(`${name} took ${((performance.now() - beganMs) / 1000).toFixed(0)} s`);
   const results = lines.flatMap((line) => line.results);
   return {
     text: tables.join('\n\n'),
     lines,
-    systems: new Set(results.map(({ system }) => system)),
+    systems: new Set(results.map(({ system }) => `${folder}/${system}`)),
     disturbed: results.some(({ disturbed }) => disturbed > 0),
     // The burst measures what is lost.
     incomplete:
@@ -47,14 +47,20 @@ export async function section(options, say) {
 
 /**
  * The machine, and the setup of each system with the versions of its packages.
- * @param {Iterable<string>} systems
+ * @param {Iterable<string>} systems each with its folder, as in `chats/hypercore`
  */
 export async function setups(systems) {
   const { cpu, cores, memoryGiB, os, node } = machine();
-  const lines = [`${cores} × ${cpu}, ${memoryGiB} GiB, ${os}, Node ${node}.`, ''];
-  for (const name of systems) {
-    const { setup, installs } = /** @type {System} */ (await import(`../systems/${name}.js`));
-    lines.push(`- ${name}: ${setup}. ${installs.map((one) => `${one} ${versionOf(one)}`).join(', ')}`);
+  const [gossips, chats] = [/** @type {string[]} */ ([]), /** @type {string[]} */ ([])];
+  for (const path of systems) {
+    const system = /** @type {System | Chat} */ (await import(`../${path}.js`));
+    const [name, versions] = [path.split('/')[1], system.installs.map((one) => `${one} ${versionOf(one)}`).join(', ')];
+    if ('signs' in system)
+      chats.push(`| ${[name, system.signs, system.encrypts, system.stores, system.setup, versions].join(' | ')} |`);
+    else gossips.push(`- ${name}: ${system.setup}. ${versions}`.trimEnd());
   }
-  return lines.join('\n');
+  if (chats.length > 0)
+    chats.unshift('| system | signs | encrypts | stored by | setup | packages |', '|---|---|---|---|---|---|');
+  const parts = [`${cores} × ${cpu}, ${memoryGiB} GiB, ${os}, Node ${node}.`, gossips.join('\n'), chats.join('\n')];
+  return parts.filter((part) => part !== '').join('\n\n');
 }

@@ -45,6 +45,54 @@ export interface System {
   start(options: StartOptions): Promise<BenchNode>;
 }
 
+/** What a member tells another so that it can join. Each system uses some of the fields. */
+export interface Invite {
+  readonly link?: string;
+  readonly port?: number;
+  readonly key?: string;
+  readonly writer?: string;
+}
+
+/** One member of a group. */
+export interface ChatMember {
+  invite(): Invite | Promise<Invite>;
+  /** Links to an earlier member. Only for systems whose members do not find each other. */
+  dial?(other: Invite): unknown;
+  /** Learns of a later member who has dialled. */
+  admit?(other: Invite): unknown;
+  /** Passes the first `count` messages to `onMessage`, for systems that do not replay them to a newcomer. */
+  readHistory?(count: number): Promise<void>;
+  send(line: string): unknown;
+  /** Returns or resolves once everything is stored. */
+  close(): unknown;
+}
+
+/** A system that groups are compared with. Each is a file in `chats/`. */
+export interface Chat extends Pick<System, 'installs' | 'setup'> {
+  readonly signs: string;
+  readonly encrypts: string;
+  /** Who keeps the messages on disk. */
+  readonly stores: string;
+  /** Creates a group, or joins one. `onMessage` may also get the member's own messages, and repeats. */
+  member(options: { dir: string; onMessage: (line: string) => void }, invite?: Invite): Promise<ChatMember>;
+  /** Stores groups of `count` messages each, and resolves with their names. */
+  fill?(dir: string, groups: number, count: number): Promise<readonly string[]>;
+  /** Opens those groups, and reads the latest messages of each. */
+  open?(
+    dir: string,
+    names: readonly string[],
+    latest: number,
+  ): Promise<{ readonly lines: readonly (readonly string[])[]; close(): unknown }>;
+}
+
+/** Joins a group in a browser tab, and reports how many messages the app has. Each is a file in `chats/tabs/`. */
+export type JoinInTab = (invite: Invite, onCount: (count: number) => void) => Promise<void>;
+
+/** What the repetitions of one system share, because it takes long to make. */
+export interface Fixture {
+  end(): Promise<void>;
+}
+
 export type ClusterOptions = Partial<Omit<StartOptions, 'dir' | 'onDelivery'>>;
 
 /** The counts of one worker in one phase. Times are ms of the machine's monotonic clock, the same in all processes. */
@@ -97,17 +145,23 @@ export interface Column {
   readonly least?: boolean;
 }
 
-export interface Scenario {
+export interface Scenario<F extends Fixture | undefined = Fixture | undefined> {
   readonly name: string;
   readonly about: string;
+  /** The folder of its systems. @defaultValue `'systems'` */
+  readonly folder?: 'chats';
+  /** Whether `--baseline` applies. @defaultValue true if the scenario has other systems than hearsay */
+  readonly hasBaseline?: boolean;
   /** In the order in which they take turns. */
   readonly systems: readonly string[];
   readonly columns: readonly Column[];
   /** The column in which hearsay is compared with the others. */
   readonly headline: string;
   settings(options: Options): readonly Setting[];
+  /** Runs once for each system, before the first repetition. */
+  prepare?(system: string, setting: Setting): Promise<F>;
   /** Resolves with `undefined` if the scenario does not apply to the system. */
-  measure(system: string, setting: Setting, options: Options): Promise<Sample | undefined>;
+  measure(system: string, setting: Setting, options: Options, fixture: F): Promise<Sample | undefined>;
 }
 
 export interface Options {
@@ -124,6 +178,8 @@ export interface Options {
   readonly ids: number | undefined;
   readonly topics: number | undefined;
   readonly systems: readonly string[] | undefined;
+  /** The directory of another build of hearsay, which is measured as the system `baseline`. */
+  readonly baseline: string | undefined;
   readonly tolerateLoad: boolean;
   /** The directory for CPU profiles. */
   readonly profile: string | undefined;

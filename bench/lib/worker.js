@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Book } from './book.js';
+import { serve } from './child.js';
 import { CONFIRMATION, nowMs } from './message.js';
 import { Publisher } from './publisher.js';
 
@@ -222,21 +223,6 @@ async function smallestRss() {
   return least;
 }
 
-const worker = new Worker();
+serve(new Worker());
 
-/** Requests can overlap: a newcomer joins while the others publish. */
-process.on('message', (/** @type {{ id: number, verb: Verb, value: never }} */ { id, verb, value }) => {
-  const done = (/** @type {object} */ answer) => void process.send?.({ id, ...answer });
-  Promise.resolve(worker[verb](value)).then(
-    (result) => done({ result }),
-    (error) => done({ error: String(error?.stack ?? error) }),
-  );
-});
-// The parent has ended, or needs this process no more. A clean end lets Node write the CPU profile.
-process.on('disconnect', () => void worker.stop().finally(() => process.exit()));
-
-/**
- * @typedef {'start' | 'offer' | 'link' | 'links' | 'open' | 'publish' | 'settle' | 'join' | 'idle' | 'joinTopics' |
- *   'leaveTopics' | 'held' | 'stop'} Verb
- */
 /** @typedef {Worker} WorkerApi */

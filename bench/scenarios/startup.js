@@ -16,6 +16,7 @@ export const scenario = {
   name: 'startup',
   about: `The time to import what an app needs, in a new process with warm disk caches (median of ${IMPORTS} imports per repetition), and the size of all packages that npm installs for it.`,
   systems: ['hearsay', 'gossipsub', 'floodsub', 'secret-stream', 'ws'],
+  hasBaseline: false,
   headline: 'importMs',
   columns: [
     { name: 'importMs', title: 'import ms', digits: 0, spread: true },

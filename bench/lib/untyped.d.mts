@@ -1,4 +1,4 @@
-/** The used part of `@hyperswarm/secret-stream`, which has no types. */
+/** The used parts of packages that have no types. */
 declare module '@hyperswarm/secret-stream' {
   import type { Socket } from 'node:net';
   import type { Duplex } from 'node:stream';
@@ -8,4 +8,13 @@ declare module '@hyperswarm/secret-stream' {
     /** False when the handshake failed. */
     readonly opened: Promise<boolean>;
   }
+}
+
+declare module 'autobase';
+declare module 'corestore';
+declare module 'y-leveldb';
+declare module '@automerge/automerge/automerge.wasm' {
+  /** Where the page fetches the file. */
+  const url: string;
+  export default url;
 }

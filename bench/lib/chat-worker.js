@@ -1,0 +1,204 @@
+/** The process of one or more members of a chat. It carries out the requests of the scenarios that compare groups. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import process from 'node:process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { serve } from './child.js';
+import { lineOf, numberOf, sendLines } from './lines.js';
+import { median } from './statistics.js';
+
+/** @import { Chat, ChatMember, Invite } from './types.d.mts' */
+
+/** Time for links, gossipsub's mesh and autobase's writers to come up. All systems get the same. */
+const SETTLE_MS = 2_500;
+/** Receipts and deferred writes follow a message. They count if they come within this time, or without a pause. */
+const TAIL_MS = 1_200;
+/** A process that uses less CPU than this in {@link QUIET_MS} has finished its work. */
+const QUIET_CPU_MS = 10;
+const QUIET_MS = 250;
+
+class ChatWorker {
+  #dir = mkdtempSync(join(tmpdir(), 'hearsay-bench-'));
+  /** @type {ChatMember[]} */
+  #members = [];
+  /** Messages that some member lacks. @type {Map<number, { has: Set<number>, sentMs: number, arrived: () => void }>} */
+  #pending = new Map();
+  #next = 0;
+  /** From sending to arrival in ms, in the current phase. @type {number[]} */
+  #delays = [];
+
+  /** Starts a group whose members are all in this process. @param {{ system: string, members: number }} group */
+  async start({ system, members }) {
+    const chat = await load(system);
+    for (let index = 0; index < members; index += 1) {
+      const options = {
+        dir: join(this.#dir, `${index}`),
+        onMessage: (/** @type {string} */ line) => this.#hear(index, line),
+      };
+      const member = await chat.member(options, await this.#members[0]?.invite());
+      for (const other of member.dial === undefined ? [] : this.#members) {
+        await member.dial?.(await other.invite());
+        await other.admit?.(await member.invite());
+      }
+      this.#members.push(member);
+    }
+    if (members > 1) await sleep(SETTLE_MS);
+  }
+
+  /**
+   * Members take turns to send, with a bounded number of messages in flight.
+   * @param {{ count: number, window: number }} load
+   */
+  busy({ count, window }) {
+    const end = this.#next + count;
+    const lane = async () => {
+      while (this.#next < end) await this.#say();
+    };
+    return this.#cost(() => Promise.all(Array.from({ length: window }, lane)));
+  }
+
+  /** Members take turns to send at a steady pace. @param {{ count: number, everyMs: number }} load */
+  pace({ count, everyMs }) {
+    return this.#cost(async () => {
+      const said = [this.#say()];
+      while (said.length < count) {
+        await sleep(everyMs);
+        said.push(this.#say());
+      }
+      await Promise.all(said);
+    });
+  }
+
+  /** The first member sends all messages in one turn of the event loop. @param {number} count */
+  burst(count) {
+    return this.#cost(() => Promise.all(Array.from({ length: count }, () => this.#say(0))));
+  }
+
+  /** The first member writes a history for newcomers. @param {number} count */
+  async write(count) {
+    await sendLines((line) => this.#member(0).send(line), count);
+    await quiet();
+  }
+
+  invite() {
+    return this.#member(0).invite();
+  }
+
+  /** The CPU time of this process in ms, once it has finished its work. */
+  async spent() {
+    await quiet();
+    return cpuMs();
+  }
+
+  /**
+   * Joins with an empty store. Resolves with the CPU ms from the import until the app has all messages and the store is
+   * closed.
+   * @param {{ system: string, invite: Invite, count: number }} group
+   */
+  async catchUp({ system, invite, count }) {
+    const before = cpuMs();
+    const chat = await load(system);
+    const seen = new Set();
+    let finish = () => {};
+    const finished = new Promise((resolve) => (finish = () => resolve(undefined)));
+    const onMessage = (/** @type {string} */ line) => void (seen.add(numberOf(line)).size === count && finish());
+    const member = await chat.member({ dir: join(this.#dir, 'newcomer'), onMessage }, invite);
+    await member.dial?.(invite);
+    await member.readHistory?.(count);
+    await finished;
+    await member.close();
+    return cpuMs() - before;
+  }
+
+  /**
+   * Stores full groups in `dir`, and resolves with their names.
+   * @param {{ system: string, dir: string, groups: number, count: number }} what
+   */
+  async fill({ system, dir, groups, count }) {
+    return (await (await load(system)).fill?.(dir, groups, count)) ?? [];
+  }
+
+  /**
+   * Imports the system, opens the groups and reads their latest messages.
+   * @param {{ system: string, dir: string, names: readonly string[], count: number, latest: number }} what
+   */
+  async open({ system, dir, names, count, latest }) {
+    const before = cpuMs();
+    const opened = await (await load(system)).open?.(dir, names, latest);
+    const figures = { cpuMs: cpuMs() - before, rssMib: process.memoryUsage.rss() / 2 ** 20 };
+    const expected = Array.from({ length: latest }, (_, i) => lineOf(count - latest + i)).join();
+    if (opened?.lines.filter((lines) => lines.join() === expected).length !== names.length)
+      throw new Error(`${system} did not return the latest ${latest} messages of each group.`);
+    await opened.close();
+    return figures;
+  }
+
+  async stop() {
+    // Not every system can close while its peers in this process still talk to it. The exit ends them all.
+    process.on('exit', () => rmSync(this.#dir, { recursive: true, force: true, maxRetries: 5 }));
+  }
+
+  /** Resolves when all other members have the message. @param {number} [author] */
+  #say(author = this.#next % this.#members.length) {
+    const number = this.#next++;
+    return new Promise((resolve, reject) => {
+      this.#pending.set(number, {
+        has: new Set([author]),
+        sentMs: performance.now(),
+        arrived: () => resolve(undefined),
+      });
+      Promise.resolve(this.#member(author).send(lineOf(number))).catch(reject);
+    });
+  }
+
+  /** @param {number} member @param {string} line */
+  #hear(member, line) {
+    const message = this.#pending.get(numberOf(line));
+    if (message === undefined || message.has.has(member)) return;
+    this.#delays.push(performance.now() - message.sentMs);
+    if (message.has.add(member).size < this.#members.length) return;
+    this.#pending.delete(numberOf(line));
+    message.arrived();
+  }
+
+  /** @param {() => Promise<unknown>} work */
+  async #cost(work) {
+    this.#delays = [];
+    const [cpuBefore, writesBefore, beganMs] = [cpuMs(), writes(), performance.now()];
+    await work();
+    const elapsedMs = performance.now() - beganMs;
+    await sleep(TAIL_MS);
+    await quiet();
+    return { cpuMs: cpuMs() - cpuBefore, writes: writes() - writesBefore, elapsedMs, delayMs: median(this.#delays) };
+  }
+
+  /** @param {number} index */
+  #member(index) {
+    return /** @type {ChatMember} */ (this.#members[index]);
+  }
+}
+
+/** @param {string} system @returns {Promise<Chat>} */
+function load(system) {
+  return import(`../chats/${system}.js`);
+}
+
+/** The CPU time of all threads of this process. */
+function cpuMs() {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+async function quiet() {
+  for (let last = -Infinity; cpuMs() - last > QUIET_CPU_MS; await sleep(QUIET_MS)) last = cpuMs();
+}
+
+/** The `write` system calls of this process, to sockets, files and event descriptors. NaN outside of Linux. */
+function writes() {
+  return process.platform === 'linux' ? Number(/syscw: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))?.[1]) : NaN;
+}
+
+serve(new ChatWorker());
+
+/** @typedef {ChatWorker} ChatWorkerApi */

@@ -1,0 +1,72 @@
+/** A Chromium tab with an empty profile, which runs one bundled script. */
+import { createServer } from 'node:http';
+import process from 'node:process';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import makeRunFolder from '../../test/support/run-folder.js';
+import { children, treeCpuMs } from './machine.js';
+
+/** @import { Browser } from '../../test/browser/chromium.ts' */
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+
+const DOCUMENT = '<!doctype html><script type="module" src="/stdin.js"></script>';
+
+/**
+ * @param {string} script the source of the page. Its imports start at the root of the checkout.
+ * @returns `undefined` if no Chromium starts here
+ */
+export async function openTab(script) {
+  const driver = `${root}build/bench/chromium.js`;
+  await build({
+    entryPoints: [`${root}test/browser/chromium.ts`],
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    target: 'node20',
+    format: 'esm',
+    outfile: driver,
+    logLevel: 'error',
+  });
+  // The folder holds the unpacked browser, which all tabs of a run share.
+  if (process.env['HEARSAY_RUN_FOLDER'] === undefined) makeRunFolder();
+  const { findChromium, openBrowser } = await import(driver);
+  const chromium = await findChromium();
+  if (chromium === undefined) return undefined;
+  const { outputFiles } = await build({
+    stdin: { contents: script, resolveDir: root },
+    tsconfig: `${root}tsconfig.browser.json`,
+    alias: { hearsay: `${root}src/index.ts` },
+    bundle: true,
+    minify: true,
+    outdir: '/',
+    loader: { '.wasm': 'file' },
+    format: 'esm',
+    write: false,
+  });
+  const server = createServer(({ url }, response) => {
+    const file = outputFiles.find(({ path }) => path === url);
+    const type = file === undefined ? 'text/html' : url?.endsWith('.wasm') ? 'application/wasm' : 'text/javascript';
+    response.writeHead(200, { 'Content-Type': type }).end(file?.contents ?? DOCUMENT);
+  });
+  await new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve(undefined)));
+  const others = children();
+  /** @type {Browser} */
+  const browser = await openBrowser(chromium);
+  const [pid = NaN] = children().filter((child) => !others.includes(child));
+  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
+  const tab = await browser.open(`http://127.0.0.1:${port}/`);
+  /** Calls a function of the page. @param {string} name @param {unknown[]} given @returns {Promise<any>} */
+  const call = (name, ...given) =>
+    tab.run((/** @type {string} */ work, args) => Reflect.get(globalThis, work)(...args), name, given);
+  return {
+    call,
+    /** The CPU time of all processes of the browser so far. NaN outside of Linux. */
+    cpuMs: () => treeCpuMs(pid),
+    async close() {
+      await browser.close();
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+}
