@@ -61,8 +61,8 @@ export interface Limits {
   /** How long it knows them. @defaultValue 14 days */
   readonly seenRetentionMs: number;
   /**
-   * The newest messages in the journal, which takes up to twice as much disk. Each app keeps a sixteenth of it for
-   * friends who are away.
+   * The newest messages in the journal, which takes up to twice as much disk, plus what arrives during one sync of the
+   * database. Each app keeps a sixteenth of it for friends who are away.
    * @defaultValue 64 MiB
    */
   readonly maxPayloadWindowBytes: number;

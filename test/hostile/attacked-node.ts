@@ -2,7 +2,7 @@
  * A real node that attacks are aimed at, or a friend of one. Everything that goes in and out is plain data, so it can
  * also run in a process of its own.
  */
-import { readdir, stat } from 'node:fs/promises';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { filter, firstValueFrom, interval, merge, timer } from 'rxjs';
 import * as z from 'zod';
@@ -157,17 +157,16 @@ export class AttackedNode {
     return this.#log.bytes;
   }
 
-  async diskBytes(): Promise<number> {
-    const names = await readdir(this.#dir, { recursive: true });
-    const sizes = await Promise.all(
-      names.map((name) =>
-        stat(join(this.#dir, name)).then(
-          (found) => (found.isFile() ? found.size : 0),
-          () => 0,
-        ),
-      ),
-    );
-    return sizes.reduce((sum, size) => sum + size, 0);
+  /**
+   * The size of the directory, as soon as it is below the limit, or when the time is up. The node deletes old parts of
+   * its journal only after a sync of the database, which a busy disk delays.
+   */
+  diskBytes(limit: number, withinMs: number): Promise<number> {
+    const size = (): number =>
+      readdirSync(this.#dir, { recursive: true, encoding: 'utf8' })
+        .map((name) => statSync(join(this.#dir, name), { throwIfNoEntry: false }))
+        .reduce((sum, found) => sum + (found?.isFile() === true ? found.size : 0), 0);
+    return this.#within(withinMs, () => size() < limit).then(size);
   }
 
   close(): Promise<void> {

@@ -96,7 +96,7 @@ export const fullDisk: Attack = attack<Filling>(
   async (start, { rumors, windowBytes }) => {
     const victim = await start('victim', { open: OPEN }, { limits: { maxPayloadWindowBytes: windowBytes } });
     await flood(victim, 'open', rumors, () => blob('open'));
-    const bytes = await victim.diskBytes();
+    const bytes = await victim.diskBytes(3 * windowBytes, PATIENCE_MS);
     return {
       held: bytes < 3 * windowBytes,
       load: `${Math.round((rumors * BLOB_BYTES) / 1e6)} MB, a window of ${windowBytes / MIB} MiB`,

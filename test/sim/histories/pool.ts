@@ -89,6 +89,7 @@ export class Pool {
   run(job: Job): Promise<Result> {
     const execArgv = [
       '--max-semi-space-size=64',
+      '--initial-old-space-size=1024',
       '--single-threaded-gc',
       ...(process.env['HISTORIES_FLAGS']?.split(' ') ?? []),
     ];
