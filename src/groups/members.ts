@@ -403,9 +403,11 @@ function membersIn(places: readonly Place[]): ReadonlyMap<PeerId, Member> {
     const { device, isKey, ends } = place;
     if (isKey) continue;
     const upTo = Math.min(...ends.map(({ statement }) => statement.upTo));
-    const before = members.get(device);
-    if (before === undefined || (!before.isIn && upTo > before.upTo))
-      members.set(device, { device, person: personAt(place).device, isIn: ends.length === 0, upTo });
+    const member = { device, person: personAt(place).device, isIn: ends.length === 0, upTo };
+    const before: Member = members.get(device) ?? member;
+    const [best, other] = !before.isIn && upTo > before.upTo ? [member, before] : [before, member];
+    const former = other.isIn || other.person === best.person ? before.former : other;
+    members.set(device, former === undefined ? best : { ...best, former });
   }
   return members;
 }

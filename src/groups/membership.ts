@@ -33,6 +33,8 @@ export interface Member {
   readonly isIn: boolean;
   /** The last message that counts. `Infinity` for members. */
   readonly upTo: number;
+  /** Set if the device was removed and let in again as another person: whose it was, and up to which message. */
+  readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
 export interface Membership {

@@ -2,6 +2,7 @@
 import type { PeerId } from '../ids.ts';
 import type { GroupEvent, Keeper } from './group.ts';
 import type { Entry } from './log.ts';
+import type { Member } from './membership.ts';
 import type { Passing } from './wire.ts';
 
 /** Somebody who is, or was, in the group. */
@@ -12,6 +13,8 @@ export interface KnownPerson {
   readonly devices: readonly PeerId[];
   /** The devices that are in the group. */
   readonly inside: readonly PeerId[];
+  /** The devices that belonged to another person before. */
+  readonly reassigned?: readonly Member[];
 }
 
 /**

@@ -19,7 +19,8 @@ export function peopleIn(roll: Membership): readonly KnownPerson[] {
     found.devices.push(device);
   }
   return [...people].map(([id, { isIn, devices }]) => {
-    return { id, name: roll.nameOf(id), isIn, devices, inside: devices.filter(isActive) };
+    const reassigned = devices.map((device) => roll.members.get(device)!).filter(({ former }) => former);
+    return { id, name: roll.nameOf(id), isIn, devices, inside: devices.filter(isActive), reassigned };
   });
 }
 

@@ -204,3 +204,33 @@ test('an agent gets the message of a sibling once, also if its own device counts
     ['stop', { device: 'Ann2' }],
     ['start', { device: 'Ann2' }],
   ]));
+
+test('a take-back by a sibling lasts when the author’s device is invited as another person', () =>
+  expectToHold(1940, [
+    ['add', { device: 'Ann', keep: 3, keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['add', { device: 'Cat', keeps: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['settle', {}],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat', as: 'trip' }],
+    ['join', { by: 'Cat', group: 'trip', who: 'Ann', as: 'trip' }],
+    ['loseFrames', { device: 'Bob2', link: 3, silenceMs: 0 }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['send', { by: 'Bob2', group: 'trip', n: 6 }],
+    ['keepApart', {}, 300],
+    ['invite', { by: 'Cat', group: 'trip', link: 8, people: 2 }, 300],
+    ['join', { by: 'Bob', group: 'trip', who: 'Bob2' }, 300],
+    ['settle', {}],
+    ['takeBack', { by: 'Bob', group: 'trip', of: 6 }, 300],
+    ['loseFrames', { device: 'Ann', link: 4, silenceMs: 0 }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Bob2', now: true }],
+    ['settle', {}, 3000],
+    ['send', { by: 'Cat', group: 'trip', n: 10 }, 3000],
+    ['send', { by: 'Cat', group: 'trip', n: 14 }, 3000],
+    ['loseFrames', { device: 'Bob2', link: 2, silenceMs: 2000 }, 3000],
+    ['send', { by: 'Cat', group: 'trip', n: 16 }, 3000],
+    ['send', { by: 'Cat', group: 'trip', n: 17 }, 3000],
+    ['accept', { by: 'Bob2', link: 8 }],
+  ]));
