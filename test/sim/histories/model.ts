@@ -234,9 +234,21 @@ export class Model {
   /** A device starts from the copy that was made at this step. */
   putBack(device: Device, step: number): void {
     this.#undone.set(device, [...(this.#undone.get(device) ?? []), [step, this.step]]);
+    this.forgets(device, step);
     this.#memories.delete(device);
+  }
+
+  /** A device loses what it has learned since this step. A goodbye is lost with the only member who took it. */
+  forgets(device: Device, step: number): void {
     this.cut(device);
     this.gossip.forget(device);
+    for (const [room, { last }] of this.memoriesOf(device))
+      for (const bar of room.bars.filter((one) => one.kind === 'leave' && one.step > step)) {
+        const knows = (seen: Memory['last']): boolean =>
+          seen?.isMember === true && !bar.listed.some((one) => seen.listed.includes(one));
+        const others = this.world.devices.filter((one) => one !== device && !one.isGone);
+        bar.isLifted ||= knows(last) && !others.some((one) => knows(this.memoriesOf(one).get(room)?.last));
+      }
   }
 
   // What devices show.

@@ -123,8 +123,7 @@ export const FAULTS = {
   destroy: fault(0.3, isUser, nothing, (world, device) => {
     device.kill();
     device.isGone = true;
-    world.model.cut(device);
-    world.model.gossip.forget(device);
+    world.model.forgets(device, 0);
   }),
 
   /** A link breaks. Frames on their way are lost, and the other side goes on sending for a while. */

@@ -28,6 +28,9 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   if (as !== undefined && [...groups, ...me.hidden].includes(as))
     for (const one of rooms) one.brought.add(`${device.person}/${as}`);
   const wasKnown = users.has(device) || model.memoriesOf(device).has(room) || device.parent !== undefined;
+  // A device whose group is closed may be out without having shown it, and then joins anew.
+  if (model.wasCut(device, room) && ![...device.open.values()].some((open) => open.room === room && open.isMember))
+    for (const [one, memory] of model.memoriesOf(device)) if (one === room) memory.memberSince = Infinity;
   const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
   const outcome = await world.meet(device, inviter, () =>
     world.try(device, () => device.node!.accept<Data>(link, options)),
