@@ -251,8 +251,10 @@ export class MessageLog {
         this.count > maxCount
           ? ({ entries }: StoredLine): number => entries.length
           : ({ bytes }: StoredLine): number => bytes;
-      const lines = largestOf([...people.values()], (each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
-      // Of all the person's devices: the largest line may hold nothing but a message that has yet to leave.
+      const sizes = [...people.values()].map((each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
+      const most = Math.max(...sizes);
+      const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
+      // Of all their devices: any one line may hold nothing but a message that has yet to leave.
       const line = largestOf(lines, ({ entries }) => -(entries[0]?.order ?? Infinity));
       const oldest = line.entries.shift()!;
       raise(line, Math.max(line.floor, oldest.number));
