@@ -28,7 +28,9 @@ export class KeyAccess {
    * removed in turn, or a node signed the grant on its own before it had heard of the removal.
    */
   readonly undone: ReadonlyMap<Place, Said<Removal>>;
-  /** Open grants that the current key excludes, although their removal has not arrived. */
+  /** Devices that would be out if those removals counted: their targets, and those whom these let in afterwards. */
+  readonly suspended: readonly PeerId[];
+  /** Open grants that the current key excludes, although their removal, which may keep nothing, has not arrived. */
   readonly #announced: ReadonlySet<Place>;
   readonly #places: readonly Place[];
   readonly #readers: ReadonlySet<PeerId>;
@@ -56,7 +58,10 @@ export class KeyAccess {
       doubtful.filter((place) => namedNow.has(tagOf(place)) && said.removalsOf(place.add).length === 0),
     );
     this.#places = places;
-    this.#readers = new Set(open.filter((place) => !this.#isSuspended(place)).map(({ device }) => device));
+    const isAnnounced = (place: Place): boolean => lineOf(place).some((one) => this.#announced.has(one));
+    const devicesOf = (some: readonly Place[]): Set<PeerId> => new Set(some.map(({ device }) => device));
+    this.#readers = devicesOf(open.filter((place) => !this.#isUndone(place) && !isAnnounced(place)));
+    this.suspended = [...devicesOf(open.filter((place) => this.#isUndone(place) && !this.#readers.has(place.device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
     this.isStale = this.#ended.some((place) => !this.#readers.has(place.device) && !excluded.has(tagOf(place)));
   }
@@ -83,13 +88,11 @@ export class KeyAccess {
     return this.#places.filter((place) => place.ends.length > 0 || this.undone.has(place));
   }
 
-  /** A removal also ends the grants that its target signed, unless it keeps them. An unseen one may keep none. */
-  #isSuspended(place: Place): boolean {
+  /** A removal also ends the grants that its target signed, unless it keeps them. */
+  #isUndone(place: Place): boolean {
     return (
       this.undone.has(place) ||
-      lineOf(place).some(
-        (one) => this.#announced.has(one) || this.undone.get(one.under!)?.statement.keeps.includes(one.add) === false,
-      )
+      lineOf(place).some((one) => this.undone.get(one.under!)?.statement.keeps.includes(one.add) === false)
     );
   }
 }

@@ -57,7 +57,7 @@ export class LaterMembers implements Membership {
   }
 
   get suspended(): readonly PeerId[] {
-    return [...this.#all.access.undone.keys()].map(({ device }) => device).filter((device) => !this.mayRead(device));
+    return this.#all.access.suspended;
   }
 
   isRevoked(grant: string): boolean {

@@ -240,10 +240,14 @@ export class Members {
   /** Whether that device would be out if `by` removed it. */
   mayRemove(by: PeerId, device: PeerId): boolean {
     if (this.removalsLeft(by) === 0) return false;
-    const statement = this.removal(by, device, 0);
+    return !this.#after(by, this.removal(by, device, 0)).isIn(device);
+  }
+
+  /** The members as they would be with one more statement. */
+  #after(by: PeerId, statement: Statement): Members {
     const trial = new Members(this.creator);
     trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
-    return !trial.isIn(device);
+    return trial;
   }
 
   /** @param by a device that is in, as in the methods below, or a key that can let one in */
@@ -261,7 +265,9 @@ export class Members {
     const unused = new Set(
       this.#census.places.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
-    const keeps = [...this.#census.counted.values()]
+    // A goodbye may arrive without the newest removal of a device, so it keeps those that this one replaced, too.
+    const replaced = this.statements.filter(({ statement }) => by === device && statement.type === 'remove');
+    const keeps = [...this.#census.counted.values(), ...replaced]
       .filter((one) => one.by === device && !unused.has(one.id))
       .filter(({ statement }) => statement.type !== 'remove' || statement.device !== by)
       .map(({ id }) => id);
@@ -292,7 +298,9 @@ export class Members {
       const { device, keeps, upTo } = statement;
       const ended = this.#census.places.filter((one) => one.device === device && one.ends.length > 0);
       const ends = [place, ...ended].map(({ add }) => add);
-      return isAbove ? [{ type: 'remove' as const, ...this.#origin(by), device, ends, keeps, upTo }] : [];
+      const removal = { type: 'remove' as const, ...this.#origin(by), device, ends, keeps, upTo };
+      // One that would not count would be signed again at every tick, until the quota is used up.
+      return isAbove && this.#after(by, removal).#census.counted.has('trial') ? [removal] : [];
     });
   }
 

@@ -234,3 +234,61 @@ test('a take-back by a sibling lasts when the author’s device is invited as an
     ['send', { by: 'Cat', group: 'trip', n: 17 }, 3000],
     ['accept', { by: 'Bob2', link: 8 }],
   ]));
+
+test('devices that a suspended one let in are suspended too, and sign no removal that would not count', () =>
+  expectToHold(3658, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Bob', whom: 'Kim' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['settle', {}],
+    ['keepApart', {}],
+    ['send', { by: 'Bob', group: 'trip', n: 1 }, 300],
+    ['lose', { by: 'Bob2', device: 'Bob', now: true }, 300],
+    ['link', { by: 'Bob', device: 'Bob3' }, 300],
+    ['lose', { by: 'Bob3', device: 'Bob2', now: true }],
+    ['leave', { by: 'Ann', group: 'trip', everywhere: true }],
+    ['join', { by: 'Bob2', group: 'trip', who: 'Bob' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['sleep', { hours: 768 }],
+    ['settle', { n: 2700 }],
+  ]));
+
+test('a goodbye keeps a removal that a later one replaced', () =>
+  expectToHold(4042, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Ann', now: true }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Bob2', now: true }, 3000],
+    ['join', { by: 'Ann2', group: 'trip', who: 'Bob' }],
+    ['stop', { device: 'Bob' }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Bob', now: true }],
+    ['leave', { by: 'Ann2', group: 'trip' }],
+    ['start', { device: 'Bob' }, 300],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2', as: 'trip' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('a device that keeps fewer messages than there are people does not drop the one that it just sent', () =>
+  expectToHold(3730, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat', latest: 3 }],
+    ['add', { device: 'Dan', keep: 3 }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Dan' }],
+    ['absence', { visitors: [], everyDays: 24, times: 4 }],
+    ['visit', { device: 'Dan', n: 18 }],
+    ['takeTurns', { n: 2900 }],
+  ]));
