@@ -9,7 +9,7 @@ import type { GroupShell } from './group-shell.ts';
 import type { GroupEvent, Keeper, Person } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
 import type { Past } from './membership.ts';
-import { unheardError } from './refusals.ts';
+import { refusalOf, unheardError } from './refusals.ts';
 
 /** The part of a group's handle that departures need. */
 export interface DeparturesHost {
@@ -38,6 +38,8 @@ export class Departures {
   readonly #group: DeparturesHost;
   readonly #port: HandlePort;
   #online: ReadonlySet<PeerId> = new Set();
+  /** Whether the latest `leave` was for all devices of our user. */
+  #isEverywhere = false;
 
   constructor(group: DeparturesHost, port: HandlePort) {
     [this.#group, this.#port] = [group, port];
@@ -101,6 +103,19 @@ export class Departures {
     const reason = `the removal deletes messages and invites that only these members have seen: ${people.join(', ')}`;
     const person = this.#group.people.find(({ devices }) => devices.includes(device))?.id ?? device;
     this.#group.warn({ name: 'unheard', person, reason });
+  }
+
+  /**
+   * A device that is out, or on its way out, can no longer remove the others of its person.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if one of those would stay despite `isEverywhere`
+   */
+  expectToLeave(isEverywhere: boolean, isLeaving: boolean): void {
+    if (!isLeaving) this.#isEverywhere = isEverywhere;
+    const { members } = this.#group.shell!.members;
+    const our = members.get(this.#port.our);
+    if (!isEverywhere || (isLeaving ? this.#isEverywhere : this.#group.people.some(({ me }) => me))) return;
+    if ([...members.values()].some((one) => one !== our && one.isIn && one.person === our?.person))
+      throw refusalOf('not-a-member', this.#group.name);
   }
 
   /** Signs this device's goodbye. @returns whether somebody has it, or nobody needs it */

@@ -240,7 +240,9 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * Removes a person whom you let in, directly or through others, or a lost device of your own that another one let in.
    * It ends all devices and backups of the person, and rotates the key. A link of yours that let them in ends, too.
    * Messages and invites of the person that this device has not seen stop counting for everybody.
-   * @param id of the person, or one of your own `devices`
+   * @param id of the person, or one of your own `devices`. With the id of this device, the call is {@link leave}, and
+   *   deletes the group here. With your `id` in `people` on another device, it removes that first device, or leaves with
+   *   all devices if that one is out already
    * @param options.now With `false`, it refuses while members are offline who may have seen more. By default it goes
    *   ahead, after the event `unheard`
    * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default it stays
@@ -261,6 +263,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * leaves, your backups lose the group, too.
    * @param options.everywhere with all your devices and backups, also those that are off. That removes them
    * @param options.now as for {@link remove}, if other devices are removed
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is out and others of yours are in
    */
   leave(options?: { readonly everywhere?: boolean; readonly now?: boolean }): Promise<void>;
   /** Stops the group until you open it again. It is one object for all who opened it. */

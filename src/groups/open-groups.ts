@@ -24,8 +24,13 @@ export class OpenGroups {
 
   /** Whether one is open, or opens now. If it closes, the answer comes after that. */
   async has(name: string): Promise<boolean> {
-    await this.#places.get(name)?.closing?.catch(() => undefined);
+    await this.closed(name);
     return this.#places.has(name);
+  }
+
+  /** Resolves once that group has closed, or failed to. `undefined` unless it closes now. */
+  closed(name: string): Promise<unknown> | undefined {
+    return this.#places.get(name)?.closing?.catch(() => undefined);
   }
 
   /** Whether that group has closed, or closes now. */

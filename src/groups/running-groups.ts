@@ -144,6 +144,10 @@ export class RunningGroups {
 
   /** Opens a group that the app may not have opened. It loses no messages by that. */
   async openForFriends(name: string): Promise<AnyHandle> {
+    // If the group was left, an opening that fails must not take its place: the app may be making a new one.
+    const closed = this.#open.closed(name);
+    if (closed !== undefined) await closed;
+    if (!this.#directory.groups.has(name)) throw noGroupError(name);
     let isOurs = false;
     const handle = await this.#open.get(name, () => {
       isOurs = true;

@@ -199,7 +199,8 @@ export class NodeSource implements Source {
       case 'mute':
         return group.mute(command.peer as PeerId, command.on, { everywhere: true });
       case 'leave':
-        return group.leave({ everywhere: true });
+        // A device that was removed can only delete its own copy.
+        return group.leave({ everywhere: group.people.some(({ me }) => me) });
     }
   }
 

@@ -313,3 +313,32 @@ test('a goodbye outlasts the shelf at a keeper that nobody visits', async () => 
   await world.settle();
   expect(ann.people).toEqual(['Ann: 1']);
 });
+
+test('leaving everywhere is refused on a device that has left or was removed, while another one is in', async () => {
+  const world = new Timed();
+  const [ann, laptop] = await world.group('Ann', 'Bob');
+  const [phone, tablet] = [await laptop.link(), await laptop.link()];
+  await world.until(laptop.trip.remove(tablet.id));
+  await world.until(phone.trip.leave());
+  await world.settle();
+  for (const { trip } of [phone, tablet])
+    await expect(trip.leave({ everywhere: true })).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
+  expect([ann.people, tablet.node.me.hidden]).toEqual([['Ann: 1', 'Bob: 1'], ['trip']]);
+});
+
+test('a group that the app makes right after leaving does not fail with the one that was left', async () => {
+  const world = new Timed();
+  const [, laptop] = await world.group('Ann', 'Bob');
+  await laptop.link();
+  // A new name opens every group, as a change of the user's devices does.
+  const [leaving, renaming] = [laptop.trip.leave(), laptop.node.rename('Rob')];
+  const [made] = await world.until(Promise.all([leaving.then(() => laptop.node.group('trip')), renaming]));
+  expect(made.people.map(({ name }) => name)).toEqual(['Rob']);
+});
+
+test('text in the place of a flag is refused, and does not count as a yes', async () => {
+  const [ann] = await new Timed().group('Ann');
+  await expect(ann.trip.send('hi', { keep: 'false' as never })).rejects.toMatchObject({ field: 'keep' });
+  await expect(ann.trip.invite({ device: 'false' as never })).rejects.toMatchObject({ field: 'device' });
+  expect(ann.texts).toEqual([]);
+});
