@@ -241,8 +241,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * It ends all devices and backups of the person, and rotates the key. A link of yours that let them in ends, too.
    * Messages and invites of the person that this device has not seen stop counting for everybody.
    * @param id of the person, or one of your own `devices`. With the id of this device, the call is {@link leave}, and
-   *   deletes the group here. With your `id` in `people` on another device, it removes that first device, or leaves with
-   *   all devices if that one is out already
+   *   deletes the group here. With your `id` in `people` on another device, it removes that first device, or leaves
+   *   with all devices if that one is out already
    * @param options.now With `false`, it refuses while members are offline who may have seen more. By default it goes
    *   ahead, after the event `unheard`
    * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default it stays

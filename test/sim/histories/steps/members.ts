@@ -1,6 +1,6 @@
 /** Steps that change who is in a group. */
 import type { Device, Open } from '../device.ts';
-import type { Admission, Data, Invitation } from '../model.ts';
+import type { Admission, Data, Invitation, Room } from '../model.ts';
 import type { World } from '../world.ts';
 import { expectEffect, inGroup, kind, onDevice, running } from './step.ts';
 import type { Dice } from './step.ts';
@@ -16,6 +16,13 @@ async function invite(world: World, open: Open, options: { people?: number; devi
   return { link: made.value, by, name, room, places, users: new Set<Device>(), isTakenBack: false };
 }
 
+/** A device whose group is closed may be out without having shown it, and then joins anew. */
+function doubtMembership({ model }: World, device: Device, room: Room): void {
+  const memory = model.memoriesOf(device).get(room);
+  const isShown = [...device.open.values()].some((open) => open.room === room && open.isMember);
+  if (memory !== undefined && !isShown && model.wasCut(device, room)) memory.memberSince = Infinity;
+}
+
 async function accept(world: World, device: Device, invitation: Invitation, as: string | undefined): Promise<void> {
   const { model } = world;
   const { link, by: inviter, users } = invitation;
@@ -28,9 +35,7 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   if (as !== undefined && [...groups, ...me.hidden].includes(as))
     for (const one of rooms) one.brought.add(`${device.person}/${as}`);
   const wasKnown = users.has(device) || model.memoriesOf(device).has(room) || device.parent !== undefined;
-  // A device whose group is closed may be out without having shown it, and then joins anew.
-  if (model.wasCut(device, room) && ![...device.open.values()].some((open) => open.room === room && open.isMember))
-    for (const [one, memory] of model.memoriesOf(device)) if (one === room) memory.memberSince = Infinity;
+  doubtMembership(world, device, room);
   const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
   const outcome = await world.meet(device, inviter, () =>
     world.try(device, () => device.node!.accept<Data>(link, options)),
