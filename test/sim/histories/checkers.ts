@@ -359,8 +359,9 @@ function* siblingsIn(world: World): Iterable<readonly [Device, Device]> {
   for (const device of world.running)
     for (const { id, isThis } of device.node!.me.devices) {
       const other = world.find(id);
-      // A lost device begins anew, and then cannot tell one whose backup knows of no other.
-      if (device.isRestored && other?.wasLost === true) continue;
+      // A lost device begins anew. Then it cannot tell one whose backup knows of no other, or who undid the removal.
+      const isUndone = other?.lostBy?.lostBy !== undefined && !world.strict.has('removal-undone');
+      if (isUndone || (device.isRestored && other?.lostBy !== undefined)) continue;
       if (!isThis && other?.node !== undefined && !world.model.relinked.has(device.person)) yield [device, other];
     }
 }

@@ -70,8 +70,8 @@ export class Device {
   isRestored = false;
   /** It never starts again. */
   isGone = false;
-  /** A sibling has called `me.remove` on it. */
-  wasLost = false;
+  /** The sibling that last called `me.remove` for it. */
+  lostBy: Device | undefined;
   wasFull = false;
   disk: Disk = new Disk();
   copy: { readonly disk: Disk; readonly step: number; readonly isLinked: boolean } | undefined;

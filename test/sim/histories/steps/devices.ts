@@ -94,7 +94,7 @@ export const DEVICES = {
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
         return undefined;
       model.cut(by.person, undefined, by);
-      lost.wasLost = true;
+      lost.lostBy = by;
       if (outcome.is !== 'done') return undefined;
       for (const act of coveredIn(acts, outcome.value)) model.bar(act, 'lose', lost, [lost]);
       expectEffect(world, by, 'me.remove', () => !me.devices.some(({ id }) => id === lost.id));
