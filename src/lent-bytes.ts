@@ -22,10 +22,10 @@ const POOLS: readonly Pool[] = [
   { bytes: 256 * 1024, most: 8, spare: [] },
   { bytes: 1024 * 1024 + 8 * 1024, most: 3, spare: [] },
 ];
-/** Smaller ones are cheap. */
-const LEAST_BYTES: number = 8 * 1024;
+/** Buffers up to this size are not pooled, because they are cheap. */
+export const LEAST_BYTES: number = 8 * 1024;
 /** How many use each buffer that is lent. */
-const users = new WeakMap<ArrayBufferLike, number>();
+const users = new WeakMap<ArrayBufferLike, { count: number }>();
 
 /** Tests fill returned buffers with rubbish here, so that whoever still reads one notices. */
 export const lending: { returned: (buffer: ArrayBuffer) => void } = { returned: () => undefined };
@@ -34,20 +34,19 @@ export const lending: { returned: (buffer: ArrayBuffer) => void } = { returned: 
 export function lend(leastBytes: number): ArrayBuffer {
   const pool = leastBytes <= LEAST_BYTES ? undefined : POOLS.find(({ bytes }) => bytes >= leastBytes);
   const buffer = pool?.spare.pop() ?? new ArrayBuffer(pool?.bytes ?? leastBytes);
-  users.set(buffer, 1);
+  users.set(buffer, { count: 1 });
   return buffer;
 }
 
 /** One more uses a buffer that is lent. */
 export function share(buffer: ArrayBuffer): void {
-  users.set(buffer, users.get(buffer)! + 1);
+  users.get(buffer)!.count += 1;
 }
 
 /** Does nothing for a buffer that is not lent. */
 export function giveBack(buffer: ArrayBufferLike): void {
-  const count = users.get(buffer);
-  if (count === undefined) return;
-  if (count > 1) return void users.set(buffer, count - 1);
+  const use = users.get(buffer);
+  if (use === undefined || (use.count -= 1) > 0) return;
   users.delete(buffer);
   lending.returned(buffer as ArrayBuffer);
   const pool = POOLS.find(({ bytes }) => bytes === buffer.byteLength);

@@ -15,7 +15,7 @@ import crypto, {
 import type { KeyObject } from 'node:crypto';
 import { assert } from '../errors.ts';
 import { keepNewest } from '../keep-newest.ts';
-import { lend } from '../lent-bytes.ts';
+import { LEAST_BYTES, lend } from '../lent-bytes.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
 
@@ -96,7 +96,7 @@ function aead(): Pick<Primitives, 'seal' | 'open'> {
       const ciphertext = cipher.update(plaintext);
       cipher.final(); // Returns nothing, because a stream cipher holds nothing back.
       const length = ciphertext.length + TAG_BYTES;
-      const sealed = Buffer.from(lend(length), 0, length);
+      const sealed = length > LEAST_BYTES ? Buffer.from(lend(length), 0, length) : Buffer.allocUnsafeSlow(length);
       sealed.set(ciphertext);
       sealed.set(cipher.getAuthTag(), ciphertext.length);
       return sealed;

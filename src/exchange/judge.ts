@@ -72,10 +72,12 @@ export class Judge {
 
   #isMostlyRefused(peer: Peer): boolean {
     const rumors = this.#rumors;
+    const oldest = Math.max(0, rumors.last - LOOK_BACK);
+    if (rumors.lastRefused <= oldest) return false;
     /** Those that the peer alone brought; that it and others brought; and that several others did. */
     const refused = new Set<number>();
     let [useful, common, others] = [0, 0, 0];
-    for (let number = rumors.last; number > Math.max(0, rumors.last - LOOK_BACK); number -= 1) {
+    for (let number = rumors.last; number > oldest; number -= 1) {
       const slot = rumors.slotOf(number);
       if (slot < 0) continue;
       const hasIt = rumors.isBroughtBy(slot, peer.column);

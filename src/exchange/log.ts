@@ -113,7 +113,7 @@ export class RumorLog<Rumor> {
     this.#isNumberDue = false;
     this.#second = noted;
     const slot = this.rumors.put(number, id, idAt, reach, source, second, HEAD_BYTES + body.length);
-    if (stays) this.rumors.hold[slot] = Hold.stays;
+    if (stays) this.rumors.refuse(slot);
     this.#record(slot, id, idAt, body);
     this.#trim();
     return slot;
@@ -214,7 +214,7 @@ export class RumorLog<Rumor> {
     }
     const slot = rumors.put(place, record, ID_AT, reach, source, second, record.length);
     rumors.positions[slot] = position;
-    if (stays) rumors.hold[slot] = Hold.stays;
+    if (stays) rumors.refuse(slot);
     return place;
   }
 

@@ -36,6 +36,8 @@ export const Hold = {
 export class RumorTable<Rumor> {
   /** The newest number; 0: there is none. */
   last = 0;
+  /** The number of the newest rumor that the schema refused; 0: there is none. */
+  lastRefused = 0;
   /** A power of two. */
   capacity = 0;
   /** By slot. 0: free. */
@@ -169,6 +171,12 @@ export class RumorTable<Rumor> {
     this.#link(slot);
     this.last = Math.max(this.last, number);
     return slot;
+  }
+
+  /** The schema refuses the rumor in that slot, so it never leaves this node. */
+  refuse(slot: number): void {
+    this.hold[slot] = Hold.stays;
+    this.lastRefused = Math.max(this.lastRefused, this.numbers[slot]!);
   }
 
   /** Forgets the rumor in a slot. An empty slot is fine. */

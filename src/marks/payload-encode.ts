@@ -6,7 +6,7 @@ import { giveBack, lend } from '../lent-bytes.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../limits.ts';
 import { toHalf } from './payload-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-format.ts';
-import { MAX_SHARED_BYTES, Slab } from './slab.ts';
+import { MAX_SHARED_BYTES, Slab } from '../slab.ts';
 
 /** Size of the buffer that a writer reuses. Larger payloads are written into a lent one. */
 const REUSED_BYTES = 32 * 1024;

@@ -1,28 +1,32 @@
 /**
  * Everything that agents changed in one turn. It becomes one record of the journal.
  */
+import { concat } from '../concat.ts';
 import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
+import { Slab } from '../slab.ts';
 import { agentOperations } from './agent-state.ts';
 import type { AgentChanges, AgentNumbers } from './agent-state.ts';
 import { put } from './database/database.ts';
 import type { Operation } from './database/database.ts';
 import { valueKey } from './database/layout.ts';
 import type { JournalRecord } from './journal/record.ts';
-import { GrowingBytes } from './log/growing-bytes.ts';
 import { ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/packing.ts';
 import type { Changes, Done, Remembered } from './store.ts';
 
 export interface BatchPort {
   readonly numbers: AgentNumbers;
   /** Remembers the ids of these records in RAM. */
-  remembered(records: Uint8Array, from: number, end: number): void;
+  remembered(records: Uint8Array): void;
   /** See sources.ts. */
   tagOf(peer: PeerId | undefined): number;
 }
 
 const NONE: readonly never[] = [];
 const NO_IDS = new Uint8Array(0);
+
+/** Holds the ids of batches until they are written. */
+const slab = new Slab();
 
 export class Batch {
   readonly #port: BatchPort;
@@ -32,8 +36,8 @@ export class Batch {
   readonly #dones: { readonly done: Done; readonly rumorsOf: string | undefined }[] = [];
   /** Node-wide values. */
   readonly values: Map<string, Uint8Array> = new Map();
-  /** Records of ids (packing.ts), if there are any. */
-  #ids: GrowingBytes | undefined;
+  /** Records of ids (packing.ts), an array for each change that has any. */
+  readonly #ids: Uint8Array[] = [];
   /** Called once the batch is on disk or has failed. */
   readonly waiting: (() => void)[] = [];
 
@@ -56,21 +60,20 @@ export class Batch {
   }
 
   #remember(entries: readonly Remembered[], agent: number): void {
-    this.#ids ??= new GrowingBytes();
-    const from = this.#ids.extend(entries.length * ID_RECORD_BYTES);
-    const { bytes } = this.#ids;
-    let at = from;
+    const bytes = slab.take(entries.length * ID_RECORD_BYTES);
+    this.#ids.push(bytes);
+    let at = 0;
     for (const entry of entries) {
       writeIdRecord(bytes, at, entry.id, packSeen(entry), this.#port.tagOf(entry.from), agent);
       at += ID_RECORD_BYTES;
     }
-    this.#port.remembered(bytes, from, at);
+    this.#port.remembered(bytes);
   }
 
   record(): JournalRecord {
     return {
       operations: this.#operations(),
-      ids: this.#ids?.view ?? NO_IDS,
+      ids: this.#ids.length > 1 ? concat(this.#ids) : (this.#ids[0] ?? NO_IDS),
       rumors: this.#rumors().map(({ agent, rumors: parts }) => ({ agent, parts })),
     };
   }

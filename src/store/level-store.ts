@@ -116,7 +116,7 @@ export class LevelStore implements Store {
     await this.#loadValues();
     for await (const [at, value] of this.#ids.entries()) {
       if (!isPackedIds(value)) throw damage(`a batch of ids has ${value.length} bytes`);
-      this.#remember(value, 0, value.length, at.bucket);
+      this.#remember(value, at.bucket);
       this.#sequence.passed(at);
       this.#compaction.added(value.length / ID_RECORD_BYTES);
     }
@@ -334,12 +334,12 @@ export class LevelStore implements Store {
     return new Batch({
       numbers: this.#numbers,
       tagOf: this.#sources.tagOf,
-      remembered: (records, from, end) => this.#remember(records, from, end),
+      remembered: (records) => this.#remember(records),
     });
   }
 
-  #remember(records: Uint8Array, from: number, end: number, bucket: number = this.#sequence.bucket()): void {
-    for (let at = from; at < end; at += ID_RECORD_BYTES) this.#seen.mergeRecord(records, at, bucket);
+  #remember(records: Uint8Array, bucket: number = this.#sequence.bucket()): void {
+    for (let at = 0; at < records.length; at += ID_RECORD_BYTES) this.#seen.mergeRecord(records, at, bucket);
   }
 
   /**
@@ -398,7 +398,7 @@ export class LevelStore implements Store {
       },
       ids: (records) => {
         if (position < from) return;
-        this.#remember(records, 0, records.length);
+        this.#remember(records);
         this.#behind.add([], records, position);
       },
       rumors: (agent, part, offset) => {

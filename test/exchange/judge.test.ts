@@ -28,6 +28,12 @@ describe('a stranger whose rumors our app refuses', () => {
     expect(says(ann(), 'eve', [...many(refused, 'invalid'), ...many(others, 'fine')])).toBe(expected);
   });
 
+  test('it is useless also after more valid rumors of others than we look back at', () => {
+    const at = ann();
+    expect(says(at, 'bob', many(1_100, 'fine'))).toBe(false);
+    expect(says(at, 'eve', many(64, 'invalid'))).toBe(true);
+  });
+
   test('it is not, if another one brings the same: then our app is the older one, and stays so', () => {
     const at = ann();
     const [bob, cat] = [new TestPeer('bob'), new TestPeer('cat')];

@@ -3,6 +3,7 @@
  * would miss a flipped byte. This finds accidents, not tampering.
  */
 import { crc32 } from '#platform';
+import { writeUint32 } from './layout.ts';
 
 export const CHECKSUM_BYTES = 4;
 
@@ -10,7 +11,7 @@ export const CHECKSUM_BYTES = 4;
 export function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
   const stored = new Uint8Array(value.length + CHECKSUM_BYTES);
   stored.set(value);
-  writeChecksum(key, stored);
+  writeUint32(stored, value.length, checksum(key, value));
   return stored;
 }
 
@@ -20,10 +21,7 @@ export function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
  */
 export function writeChecksum(key: Uint8Array, roomy: Uint8Array): void {
   const length = roomy.length - CHECKSUM_BYTES;
-  new DataView(roomy.buffer, roomy.byteOffset, roomy.byteLength).setUint32(
-    length,
-    checksum(key, roomy.subarray(0, length)),
-  );
+  writeUint32(roomy, length, checksum(key, roomy.subarray(0, length)));
 }
 
 /** The value without its checksum, not copied; `undefined` if the checksum is wrong. */

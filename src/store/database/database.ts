@@ -118,11 +118,13 @@ export async function* batchesOf(
   }
 }
 
+const doubleBytes = new Uint8Array(8);
+const doubleView = new DataView(doubleBytes.buffer);
+
 /** A number as a value: a double, big-endian. */
 export function double(value: number): Uint8Array {
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setFloat64(0, value);
-  return bytes;
+  doubleView.setFloat64(0, value);
+  return doubleBytes.slice();
 }
 
 /** The reverse of {@link double}. @returns `undefined` for a value of another length */

@@ -142,7 +142,7 @@ export function agentKey(agent: string, part: number, name = ''): Uint8Array {
   const key = new Uint8Array(head + 1 + 2 * name.length);
   key[0] = LETTER.agents;
   // The length in front keeps one agent's keys from being another's, whatever the names are.
-  new DataView(key.buffer).setUint32(1, agent.length);
+  writeUint32(key, 1, agent.length);
   writeText(agent, key, 5);
   key[head] = part;
   writeText(name, key, head + 1);
@@ -178,6 +178,14 @@ export function agentOf(key: Uint8Array): string {
 export function agentPart(agent: string, key: Uint8Array): { readonly part: number; readonly name: string } {
   const head = 5 + 2 * agent.length;
   return { part: key[head] ?? 0xff, name: readText(key, head + 1) };
+}
+
+/**
+ * Writes a big-endian number. A `DataView` is slow for a short array, because asking for its `buffer`
+ * makes V8 move it off the heap.
+ */
+export function writeUint32(into: Uint8Array, at: number, value: number): void {
+  for (let i = 0; i < 4; i += 1) into[at + i] = value >>> (24 - 8 * i);
 }
 
 function rangeOf(letter: number): KeyRange {

@@ -8,9 +8,11 @@
  *    12 entries: u8 kind, u8 0, u16 length of the key or name, u32 length of the value, then the key or name, and the
  *    value
  *
- * Numbers are big-endian. Values can be large, so a record is written in pieces and never copied into one.
+ * Numbers are big-endian. A record is written in pieces, so that large values are never copied.
  */
 import { Buffer, crc32 } from '#platform';
+import { Slab } from '../../slab.ts';
+import { writeUint32 } from '../database/layout.ts';
 import type { Operation } from '../database/database.ts';
 
 /** Sets a key of the database. */
@@ -26,6 +28,11 @@ const HEAD_BYTES = 12;
 const COVER_BYTES = 8;
 const ENTRY_BYTES = 8;
 const NOTHING = new Uint8Array(0);
+/** A value up to this size is copied, which is faster than a checksum call and an I/O vector of its own. */
+const MAX_COPIED_BYTES = 1024;
+
+/** Holds the copied bytes of records until they are written. */
+const slab = new Slab();
 
 export interface JournalRecord {
   readonly operations: readonly Operation[];
@@ -42,35 +49,50 @@ export interface EncodedRecord {
   readonly rumorsAt: readonly number[];
 }
 
+type Entry = readonly [kind: number, name: Uint8Array, parts: readonly Uint8Array[]];
+
 /** @param secret a number below 2^32 that only this node knows */
 export function encodeRecord({ operations, ids, rumors }: JournalRecord, secret: number): EncodedRecord {
-  const head = new Uint8Array(HEAD_BYTES);
-  const pieces: Uint8Array[] = [head];
-  const rumorsAt: number[] = [];
-  let length = HEAD_BYTES;
-  const add = (kind: number, name: Uint8Array, parts: readonly Uint8Array[]): void => {
-    const size = parts.reduce((sum, part) => sum + part.length, 0);
-    const entry = new Uint8Array(ENTRY_BYTES + name.length);
-    const view = new DataView(entry.buffer);
-    view.setUint8(0, kind);
-    view.setUint16(2, name.length);
-    view.setUint32(4, size);
-    entry.set(name, ENTRY_BYTES);
-    pieces.push(entry, ...parts);
-    if (kind === RUMORS) rumorsAt.push(length + entry.length);
-    length += entry.length + size;
-  };
-  for (const operation of operations)
-    add(operation.type === 'put' ? PUT : DELETE, operation.key, operation.type === 'put' ? [operation.value] : []);
-  if (ids.length > 0) add(IDS, NOTHING, [ids]);
-  for (const { agent, parts } of rumors) add(RUMORS, Buffer.from(agent, 'utf16le'), parts);
-  const view = new DataView(head.buffer);
-  view.setUint32(0, length);
-  view.setUint32(4, length ^ secret);
-  view.setUint32(
-    8,
-    pieces.slice(1).reduce((sum, piece) => crc32(piece, sum), 0),
+  const entries = operations.map((operation): Entry =>
+    operation.type === 'put' ? [PUT, operation.key, [operation.value]] : [DELETE, operation.key, []],
   );
+  if (ids.length > 0) entries.push([IDS, NOTHING, [ids]]);
+  for (const { agent, parts } of rumors) entries.push([RUMORS, Buffer.from(agent, 'utf16le'), parts]);
+  let copiedBytes = HEAD_BYTES;
+  for (const [, name, parts] of entries) {
+    copiedBytes += ENTRY_BYTES + name.length;
+    for (const { length } of parts) if (length <= MAX_COPIED_BYTES) copiedBytes += length;
+  }
+  const copied = slab.take(copiedBytes);
+  const pieces: Uint8Array[] = [];
+  const rumorsAt: number[] = [];
+  let from = 0;
+  let at = HEAD_BYTES;
+  let length = HEAD_BYTES;
+  for (const [kind, name, parts] of entries) {
+    const size = parts.reduce((sum, part) => sum + part.length, 0);
+    writeUint32(copied, at, (kind << 24) | (name.length & 0xffff));
+    writeUint32(copied, at + 4, size);
+    copied.set(name, at + ENTRY_BYTES);
+    at += ENTRY_BYTES + name.length;
+    length += ENTRY_BYTES + name.length + size;
+    if (kind === RUMORS) rumorsAt.push(length - size);
+    for (const part of parts) {
+      if (part.length > MAX_COPIED_BYTES) {
+        if (at > from) pieces.push(copied.subarray(from, at));
+        pieces.push(part);
+        from = at;
+      } else {
+        copied.set(part, at);
+        at += part.length;
+      }
+    }
+  }
+  if (at > from) pieces.push(from === 0 ? copied : copied.subarray(from));
+  writeUint32(copied, 0, length);
+  writeUint32(copied, 4, length ^ secret);
+  const checksum = pieces.reduce((sum, piece, i) => crc32(i === 0 ? piece.subarray(HEAD_BYTES) : piece, sum), 0);
+  writeUint32(copied, 8, checksum);
   return { pieces, length, rumorsAt };
 }
 

@@ -180,5 +180,7 @@ export class WriteBehind {
 
 /** Bytes as a key of a `Map`. */
 export function nameOf(key: Uint8Array): string {
+  // V8 keeps an array of up to 64 bytes on its heap, and would have to move it to make its `buffer`.
+  if (key.length <= 64) return String.fromCharCode.apply(undefined, key as unknown as number[]);
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }

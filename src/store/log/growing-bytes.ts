@@ -25,11 +25,6 @@ export class GrowingBytes {
     return this.#bytes;
   }
 
-  /** The appended bytes, not copied. */
-  get view(): Uint8Array {
-    return this.#bytes.subarray(0, this.#length);
-  }
-
   /** Makes room for `count` more bytes, of undefined value. @returns where they begin */
   extend(count: number): number {
     const at = this.#length;

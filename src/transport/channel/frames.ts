@@ -14,7 +14,7 @@
  * have to copy it. The chunks of a message follow each other, with only controls between them. No sockets, no clock, no
  * cipher.
  */
-import { giveBack, lend } from '../../lent-bytes.ts';
+import { giveBack, LEAST_BYTES, lend } from '../../lent-bytes.ts';
 import { MAX_MESSAGE_BYTES as MAX_SEALED_BYTES } from '../transport.ts';
 import { NONE, TAG_BYTES } from './noise-state.ts';
 
@@ -77,7 +77,7 @@ export class FrameWriter {
   readonly #emit: (frame: Uint8Array) => void;
   readonly #maxFrameBytes: number;
   readonly #chunkBytes: number;
-  /** The open frame, with room for more. Lent until it leaves. */
+  /** The open frame, with room for more. A small buffer serves the next frame, too; a large one goes back. */
   #frame = NONE;
   #used = 0;
 
@@ -125,7 +125,8 @@ export class FrameWriter {
     this.#frame = NONE;
     this.#used = 0;
     this.#emit(frame.subarray(0, used));
-    giveBack(frame.buffer);
+    if (frame.length <= LEAST_BYTES && this.#frame === NONE) this.#frame = frame;
+    else giveBack(frame.buffer);
   }
 
   #makeRoom(bytes: number): void {

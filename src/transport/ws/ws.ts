@@ -183,7 +183,7 @@ function acceptUpgrades(
     const remoteHost = callerOf(request, options);
     const upgrade = (done: (connection: Connection) => void): void =>
       upgrades.handleUpgrade(request, socket, head, (webSocket) =>
-        done(new WsConnection(webSocket, socket, remoteHost)),
+        done(new WsConnection(webSocket, socket, remoteHost, false)),
       );
     const path = doorPathIn(request.url ?? '');
     if (onVisitor === undefined || path === '' || isForeignPage(request, options, hosts)) upgrade(onConnection);
@@ -337,7 +337,7 @@ function dial(
       webSocket.terminate();
     });
     webSocket.once('upgrade', (response) => (socket = response.socket));
-    webSocket.once('open', () => resolve(new WsConnection(webSocket, socket, hostOf(socket))));
+    webSocket.once('open', () => resolve(new WsConnection(webSocket, socket, hostOf(socket), true)));
     for (const end of ['open', 'close']) webSocket.once(end, () => signal.removeEventListener('abort', abort));
   });
 }

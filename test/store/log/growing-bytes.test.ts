@@ -8,8 +8,8 @@ test('taken bytes have room for a checksum, and are copied only if they fill les
     const at = bytes.extend(10);
     bytes.bytes.fill(n, at, at + 10);
   }
-  expect([bytes.length, bytes.view.length]).toEqual([10_000, 10_000]);
-  expect(Array.from({ length: 1_000 }, (_, n) => bytes.view[10 * n + 9])).toEqual(
+  expect(bytes.length).toBe(10_000);
+  expect(Array.from({ length: 1_000 }, (_, n) => bytes.bytes[10 * n + 9])).toEqual(
     Array.from({ length: 1_000 }, (_, n) => n % 256),
   );
   const { buffer } = bytes.bytes;
@@ -21,7 +21,7 @@ test('taken bytes have room for a checksum, and are copied only if they fill les
     0,
   ]);
   bytes.bytes.fill(0, bytes.extend(1));
-  expect([bytes.view.length, taken[9_999]]).toEqual([1, 999 % 256]);
+  expect([bytes.length, taken[9_999]]).toEqual([1, 999 % 256]);
   const little = bytes.take();
   expect([little.length, little.buffer.byteLength]).toEqual([1 + CHECKSUM_BYTES, 1 + CHECKSUM_BYTES]);
   bytes.extend(1);

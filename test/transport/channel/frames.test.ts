@@ -96,6 +96,20 @@ describe('writing', () => {
     expect(Math.max(...frames.map((frame) => frame.length))).toBeLessThanOrEqual(MAX_FRAME_BYTES);
   });
 
+  test('a writer uses its buffer again after a small frame, and the next frame has only its own bytes', () => {
+    const [frames, buffers] = [[] as Uint8Array[], new Set<ArrayBufferLike>()];
+    const writer = new FrameWriter((frame) => {
+      frames.push(frame.slice());
+      buffers.add(frame.buffer);
+    });
+    const sent = [message(300), message(20, 1), message(299, 2)];
+    for (const one of sent) {
+      writer.addMessage(one);
+      writer.end();
+    }
+    expect([readAll(frames), buffers.size]).toEqual([sent, 1]);
+  });
+
   test('a writer copies each message at once, and is empty after `end`', () => {
     const frames: Uint8Array[] = [];
     const writer = new FrameWriter((frame) => frames.push(frame.slice()));

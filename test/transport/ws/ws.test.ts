@@ -410,6 +410,22 @@ describe('refused sockets', () => {
     expect(Buffer.concat(frames).equals(sent)).toBe(true);
   });
 
+  test('messages around each length at which the frame header changes arrive whole and in order, both ways', async () => {
+    const server = await serve();
+    const accepted = server.next();
+    const ends = [await wsTransport().dial(server.address, never), await accepted];
+    const sent = [0, 1, 125, 126, 127, 255, 256, 4_088, 4_089, 3, MAX_MESSAGE_BYTES, 4, 126].map((length, n) =>
+      Buffer.from(Uint8Array.from({ length }, (_, i) => n + i)),
+    );
+    const heard = ends.map(hear);
+    for (const end of ends) for (const message of sent) end.send(message);
+    ends[0]!.close();
+    for (const { messages, closed } of heard) {
+      expect(await closed).toBe('closed');
+      expect(messages.map((message, n) => sent[n]?.equals(message))).toEqual(sent.map(() => true));
+    }
+  });
+
   test('`page` answers what is no WebSocket', async () => {
     const server = await serve({ page: PAGE });
     expect(await (await fetch(`http://127.0.0.1:${server.port}`)).text()).toBe('a page');

@@ -15,6 +15,7 @@ export class Slab {
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(0);
   #used = 0;
 
+  /** @returns that many zeros */
   take(length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
     if (this.#used + length > this.#bytes.length) {
