@@ -68,10 +68,9 @@ export const JOURNAL_RANGE: KeyRange = rangeOf(LETTER.journal);
 /** The key of the journal's record at a position. */
 export function journalKey(position: number): Uint8Array {
   const key = new Uint8Array(9);
-  const view = new DataView(key.buffer);
   key[0] = LETTER.journal;
-  view.setUint32(1, Math.floor(position / TWO_TO_32));
-  view.setUint32(5, position % TWO_TO_32);
+  writeUint32(key, 1, Math.floor(position / TWO_TO_32));
+  writeUint32(key, 5, position % TWO_TO_32);
   return key;
 }
 
@@ -101,11 +100,10 @@ export function bucketOf(ms: number): number {
 /** The key of a batch of ids. */
 export function logKey({ bucket, sequence }: LogPosition): Uint8Array {
   const key = new Uint8Array(LOG_KEY_BYTES);
-  const view = new DataView(key.buffer);
   key[0] = LETTER.ids;
-  view.setUint32(1, bucket);
-  view.setUint32(5, Math.floor(sequence / TWO_TO_32));
-  view.setUint32(9, sequence % TWO_TO_32);
+  writeUint32(key, 1, bucket);
+  writeUint32(key, 5, Math.floor(sequence / TWO_TO_32));
+  writeUint32(key, 9, sequence % TWO_TO_32);
   return key;
 }
 

@@ -141,9 +141,8 @@ export function readRecords(
 /** Marks a gap as known, so that it is skipped and not reported again. Write it over the first bytes of the gap. */
 export function coverOf({ length }: Gap, secret: number): Uint8Array {
   const cover = new Uint8Array(COVER_BYTES);
-  const view = new DataView(cover.buffer);
-  view.setUint32(0, length);
-  view.setUint32(4, ~length ^ secret);
+  writeUint32(cover, 0, length);
+  writeUint32(cover, 4, ~length ^ secret);
   return cover;
 }
 
