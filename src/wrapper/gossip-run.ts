@@ -32,18 +32,16 @@ import { GOSSIP_RUMOR } from '../marks/rumor-bytes.ts';
 import { Choices } from './saved/choices.ts';
 import { readHeld } from './saved/held-entries.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
+import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/peeks.ts';
 import { readEntry, readQuarantine } from './saved/quarantine-entries.ts';
 import {
   CONFIG_KEY,
-  CONFIG_PEEK,
   HEAR_WIRES,
-  HELD_PEEKS,
   isOurs,
   OVERLAY_WIRE,
   PALS_WIRES,
   PASS_WIRES,
   QUARANTINE_KEYS,
-  REFUSAL_PEEKS,
   timerOf,
 } from './saved/wires.ts';
 

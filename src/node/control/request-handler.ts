@@ -10,7 +10,7 @@ import type { Kept } from '../../keep/wire.ts';
 import type { Link, NodeMetrics } from '../../metrics.ts';
 import { jsonOf } from '../../payload-text.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
-import { CONFIG_PEEK } from '../../wrapper/saved/wires.ts';
+import { CONFIG_PEEK } from '../../wrapper/saved/peeks.ts';
 import type { App } from '../app.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { friendName } from './friend-name.ts';

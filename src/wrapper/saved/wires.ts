@@ -1,58 +1,32 @@
 /**
  * Gossip's own wires and keys. All of them start with `/~/gossip/`, which keeps them apart from those of the wrapped
- * agent. The names are marked as pure, so that a page without `withGossip` loads only those that the node reads.
+ * agent.
  */
-import type { Path, Wire } from '../../agent.ts';
+import type { Wire } from '../../agent.ts';
 import { isPeerId, isRumorId } from '../../ids.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/paths.ts';
 import type { PalsList, Timer } from '../core/messages.ts';
-
-/** Names that share a prefix. Behind it stands the peer, the rumor or the list that a name is about. */
-class Names<Subject extends string> {
-  readonly #prefix: string;
-  readonly #isSubject: (text: unknown) => text is Subject;
-
-  constructor(prefix: string, isSubject: (text: unknown) => text is Subject) {
-    this.#prefix = prefix;
-    this.#isSubject = isSubject;
-  }
-
-  of(subject: Subject): string {
-    return this.#prefix + subject;
-  }
-
-  /** Reads {@link of} back; `undefined` for any other name. */
-  subjectOf(name: string): Subject | undefined {
-    const subject = name.slice(this.#prefix.length);
-    return name.startsWith(this.#prefix) && this.#isSubject(subject) ? subject : undefined;
-  }
-}
+import { Names } from './names.ts';
 
 /** Our watches of the two halves of pals. */
-export const PALS_WIRES: Names<PalsList> = /* @__PURE__ */ new Names('/~/gossip/pals/', isPalsList);
+export const PALS_WIRES: Names<PalsList> = new Names('/~/gossip/pals/', isPalsList);
 /** Our watches of other peers' rumors. */
-export const HEAR_WIRES: Names<PeerId> = /* @__PURE__ */ new Names(`${RUMORS_PATH}/`, isPeerId);
+export const HEAR_WIRES: Names<PeerId> = new Names(`${RUMORS_PATH}/`, isPeerId);
 /** The pokes that hand a rumor to a proxy. */
-export const PASS_WIRES: Names<RumorId> = /* @__PURE__ */ new Names('/~/gossip/pass/', isRumorId);
+export const PASS_WIRES: Names<RumorId> = new Names('/~/gossip/pass/', isRumorId);
 /** Rumors held for a proxy. */
-export const HELD_KEYS: Names<RumorId> = /* @__PURE__ */ new Names(HELD_PATH, isRumorId);
-export const QUARANTINE_KEYS: Names<RumorId> = /* @__PURE__ */ new Names('/~/gossip/kept/', isRumorId);
+export const HELD_KEYS: Names<RumorId> = new Names(HELD_PATH, isRumorId);
+export const QUARANTINE_KEYS: Names<RumorId> = new Names('/~/gossip/kept/', isRumorId);
 /** Peers that have subscribed to our rumors. */
-export const SUBSCRIBER_KEYS: Names<PeerId> = /* @__PURE__ */ new Names('/~/gossip/subscriber/', isPeerId);
-const PALS_TIMERS = /* @__PURE__ */ new Names('/~/gossip/retry/pals/', isPalsList);
-const HEAR_TIMERS = /* @__PURE__ */ new Names('/~/gossip/retry/hear/', isPeerId);
-const EMBARGO_TIMERS = /* @__PURE__ */ new Names('/~/gossip/embargo/', isRumorId);
-const LEAVE_TIMERS = /* @__PURE__ */ new Names('/~/gossip/leave/', isRumorId);
+export const SUBSCRIBER_KEYS: Names<PeerId> = new Names('/~/gossip/subscriber/', isPeerId);
+const PALS_TIMERS = new Names('/~/gossip/retry/pals/', isPalsList);
+const HEAR_TIMERS = new Names('/~/gossip/retry/hear/', isPeerId);
+const EMBARGO_TIMERS = new Names('/~/gossip/embargo/', isRumorId);
+const LEAVE_TIMERS = new Names('/~/gossip/leave/', isRumorId);
 const OVERLAY_TIMER = '/~/gossip/retry/overlay';
 
 export const CONFIG_KEY: string = CONFIG_PATH;
-/** Peeking here reads the config in effect. */
-export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
-/** Peeking here says why our `tell` does not allow a peer. */
-export const REFUSAL_PEEKS: Names<PeerId> = /* @__PURE__ */ new Names('/x/~/gossip/refusal/', isPeerId);
-/** Peeking here reads the way of a rumor that waits for a proxy, as `HeldWay`. */
-export const HELD_PEEKS: Names<RumorId> = /* @__PURE__ */ new Names('/x/~/gossip/held/', isRumorId);
 export const OVERLAY_WIRE: Wire = '/~/gossip/overlay';
 
 export function isOurs(wire: Wire): boolean {

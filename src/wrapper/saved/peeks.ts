@@ -1,0 +1,13 @@
+/** The paths at which the node reads gossip's state. They are apart from wires.ts, because every page loads them. */
+import type { Path } from '../../agent.ts';
+import { isPeerId, isRumorId } from '../../ids.ts';
+import type { PeerId, RumorId } from '../../ids.ts';
+import { CONFIG_PATH } from '../../marks/paths.ts';
+import { Names } from './names.ts';
+
+/** Peeking here reads the config in effect. */
+export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
+/** Peeking here says why our `tell` does not allow a peer. */
+export const REFUSAL_PEEKS: Names<PeerId> = new Names('/x/~/gossip/refusal/', isPeerId);
+/** Peeking here reads the way of a rumor that waits for a proxy, as `HeldWay`. */
+export const HELD_PEEKS: Names<RumorId> = new Names('/x/~/gossip/held/', isRumorId);
