@@ -88,6 +88,51 @@ const rows: Row[] = [
     data: { ...columns(100), secret },
     toSend: columns(100),
   },
+  ...Object.entries<z.ZodType>({
+    'a constant': person.transform((row) => ({ ...row, secret: 'hidden' })),
+    null: person.transform((row) => ({ ...row, secret: null })),
+    'another field': person.transform(({ name }) => ({ secret: name })),
+    'a default': (person as z.ZodType).pipe(person.extend({ secret: z.string().default('none') })),
+    'a counter': person.transform((row) => ({ ...row, secret: (ticks += 1) })),
+    'a constant, after a branch that fails on it,': z
+      .union([z.object({ secret: z.number() }), person])
+      .transform((row) => ({ ...row, secret: 'hidden' })),
+  }).map(([name, schema]) => ({
+    name: `puts ${name} in the place of a field that it drops`,
+    schema,
+    data: { name: 'Ann', secret },
+    toSend: { name: 'Ann' },
+  })),
+  {
+    name: 'reads a field in all items, and needs it in one',
+    schema: z.array(z.union([z.object({ note: z.string().max(2) }).transform(({ note }) => [note]), person])),
+    data: [{ note: 'hi' }, { name: 'Ann', note: secret }],
+    toSend: [{ note: 'hi' }, { name: 'Ann' }],
+  },
+  {
+    name: 'never reads the first item',
+    schema: (data) => (data as unknown[]).slice(1),
+    data: [secret, 1, 2],
+    toSend: [null, 1, 2],
+  },
+  {
+    name: 'has a default that equals the transformed value for now',
+    schema: z.object({ at: z.coerce.date().default(new Date(5)) }),
+    data: { at: 5, secret },
+    toSend: { at: 5 },
+  },
+  {
+    name: 'adds an optional value to the clock',
+    schema: z.object({ ttl: z.number().default(0) }).transform(({ ttl }) => ({ ttl: ttl + (ticks += 1) })),
+    data: { ttl: 60, secret },
+    toSend: { ttl: 60 },
+  },
+  {
+    name: 'coerces each of a thousand fields',
+    schema: z.record(z.string(), z.coerce.date()),
+    data: columns(1_000),
+    toSend: columns(1_000),
+  },
   { name: 'strips', schema: person, data: { name: 'Ann', secret }, toSend: { name: 'Ann' } },
   {
     name: 'strips within objects and arrays',
@@ -248,4 +293,18 @@ test.each([
 ])('a field that only rules out a %s branch of a union goes without its value', (_, branch) => {
   const checked = checkToSend(z.union([branch, person]), { name: 'Ann', secret });
   expect(checked).toEqual({ ok: true, value: { name: 'Ann' }, toSend: { name: 'Ann', secret: null } });
+});
+
+test('a field that the schema never reads goes without its value, although the output differs by chance', () => {
+  let runs = 0;
+  // The runs without the field are the third, the fifth and so on.
+  const schema = person.transform((row) => ({ ...row, coin: (runs += 1) > 1 && runs % 2 === 1 }));
+  expect(checkToSend(schema, { name: 'Ann', secret })).toMatchObject({ toSend: { name: 'Ann', secret: null } });
+});
+
+test('data that contain themselves are sent as far as the schema declares them, and refused if it keeps them', () => {
+  const row: Record<string, unknown> = { name: 'Ann', secret };
+  Object.assign(row, { self: row, again: row });
+  expect(checkToSend(z.object({ self: person }), row)).toMatchObject({ toSend: { self: { name: 'Ann' } } });
+  expect(() => checkToSend((data) => ({ data }), row)).toThrow(expect.objectContaining({ code: 'HEARSAY_BAD_DATA' }));
 });
