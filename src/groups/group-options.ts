@@ -1,5 +1,5 @@
 /** Checks what an app says about a group: its name, its schema, and how much to store. */
-import { expectObject } from '../arguments.ts';
+import { expectObject, optionsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { isName, MAX_NAME_BYTES } from '../marks/names.ts';
 import { isSchema } from '../marks/schema.ts';
@@ -13,6 +13,20 @@ export const DEFAULT_KEEP: Keep = Object.freeze({ messages: 10_000, bytes: 16 * 
 export function expectName(field: string, name: unknown): void {
   if (typeof name !== 'string' || !isName(name))
     throw bad(field, `to be the name of a group, 1 to ${MAX_NAME_BYTES} bytes`, name);
+}
+
+/**
+ * Reads the options of `node.group` and `node.accept`. Unknown ones are ignored, but a schema in another place than
+ * `schema` would leave the group without its guard.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
+export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
+  const options = optionsOf(given);
+  if (options.schema === undefined)
+    for (const [field, value] of [['options', options] as const, ...Object.entries(options)])
+      if (isSchema(value) && ('~standard' in value || /^s[chk]+[aeh]*m|^valid/i.test(field)))
+        throw bad(field, 'to be written as `{ schema }`', 'a schema');
+  return options;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** `node.group` and `node.accept`. */
 import { nextTurn } from '#platform';
-import { optionsOf } from '../arguments.ts';
+import { flagsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { faceOf } from '../face.ts';
 import type { PeerId } from '../ids.ts';
@@ -9,7 +9,7 @@ import { credentialsOf } from './credentials.ts';
 import type { Welcome } from './directory-agent.ts';
 import { Directory } from './directory.ts';
 import type { Keep } from './kept-messages.ts';
-import { expectName, keepOf } from './group-options.ts';
+import { expectName, groupOptionsOf, keepOf } from './group-options.ts';
 import type { Group, GroupOptions } from './group.ts';
 import { Inviter } from './inviter.ts';
 import type { InviterPort } from './inviter.ts';
@@ -122,7 +122,8 @@ export class Groups {
 
   async group<T>(name: string, given?: OpenOptions<T>): Promise<Group<T>> {
     expectName('name', name);
-    const { create = true, ...options } = optionsOf(given);
+    const options = groupOptionsOf(given);
+    const { create } = flagsOf(options, { create: true });
     return this.#handOut(await this.#open(name, create, options), create, options);
   }
 
@@ -160,7 +161,8 @@ export class Groups {
   }
 
   async accept<T>(link: string, given?: AcceptOptions<T>): Promise<Group<T>> {
-    const { as, ...options } = optionsOf(given);
+    const options = groupOptionsOf(given);
+    const { as } = options;
     if ((link as unknown) instanceof Promise)
       throw new HearsayError('HEARSAY_BAD_INVITE', {
         field: 'link',

@@ -246,6 +246,50 @@ describe('types', () => {
     const narrow = await annNode.group('trip', { schema: schemaOf(['text']) });
     expect(await annNode.group('trip', { schema: schemaOf(['text', 'place']) })).not.toBe(narrow);
   });
+
+  const text = z.string();
+  const only = (...keys: string[]): z.ZodType =>
+    z.looseObject({}).overwrite((row) => Object.fromEntries(keys.map((key) => [key, row[key]])));
+  const row = { text: 'long', pin: 1 };
+
+  test.each<[string, z.ZodType, z.ZodType, readonly unknown[]]>([
+    ['a length', z.object({ text: text.max(3) }), z.object({ text: text.max(9) }), [{ text: 'long' }]],
+    ['a pattern', z.object({ text: text.regex(/a/) }), z.object({ text: text.regex(/o/) }), [{ text: 'long' }]],
+    ['what their code closes over', only('text'), only('text', 'pin'), [{ text: 'long' }, row]],
+  ])('schemas that differ in %s each guard their opener', async (_, narrow, wide, sent) => {
+    const [[annNode], [, bob]] = await new Friends().group('Ann', 'Bob');
+    const groups = [await annNode.group('trip', { schema: narrow }), await annNode.group('trip', { schema: wide })];
+    for (const group of groups) await group.send(row).catch(() => undefined);
+    await history(bob, count(sent.length));
+    expect(bob.history.map(({ data }) => data)).toEqual(sent);
+    expect(await annNode.group('trip', { schema: narrow })).toBe(groups[0]);
+  });
+
+  test('a render loop gets the same object in the end, which sends only what all its schemas agree on', async () => {
+    const [[annNode]] = await new Friends().group('Ann');
+    const groups = [];
+    for (let i = 0; i < 17; i += 1) groups.push(await annNode.group('trip', { schema: only('text') }));
+    expect(new Set(groups).size).toBe(16);
+    const shared = await annNode.group('trip', { schema: only('text', 'pin') });
+    expect(shared).toBe(groups[16]);
+    await expect(shared.send(row)).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
+    await shared.send({ text: 'agreed' });
+    expect(shared.history.map(({ data }) => data)).toEqual([{ text: 'agreed' }]);
+  });
+
+  test.each<[string, object]>([
+    ['options', line],
+    ['shema', { shema: line }],
+    ['type', { type: line }],
+    ['validate', { validate: () => true }],
+    ['create', { create: 'false' }],
+  ])('a guard that would not apply as `%s` is refused', async (field, options) => {
+    const [[annNode]] = await new Friends().group('Ann');
+    await expect(annNode.group('new', options)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG', field });
+    if (field !== 'create') await expect(annNode.accept('', options)).rejects.toMatchObject({ field });
+    await annNode.group('trip', { unknown: () => true } as object);
+    expect(annNode.groups).toEqual(['trip']);
+  });
 });
 
 describe('people', () => {
