@@ -10,6 +10,7 @@ import type { RumorId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import { endOf, expectOptions, StandingBridge } from '../topics/bridge.ts';
 import type { Bridge, BridgeEnd } from '../topics/bridge.ts';
+import type { Backlog } from '../topics/shared-topic.ts';
 import type { Published, Topic } from '../topics/topic.ts';
 import { MAX_HOPS } from '../wrapper/config.ts';
 import type { Libp2pWithGossipsub } from './port.ts';
@@ -74,6 +75,10 @@ class KnownEnd implements BridgeEnd {
     this.ended$ = end.ended$;
     this.#end = end;
     this.passing$ = end.passing$.pipe(tap(({ bytes }) => this.#note(bytes)));
+  }
+
+  backlog(): Backlog | undefined {
+    return this.#end.backlog?.();
   }
 
   knows(bytes: Uint8Array): boolean {

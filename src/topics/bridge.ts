@@ -3,12 +3,13 @@
  * original, so it is published once per topic. And each crossing costs a hop, so even a message that changes at every
  * bridge comes to an end.
  */
-import { lastValueFrom, Subject, Subscription, takeUntil, timer } from 'rxjs';
+import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { expectObject } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
 import { isBytes } from '../is-bytes.ts';
 import type { TopicMessage } from './message.ts';
+import type { Backlog } from './shared-topic.ts';
 import type { Published, Topic } from './topic.ts';
 import { TopicHandle } from './topic-handle.ts';
 
@@ -49,7 +50,10 @@ export interface Bridge extends AsyncDisposable {
   /** The number of messages that should have crossed and did not. */
   readonly dropped: number;
   readonly events$: Observable<BridgeEvent>;
-  /** Closes the bridge, but does not leave the topics. Resolves once the last message is across. Safe to call twice. */
+  /**
+   * Closes the bridge, but does not leave the topics. Resolves once each message that was given to `gossip` before has
+   * crossed or counts as dropped. Safe to call twice.
+   */
   close(): Promise<void>;
 }
 
@@ -76,6 +80,8 @@ export interface BridgeEnd {
   readonly passing$: Observable<TopicMessage>;
   /** Emits when the end is gone for good. */
   readonly ended$: Observable<unknown>;
+  /** The messages that the end has taken, and that `passing$` has yet to emit. */
+  backlog?(): Backlog | undefined;
   /** Whether the end has had these bytes, so that they need not cross. */
   knows?(bytes: Uint8Array): boolean;
   /** Publishes a message of the other end, unless it is known here. */
@@ -95,29 +101,45 @@ export class StandingBridge implements Bridge {
   readonly events$: Observable<BridgeEvent> = this.#events.asObservable();
   readonly #pending = new Set<Promise<void>>();
   readonly #subscription = new Subscription();
-  readonly #closing = new Subject<void>();
+  readonly #closing = new ReplaySubject<void>(1);
+  readonly #sources: readonly BridgeEnd[];
+  /** What still has to cross, by source. Set when the bridge begins to close. */
+  #backlogs: ReadonlyMap<BridgeEnd, Backlog | undefined> | undefined;
+  #closed: Promise<void> | undefined;
 
   constructor(ways: readonly Way[]) {
+    this.#sources = ways.map(([from]) => from);
     for (const [from, to, options, waitMs = 0] of ways) {
       this.#subscription.add(
         from.passing$.subscribe({
-          next: (message) => this.#carry(message, to, options, waitMs),
+          next: (message) => {
+            if (this.#backlogs === undefined || this.#backlogs.get(from)?.has(message) === true)
+              this.#carry(message, to, options, waitMs);
+          },
           complete: () => void this.close(),
         }),
       );
-      this.#subscription.add(to.ended$.subscribe(() => void this.close()));
+      if (from instanceof TopicHandle && to instanceof TopicHandle) this.#subscription.add(to.feedFrom(from));
+      this.#subscription.add(merge(from.ended$, to.ended$).subscribe(() => void this.close()));
     }
   }
 
-  async close(): Promise<void> {
-    this.#subscription.unsubscribe();
-    this.#closing.next();
-    await Promise.all(this.#pending);
-    this.#events.complete();
+  close(): Promise<void> {
+    return (this.#closed ??= this.#close());
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  async #close(): Promise<void> {
+    this.#backlogs = new Map(this.#sources.map((from) => [from, from.backlog?.()]));
+    this.#closing.next();
+    const waits = [...this.#backlogs.values()].flatMap((backlog) => backlog?.done ?? []);
+    if (waits.length > 0) await Promise.all(waits);
+    this.#subscription.unsubscribe();
+    await Promise.all(this.#pending);
+    this.#events.complete();
   }
 
   #carry(message: TopicMessage, to: BridgeEnd, options: BridgeOptions, waitMs: number): void {

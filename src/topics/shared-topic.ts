@@ -7,6 +7,7 @@ import type { PeerId, RumorId } from '../ids.ts';
 import { keepWatching } from '../keep-watching.ts';
 import type { NodeLimits } from '../limits.ts';
 import { Inbox } from './inbox.ts';
+import { idOf } from './message.ts';
 import type { TopicMessage } from './message.ts';
 import type { Published, TopicEvent } from './topic.ts';
 import { HOLD, KNOWN, MESSAGES, SAY, topicAgent } from './topic-agent.ts';
@@ -54,14 +55,26 @@ export interface TopicsPort {
 /** An event for all handles. */
 export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
+/** The messages that a topic has taken and not yet emitted, at the moment when a bridge begins to close. */
+export interface Backlog {
+  /** False for a message that this node sent after that moment. */
+  has(message: TopicMessage): boolean;
+  /** Resolves once all are emitted. */
+  readonly done: Promise<void>;
+}
+
 export class SharedTopic {
   readonly name: string;
   readonly #port: TopicsPort;
   readonly #inbox: Inbox;
   readonly #events = new Subject<SharedEvent>();
   readonly #holders = new Set<object>();
+  /** One entry for each bridge into this topic. */
+  readonly #feeds = new Set<{ readonly source: SharedTopic }>();
   /** Messages that the agent is publishing, with the result once there is one. */
   readonly #publishing = new Map<RumorId, Publication | undefined>();
+  /** The pokes of those messages. */
+  readonly #pokes = new Set<Promise<void>>();
   /** Why the overlay dropped peers that are still subscribed. */
   readonly #reasons = new Map<PeerId, string>();
   readonly #ready: Promise<TopicApp>;
@@ -70,6 +83,8 @@ export class SharedTopic {
   #closing: Promise<void> | undefined;
   #meeting: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
+  /** False once the topic closes and its bridges have brought their last messages. */
+  #isPublishing = true;
   /** True once the topic closes and its readers get nothing new. */
   #isEnding = false;
 
@@ -136,6 +151,24 @@ export class SharedTopic {
     await (this.#holders.size === 0 || this.isClosed ? this.close() : this.#flush());
   }
 
+  /** `undefined` if there is none. */
+  backlog(): Backlog | undefined {
+    if (this.#closing !== undefined) return { has: () => true, done: this.#closing };
+    if (this.#publishing.size === 0) return undefined;
+    const ids = new Set(this.#publishing.keys());
+    return {
+      has: (message) => !message.ours || ids.has(idOf(this.name, message, this.#port.limits.maxPayloadBytes)),
+      done: Promise.allSettled(this.#pokes).then(() => this.#port.settled(this.name)),
+    };
+  }
+
+  /** Notes a bridge into this topic. @returns forgets it */
+  feedFrom(source: SharedTopic): () => void {
+    const feed = { source };
+    this.#feeds.add(feed);
+    return () => void this.#feeds.delete(feed);
+  }
+
   /** Resolves once the agent runs. Rejects with the errors of `node.run`. */
   async ready(): Promise<void> {
     await this.#ready;
@@ -169,13 +202,16 @@ export class SharedTopic {
     return this.#meeting;
   }
 
-  async publish(saying: Saying): Promise<Published> {
-    if (this.#closing !== undefined) return refused(saying, 'left');
+  /** @param isCopy from a bridge, which may deliver its backlog while this topic or its node closes */
+  async publish(saying: Saying, isCopy: boolean): Promise<Published> {
+    if (isCopy ? !this.#isPublishing : this.isClosed) return refused(saying, 'left');
     const { id } = saying;
     const app = this.#app ?? (await this.#ready);
     this.#publishing.set(id, undefined);
+    const poke = this.isClosed ? this.#port.poke(this.name, SAY, saying) : app.poke(SAY, saying);
+    this.#pokes.add(poke);
     try {
-      await app.poke(SAY, saying);
+      await poke;
       const published = this.#publishing.get(id);
       return published === undefined
         ? refused(saying, 'silent')
@@ -186,6 +222,7 @@ export class SharedTopic {
       return refused(saying, reason);
     } finally {
       this.#publishing.delete(id);
+      this.#pokes.delete(poke);
     }
   }
 
@@ -216,7 +253,19 @@ export class SharedTopic {
     this.#events.next({ type: 'NeighborDown', peer, reason });
   }
 
+  /** Waits until the topics that feed this one, also over several bridges, have emitted what they have taken. */
+  async #catchUp(visited: Set<SharedTopic>): Promise<void> {
+    visited.add(this);
+    const waits = [...this.#feeds].map(async ({ source }) => {
+      if (!visited.has(source)) await source.#catchUp(visited);
+      await source.#port.settled(source.name);
+    });
+    await Promise.all(waits);
+  }
+
   async #flush(): Promise<void> {
+    if (this.#feeds.size > 0) await this.#catchUp(new Set());
+    if (this.isClosed) this.#isPublishing = false;
     for (const [peer, count] of await this.#port.flush(this.name))
       this.#events.next({ type: 'Undelivered', peer, count });
   }

@@ -10,7 +10,7 @@ import type { Content, TopicMessage } from './message.ts';
 import type { CheckedJoin } from './options.ts';
 import { TopicReader } from './reader.ts';
 import type { TopicSubscription } from './reader.ts';
-import type { SharedEvent, SharedTopic } from './shared-topic.ts';
+import type { Backlog, SharedEvent, SharedTopic } from './shared-topic.ts';
 import type { Published, Topic, TopicEvent } from './topic.ts';
 
 export class TopicHandle implements Topic {
@@ -69,6 +69,7 @@ export class TopicHandle implements Topic {
       this.#options.repeat ? again(copy) : { bytes: copy, nonce: undefined },
       this.#options.hops,
       true,
+      false,
     );
     const { accepted, sent, refused, passed } = published;
     // Nobody was there. The first neighbour gets the message as well.
@@ -86,7 +87,7 @@ export class TopicHandle implements Topic {
 
   /** Ends when we leave. Earlier messages can still be read. */
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
-    return this.#read(this.passing$, () => undefined);
+    return this.#read(this.passing$.pipe(takeUntil(this.#ended)), () => undefined);
   }
 
   leave(): Promise<void> {
@@ -98,9 +99,19 @@ export class TopicHandle implements Topic {
     return this.leave();
   }
 
-  /** For bridges: all messages, also those of this node. Ends when we leave. */
+  /** For bridges: all messages, also those of this node. Ends when the topic has closed. */
   get passing$(): Observable<TopicMessage> {
-    return this.#shared.messages$.pipe(takeUntil(this.#ended));
+    return this.#shared.messages$;
+  }
+
+  /** For bridges. */
+  backlog(): Backlog | undefined {
+    return this.#shared.backlog();
+  }
+
+  /** For bridges: leaving waits for the messages that `source` has taken. @returns ends that */
+  feedFrom(source: TopicHandle): () => void {
+    return this.#shared.feedFrom(source.#shared);
   }
 
   /** For bridges: emits when we leave. */
@@ -115,7 +126,7 @@ export class TopicHandle implements Topic {
 
   /** Publishes a message of another topic, for bridges. @throws HearsayError `HEARSAY_TOO_LARGE` */
   bring(message: TopicMessage): Promise<Published> {
-    return this.#publish(message, Math.min(message.hops, this.#options.hops), message.ours);
+    return this.#publish(message, Math.min(message.hops, this.#options.hops), message.ours, true);
   }
 
   #read(messages$: Observable<TopicMessage>, closed: () => void): TopicReader {
@@ -132,10 +143,10 @@ export class TopicHandle implements Topic {
     return reader;
   }
 
-  #publish(content: Content, hops: number, ours: boolean): Promise<Published> {
+  #publish(content: Content, hops: number, ours: boolean, isCopy: boolean): Promise<Published> {
     const { bytes, nonce } = content;
     const id = idOf(this.name, content, this.#limits.maxPayloadBytes);
-    return this.#shared.publish({ id, message: { bytes, nonce, hops, ours } });
+    return this.#shared.publish({ id, message: { bytes, nonce, hops, ours } }, isCopy);
   }
 
   /** The current neighbours, then each change. `Joined` comes before the first neighbour. */

@@ -2,7 +2,6 @@
 import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
-import { checkJoin } from './options.ts';
 import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic.ts';
 
@@ -22,8 +21,8 @@ export class Topics {
 
   /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_CLOSED`, and what `node.run` throws */
   async join(given: JoinOptions): Promise<Topic> {
+    const { checkJoin, SharedTopic: Shared, TopicHandle } = await load();
     const options = await checkJoin(given, this.#port.limits);
-    const { SharedTopic: Shared, TopicHandle } = await load();
     if (this.#closed) throw closed();
     const shared = this.#shared(options.name, Shared);
     // Keeps the topic open until there is a handle, even if others leave.

@@ -343,7 +343,15 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
   },
   'a topic': async ({ node }) => [
     await node.join({ name: 'one' }),
-    { bring: internal, gossip: [bytes], leave: [], sharesWith: internal, subscribe: [] },
+    {
+      backlog: internal,
+      bring: internal,
+      feedFrom: internal,
+      gossip: [bytes],
+      leave: [],
+      sharesWith: internal,
+      subscribe: [],
+    },
   ],
   'a subscription': async ({ node }) => [
     (await node.join({ name: 'one' })).subscribe(),

@@ -266,6 +266,47 @@ describe('loops of bridges', () => {
   });
 });
 
+describe('closing', () => {
+  const texts = Array.from({ length: 200 }, (_, i) => String(i));
+
+  test.each(['node', 'source', 'bridge'] as const)(
+    'messages that were sent before the %s closes cross both bridges of a chain',
+    async (what) => {
+      const [bob, cat] = (await nodes(2)) as [HearsayNode, HearsayNode];
+      const atCat = await cat.join({ name: 'c' });
+      const [c, b, a] = (await join(bob, ['c', 'b', 'a'])) as [Topic, Topic, Topic];
+      await next(c.events$, ({ type }) => type === 'NeighborUp');
+      const [first, second] = [bridge(a, b), bridge(b, c)];
+      const catEars = ear(atCat);
+      const sending = texts.map((one) => a.gossip(bytes(one)));
+      const ends = { node: () => bob.close(), source: () => a.leave(), bridge: () => first.close() };
+      await ends[what]();
+      await first.close();
+      await second.close();
+      expect([first.crossed, first.dropped, second.crossed, second.dropped]).toEqual([200, 0, 200, 0]);
+      await catEars.hears('199');
+      await bob.close();
+      expect((await Promise.all(sending)).every(({ accepted }) => accepted)).toBe(true);
+    },
+  );
+
+  test('messages that were sent before the other topic is left reach its neighbours', async () => {
+    const { a, b, atCat } = await acrossOne();
+    await next(b.events$, ({ type }) => type === 'NeighborUp');
+    const [across, catEars] = [bridge(a, b), ear(atCat)];
+    await Promise.all([...texts.map((one) => a.gossip(bytes(one))), b.leave()]);
+    await catEars.hears('199');
+    expect([across.crossed, across.dropped]).toEqual([200, 0]);
+  });
+
+  test('a message that is sent after the call of close does not cross', async () => {
+    const { a, b } = await acrossOne();
+    const across = bridge(a, b);
+    await Promise.all([a.gossip(bytes('before')), across.close(), a.gossip(bytes('after'))]);
+    expect([across.crossed, across.dropped]).toEqual([1, 0]);
+  });
+});
+
 describe('guards', () => {
   test.each<[string, () => unknown, number]>([
     ['null', () => null, 0],
