@@ -20,7 +20,7 @@ import { isAddress, isDialable, parseAddress } from '../transport/address/addres
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
 import { TOKEN_BYTES } from './messages.ts';
-import { findLink } from './pasted-link.ts';
+import { findLinks } from './pasted-link.ts';
 
 /** The same as in an address record. */
 const MAX_INVITE_ADDRESSES = 8;
@@ -102,7 +102,7 @@ function domainOf(version: number, signed: Uint8Array): Uint8Array {
 }
 
 /**
- * Reads the first link in a pasted text, such as a mail, a chat message or the address of a page.
+ * Reads the first whole link in a pasted text, such as a mail, a chat message or the address of a page.
  * @param wanted to read a link for a device of our own. By default, it is for friends
  * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`
  */
@@ -128,18 +128,19 @@ export function parseInvite(link: string, nowMs: number, wanted?: 'device'): Inv
 
 function readSigned(link: unknown): z.infer<typeof body> {
   if (link instanceof Promise) throw bad('`link` is a promise. Did you forget `await`?');
-  const found = findLink(link);
-  if (found === undefined) throw bad('This is not an invite. Invites start with `hearsay:invite?`.');
-  const { version, candidates } = found;
+  const found = findLinks(link);
+  if (found.length === 0) throw bad('This is not an invite. Invites start with `hearsay:invite?`.');
+  for (const { version, candidates } of found)
+    for (const text of version > VERSION ? [] : candidates) {
+      const read = verified(version, text);
+      if (read === undefined) continue;
+      if (version > 1 && !PURPOSES.some((purpose) => purpose === read.for))
+        throw bad('This invite is for something that your version does not know. Update hearsay.');
+      return read;
+    }
+  const version = Math.max(...found.map((one) => one.version));
   if (version > VERSION)
     throw bad(`This invite has version ${version}, but this node reads version ${VERSION}. Update hearsay.`);
-  for (const text of candidates) {
-    const read = verified(version, text);
-    if (read === undefined) continue;
-    if (version > 1 && !PURPOSES.some((purpose) => purpose === read.for))
-      throw bad('This invite is for something that your version does not know. Update hearsay.');
-    return read;
-  }
   throw bad('This invite is incomplete or was changed. Copy the whole link again.');
 }
 

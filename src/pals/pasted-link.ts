@@ -7,11 +7,14 @@
 const MAX_LINK_LENGTH = 6_000;
 /** Longest text that is searched (our choice: a long mail). */
 const MAX_TEXT_LENGTH = 100_000;
+/** Copies of links in one text that are tried (our choice). */
+const MAX_LINKS = 16;
 
 /** A line may break anywhere, also inside the beginning of a link. */
 const spaced = (text: string): string => [...text].map((character) => `[${character}]\\s*`).join('');
+/** The value is only looked ahead at, since it may run into the beginning of the next link. */
 const LINK = /* @__PURE__ */ new RegExp(
-  `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}([\\w\\s-]*)(&?))?`,
+  `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}(?=([\\w\\s-]*)(&?)))?`,
   'gi',
 );
 
@@ -22,12 +25,17 @@ export interface FoundLink {
   readonly candidates: Iterable<string>;
 }
 
-/** @returns `undefined` if nothing in it begins like an invite */
-export function findLink(pasted: unknown): FoundLink | undefined {
-  if (typeof pasted !== 'string' || pasted.length > MAX_TEXT_LENGTH) return undefined;
-  const matches = [...unescaped(pasted).matchAll(LINK)];
-  if (matches.length === 0) return undefined;
-  const [, version = '0', text = '', parameter] = matches.find((match) => match[1] !== undefined) ?? [];
+/** @returns all that begins like an invite, since a shortened copy may come before the whole link */
+export function findLinks(pasted: unknown): readonly FoundLink[] {
+  if (typeof pasted !== 'string' || pasted.length > MAX_TEXT_LENGTH) return [];
+  // Quoted-printable (RFC 2045) is a second reading: a plain link may have `=3D`, or a line break behind its `=`.
+  const readings = new Set([pasted, pasted.replace(/=\r?\n/g, '').replaceAll('=3D', '=')]);
+  const matches = [...readings].flatMap((text) => [...unescaped(text).matchAll(LINK)]);
+  const whole = matches.filter((match) => match[1] !== undefined);
+  return (whole.length > 0 ? whole : matches).slice(0, MAX_LINKS).map(linkOf);
+}
+
+function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
   // A link with one more parameter is not a link that we can read.
   if (parameter === '&') words.pop();
@@ -37,10 +45,10 @@ export function findLink(pasted: unknown): FoundLink | undefined {
 /** `_` and `-` occur in links, and also right behind one: in `_italics_`, or before a signature. */
 const pieces = (word: string): readonly string[] => word.split(/(?=[_-])/);
 
-/** Takes out invisible characters and the marks of a quoted reply, and undoes the escapes of HTML and of URLs. */
+/** Takes out invisible characters and the marks of a reply, and undoes the escapes of Markdown, HTML and URLs. */
 function unescaped(text: string): string {
   return text
-    .replace(/\p{Cf}/gu, '')
+    .replace(/[\p{Cf}\\]/gu, '')
     .replace(/^[> \t]+/gm, '')
     .replace(/%(?:3a|3f|3d|26|20)/gi, (escape) => decodeURIComponent(escape))
     .replace(/&amp;/gi, '&');

@@ -68,6 +68,12 @@ describe('invites', () => {
     ['the escapes of HTML', link.replace('&', '&amp;')],
     ['the escapes of a URL', `http://192.0.2.1:7700/#${encodeURIComponent(link)}`],
     ['invisible characters', `\u200e${link.replace(/.{70}/g, '$&\u200b')}`],
+    ['a cut copy before it', `${link.slice(0, 50)} sorry once more ${link}`],
+    ['a shortened label in Markdown', `[${link.slice(0, 40)}…](${link})`],
+    ['a link of a later version before it', `${link.replace('v=1', 'v=3')} ${link}`],
+    ['the escapes of Markdown', link.replace(/[_&?-]/g, '\\$&')],
+    ['quoted-printable', link.replaceAll('=', '=3D').replace(/.{70}/g, '$&=\r\n')],
+    ['a line break behind each equals sign', link.replaceAll('=', '=\n')],
     ['a long mail around', `${'Dear Bob, '.repeat(1_000)}${link} ${'and so on '.repeat(1_000)}`],
   ])('an invite can be pasted with %s', (_name, text) => expect(parseInvite(text, NOW)).toEqual(parsed));
 
