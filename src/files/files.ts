@@ -2,7 +2,18 @@
 import { hash } from '#ciphers';
 import { Buffer } from '#platform';
 import { aboutPath, affordedBytes, filmAddress, openFileStore, paysForData } from '#file-store';
-import { firstValueFrom, lastValueFrom, Observable, ReplaySubject, skipWhile, takeUntil } from 'rxjs';
+import {
+  catchError,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  firstValueFrom,
+  lastValueFrom,
+  Observable,
+  ReplaySubject,
+  skipWhile,
+  takeUntil,
+} from 'rxjs';
 import { concat } from '../concat.ts';
 import { primitives } from '../crypto/index.ts';
 import type { HearsayError } from '../errors.ts';
@@ -15,7 +26,7 @@ import type { Attachment } from './attachment.ts';
 import { CHUNK_BYTES, HASH_BYTES, HASHES } from './chunks.ts';
 import type { Part } from './chunks.ts';
 import { bytesOfOthers, SOMEBODY, surplus, US } from './fair-room.ts';
-import { gone, notDeleted, notRead, notSaved, stopped } from './file-errors.ts';
+import { closed, gone, notDeleted, notRead, notSaved, stopped } from './file-errors.ts';
 import { Loading } from './loading.ts';
 import type { FileProgress, FilesPort } from './port.ts';
 import { BUSY, encodeQuestion, LACKS, readQuestion } from './question.ts';
@@ -63,6 +74,8 @@ export class Files {
   readonly #giving = new Map<PeerId, number>();
   /** The key of the last attachment that this run made of each file. */
   readonly #attached = new Map<string, string>();
+  /** Rejects each call of `take` that is still reading its source. */
+  readonly #taking = new Set<(error: Error) => void>();
   /** The last file that came, or begins to. It stays, however large it is. */
   #newest = '';
   /** We have said that there is no room for all files that load by themselves. */
@@ -106,8 +119,14 @@ export class Files {
 
   /** Takes in content as ours. @returns its name */
   async take(source: FileSource): Promise<string> {
-    const file = await this.#store.add(source).catch((cause: unknown) => {
-      throw notSaved(cause);
+    if (this.#isClosed) throw closed();
+    // A stream may pause for ever, so a close does not wait for the store's answer.
+    const file = await new Promise<string>((resolve, reject) => {
+      this.#taking.add(reject);
+      void this.#store
+        .add(source)
+        .then(resolve, (cause: unknown) => reject(notSaved(cause)))
+        .then(() => this.#taking.delete(reject));
     });
     // Perhaps it was on its way.
     const load = this.#loads.get(file);
@@ -142,7 +161,12 @@ export class Files {
 
   /** How a file comes along, also one that nobody has asked for yet. */
   progress(file: string): Observable<FileProgress> {
-    return this.#of(file).progress;
+    return defer(() => this.#of(file).progress).pipe(
+      distinctUntilChanged(
+        (a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from && a.isUnavailable === b.isUnavailable,
+      ),
+      catchError(() => EMPTY),
+    );
   }
 
   /** Loads a file that is not here. @param by the person who sent it @returns its progress */
@@ -269,6 +293,7 @@ export class Files {
     this.#loading.setPeers([], this.#nowMs);
     this.#cancelTick?.();
     await this.#store.close();
+    for (const reject of this.#taking) reject(closed());
   }
 
   /** Deletes all files of the group. Nobody can use this object afterwards. */

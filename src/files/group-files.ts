@@ -1,5 +1,5 @@
 /** Stands for the files of a group until the first one comes. Then it loads the code for them. Shell. */
-import { catchError, defer, distinctUntilChanged, EMPTY, from as eventually, switchMap } from 'rxjs';
+import { defer, EMPTY, from as eventually, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { optionsOf } from '../arguments.ts';
 import { primitives } from '../crypto/index.ts';
@@ -274,13 +274,7 @@ export class GroupFiles {
 }
 
 function progressOf(opening: Promise<Files>, file: string): Observable<FileProgress> {
-  return eventually(opening).pipe(
-    switchMap((files) => files.progress(file)),
-    distinctUntilChanged(
-      (a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from && a.isUnavailable === b.isUnavailable,
-    ),
-    catchError(() => EMPTY),
-  );
+  return eventually(opening.catch(() => undefined)).pipe(mergeMap((files) => files?.progress(file) ?? EMPTY));
 }
 
 function signalOf(options: LoadOptions | undefined): AbortSignal | undefined {

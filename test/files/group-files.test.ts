@@ -163,6 +163,17 @@ test('bytes, Blobs, Files and streams of both kinds can be attached, and the sam
   await expect(ann.group.attach(join(root, 'nothing'))).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
 });
 
+test('attaching a stream that has paused fails when the group closes', async () => {
+  const ann = await new Friends().join();
+  let paused = (): void => undefined;
+  const isPaused = new Promise<void>((resolve) => (paused = resolve));
+  const attaching = ann.group.attach(new ReadableStream<Uint8Array>({ pull: () => paused() }, { highWaterMark: 0 }));
+  const failed = expect(attaching).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
+  await isPaused;
+  await ann.group.close();
+  await failed;
+});
+
 test('what a crash left is looked at again, and only the rest comes', async () => {
   const friends = new Friends({ files: { load: 0 } });
   const ann = await friends.join();
