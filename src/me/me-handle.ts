@@ -185,6 +185,7 @@ export class MeHandle implements Me {
 
   async remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]> {
     const { now = false } = optionsOf(options);
+    expect(typeof now !== 'string', 'now', 'to be true or false', now);
     if (this.#mine === undefined) throw noneYet('HEARSAY_NOT_A_MEMBER', 'other device', id);
     return (await this.#begin()).remove(id, now);
   }

@@ -340,5 +340,7 @@ test('text in the place of a flag is refused, and does not count as a yes', asyn
   const [ann] = await new Timed().group('Ann');
   await expect(ann.trip.send('hi', { keep: 'false' as never })).rejects.toMatchObject({ field: 'keep' });
   await expect(ann.trip.invite({ device: 'false' as never })).rejects.toMatchObject({ field: 'device' });
+  await expect(ann.trip.mute(ann.id, 'false' as never)).rejects.toMatchObject({ field: 'on' });
+  await expect(ann.node.me.remove(ann.id, { now: 'false' as never })).rejects.toMatchObject({ field: 'now' });
   expect(ann.texts).toEqual([]);
 });
