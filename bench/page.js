@@ -1,12 +1,13 @@
 /** Runs everything that BENCHMARKS.md shows, and writes the page. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { headline } from './headline.js';
 import { parseOptions } from './lib/options.js';
 import { section, setups } from './lib/section.js';
 
 const PAGE = new URL('../BENCHMARKS.md', import.meta.url);
 const PEERS = '--systems gossipsub,gossipsub-unsigned,ws,ws-sealed-batched';
 
-/** Few and short: run.js stops them after 15 minutes. */
+/** The second part of the page: few and short runs of more scenarios and more peers. */
 const RUNS = [
   `throughput --nodes 30 --processes 1 --seconds 3 --repetitions 1 ${PEERS}`,
   `latency --seconds 5 --repetitions 1 ${PEERS}`,
@@ -14,6 +15,10 @@ const RUNS = [
   `join --messages 15 --repetitions 1 ${PEERS}`,
   `burst --messages 1000 --repetitions 1 ${PEERS}`,
   `startup --repetitions 1 ${PEERS}`,
+  'chat --repetitions 1',
+  'newcomer --repetitions 1',
+  'tab --repetitions 1',
+  'cold-start --repetitions 1',
   'absence --repetitions 2',
   'devices --repetitions 1',
   'restore --repetitions 1',
@@ -22,9 +27,10 @@ const RUNS = [
   'topics --topics 100 --seconds 5 --repetitions 1',
 ];
 
-const HEAD = `# Benchmarks
+const TITLE = '## Single runs';
+const HEAD = `${TITLE}
 
-\`npm run bench -- all\` ran everything on this page, one after the other, and wrote it. \`npm run bench\` lists the scenarios and their options.
+\`npm run bench -- all\` measures the headline and then everything below, and writes the whole page. \`headline\` alone leaves the figures below as they are, so they can come from an earlier commit. \`npm run bench\` lists the scenarios and their options.
 
 hearsay runs as its users get it: encrypted links between friends, messages checked by zod, and every message on disk. gossipsub is that of libp2p, with signed messages and without.
 \`ws\` sends each message to all neighbours over bare WebSockets, and \`ws-sealed-batched\` also encrypts. Neither checks or stores anything, so they show what the machine can do.
@@ -32,10 +38,24 @@ hearsay runs as its users get it: encrypted links between friends, messages chec
 Systems take turns. The last column divides the figure of hearsay by that of the other system. Few repetitions ran, so small differences mean nothing. "Disturbed" means that something else used the machine, too.`;
 
 /**
+ * Rewrites the first part of the page, unless a repetition fails.
+ * @param {string | undefined} baseline
  * @param {(line: string) => void} say
  * @returns {Promise<boolean>} whether everything was measured
  */
-export async function writePage(say) {
+export async function writeHeadline(baseline, say) {
+  const first = await headline(baseline, say);
+  if (first !== undefined) writeFileSync(PAGE, `${first}\n\n${parts().second}`);
+  return first !== undefined;
+}
+
+/**
+ * Rewrites the second part of the page.
+ * @param {(line: string) => void} say
+ * @returns {Promise<boolean>} whether everything was measured
+ */
+export async function writeSingleRuns(say) {
+  const { first } = parts();
   const systems = new Set();
   const sections = [HEAD];
   let isComplete = true;
@@ -47,7 +67,16 @@ export async function writePage(say) {
     for (const system of measured) systems.add(system);
     sections.push(`${text}\n\n\`npm run bench -- ${run}\``);
     // After each scenario, so that a run that ends early leaves what it has.
-    writeFileSync(PAGE, `${[...sections, `## Machine and versions\n\n${await setups(systems)}`].join('\n\n')}\n`);
+    writeFileSync(
+      PAGE,
+      `${first}${[...sections, `## Machine and versions\n\n${await setups(systems)}`].join('\n\n')}\n`,
+    );
   }
   return isComplete;
+}
+
+function parts() {
+  const page = readFileSync(PAGE, 'utf8');
+  const at = page.includes(TITLE) ? page.indexOf(TITLE) : page.length;
+  return { first: page.slice(0, at), second: page.slice(at) };
 }

@@ -10,14 +10,16 @@ const { scenarios } = await import('./scenarios/index.js');
 const { MAX_FOREIGN_SHARE } = await import('./lib/machine.js');
 const { parseOptions, USAGE } = await import('./lib/options.js');
 const { section, setups } = await import('./lib/section.js');
-const { writePage } = await import('./page.js');
+const { writeHeadline, writeSingleRuns } = await import('./page.js');
 
 /** Exit codes. */
 const USAGE_ERROR = 2;
 const DISTURBED = 3;
 const INCOMPLETE = 4;
 /** For everything on the page. */
-const MAX_MINUTES = 15;
+const MAX_MINUTES = 60;
+/** The commands that write BENCHMARKS.md. */
+const WRITERS = ['headline', 'all'];
 
 const say = (/** @type {string} */ line) => console.error(line);
 
@@ -25,8 +27,10 @@ const say = (/** @type {string} */ line) => console.error(line);
 function options() {
   try {
     const parsed = parseOptions(argv.slice(2));
-    if (parsed.scenario === 'all' || scenarios.has(parsed.scenario)) return parsed;
-    say(`Scenarios: ${[...scenarios.keys()].join(', ')}. "all" runs them, and writes BENCHMARKS.md.\n`);
+    if (WRITERS.includes(parsed.scenario) || scenarios.has(parsed.scenario)) return parsed;
+    say(
+      `Scenarios: ${[...scenarios.keys()].join(', ')}. "headline" writes the first part of BENCHMARKS.md, and "all" the whole page.\n`,
+    );
   } catch (error) {
     say(`${error instanceof Error ? error.message : error}\n`);
   }
@@ -36,13 +40,14 @@ function options() {
 
 const given = options();
 if (given.baseline !== undefined) process.env[BASELINE_VARIABLE] = resolve(given.baseline);
-if (given.scenario === 'all') {
+if (WRITERS.includes(given.scenario)) {
   const beganMs = performance.now();
   setTimeout(() => {
     say(`Stopped after ${MAX_MINUTES} minutes. BENCHMARKS.md has only what was measured by then.`);
     exit(INCOMPLETE);
   }, MAX_MINUTES * 60_000);
-  const isComplete = await writePage(say);
+  const hasHeadline = await writeHeadline(given.baseline, say);
+  const isComplete = (given.scenario === 'headline' || (await writeSingleRuns(say))) && hasHeadline;
   say(`Everything took ${((performance.now() - beganMs) / 60_000).toFixed(1)} minutes`);
   exit(isComplete ? 0 : INCOMPLETE);
 } else {

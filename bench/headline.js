@@ -1,0 +1,100 @@
+/** Measures the headline ratios with which BENCHMARKS.md opens, and writes their table and chart. */
+import { writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { chart } from './lib/chart.js';
+import { MAX_FOREIGN_SHARE } from './lib/machine.js';
+import { parseOptions } from './lib/options.js';
+import { ratiosOf, ratioTable } from './lib/ratios.js';
+import { section, setups } from './lib/section.js';
+import { CHATS } from './lib/systems.js';
+
+/** @import { Figure, Ratios } from './lib/ratios.js' */
+
+const CHART = 'docs/pictures/headline.svg';
+const REPETITIONS = 5;
+const FLOOD = 'ws-sealed-batched';
+
+/** @type {readonly { run: string, peer: string, figures: readonly Figure[] }[]} */
+const RUNS = [
+  {
+    run: 'low-rate',
+    peer: FLOOD,
+    figures: [
+      figure('12 nodes, 20 messages a second', 'withGossip', 'cpuMicrosecondsPerDelivery', 'CPU µs per delivery'),
+    ],
+  },
+  {
+    run: 'latency --seconds 3',
+    peer: FLOOD,
+    figures: [figure('30 nodes, 50 messages a second', 'withGossip', 'latencyMs.p50', 'p50 latency, ms')],
+  },
+  {
+    run: 'throughput --nodes 30 --bytes 256 --processes 1 --seconds 2',
+    peer: FLOOD,
+    figures: [figure('30 busy nodes', 'withGossip', 'cpuMicrosecondsPerDelivery', 'CPU µs per delivery')],
+  },
+  {
+    run: 'chat',
+    peer: 'hypercore',
+    figures: [
+      figure('group of five, busy', 'group.send', 'busyMicros', 'CPU µs per delivery'),
+      figure('ten messages a second', 'group.send', 'steadyMs', 'CPU ms per message'),
+      figure('a lone message', 'group.send', 'loneMs', 'CPU ms per message'),
+      figure('1,000 messages in one turn', 'group.send', 'burstMs', 'ms until all have them'),
+    ],
+  },
+  { run: 'newcomer', peer: 'automerge', figures: [figure('a newcomer gets 10,000', 'node.accept', 'cpuMs', 'CPU ms')] },
+  { run: 'tab', peer: 'automerge', figures: [figure('a tab gets 10,000', 'node.accept', 'cpuMs', 'CPU ms')] },
+  {
+    run: 'cold-start',
+    peer: 'hypercore',
+    figures: [figure('cold start, ten full groups', 'node.group', 'cpuMs', 'CPU ms')],
+  },
+];
+
+/** @type {(work: string, api: string, column: string, unit: string) => Figure} */
+function figure(work, api, column, unit) {
+  return { work, api, column, unit };
+}
+
+/**
+ * Writes the chart, unless a repetition failed.
+ * @param {string | undefined} baseline the directory of another build, which takes turns in the rows of `withGossip`
+ * @param {(line: string) => void} say
+ * @returns {Promise<string | undefined>} the first part of the page; `undefined` if a repetition failed
+ */
+export async function headline(baseline, say) {
+  /** @type {Ratios[]} */
+  const rows = [];
+  const commands = [];
+  for (const { run, peer, figures } of RUNS) {
+    const command = `${run} --systems ${peer}`;
+    // The table says how busy the machine was. Trying again could take all day.
+    const given = { repetitions: REPETITIONS, tolerateLoad: true, baseline: peer === FLOOD ? baseline : undefined };
+    const { text, lines, incomplete } = await section({ ...parseOptions(command.split(' ')), ...given }, say);
+    say(text);
+    if (incomplete) return undefined;
+    rows.push(...figures.map((one) => ratiosOf(one, peer, lines[0]?.turns ?? [])));
+    commands.push(`\`${command}\``);
+  }
+  writeFileSync(new URL(`../${CHART}`, import.meta.url), chart(rows));
+  const name = baseline === undefined ? undefined : basename(baseline);
+  return [
+    '# Benchmarks',
+    `Each ratio is hearsay's cost divided by a peer's on the same work, so lower is better. The systems took turns, ${REPETITIONS} times. A figure is the median, with the smallest and largest value in brackets, and a ratio compares the runs of one turn.`,
+    ratioTable(rows, name),
+    `![The ratios of the table, each with its spread](${CHART})`,
+    `"Other load" is the median share of the machine that other processes used during a run. ${stateOf(rows)}`,
+    `\`npm run bench -- headline${name === undefined ? '' : ` --baseline ../${name}`}\` measures these rows again, and writes the table and the chart.${name === undefined ? '' : ` The directory holds a build of \`${name}\`.`} To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](docs/performance.md) has the profiles.`,
+    '## The systems',
+    `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes with \`withGossip\`, and 100 bytes of text in groups. All links are on loopback.`,
+    await setups(['systems/hearsay', `systems/${FLOOD}`, ...CHATS.map((system) => `chats/${system}`)]),
+  ].join('\n\n');
+}
+
+/** @param {readonly Ratios[]} rows */
+function stateOf(rows) {
+  return rows.every(({ foreignShare }) => foreignShare <= MAX_FOREIGN_SHARE)
+    ? 'The machine was quiet.'
+    : '**The machine was not quiet.** Other load raises all CPU times and widens their spread, so differences of less than a fifth mean little. The latency and the time for 1,000 messages are wall-clock times, which also include the wait for a core.';
+}
