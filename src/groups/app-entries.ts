@@ -1,4 +1,5 @@
 /** Manages the app entries of a group's log: bounds them, asks members for missing ones, and notes revoked ones. */
+import { attachmentsIn } from '../files/attachment.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
@@ -7,7 +8,7 @@ import { numbersOf } from './blocks.ts';
 import { placeOf } from './by-number.ts';
 import type { Entry, MessageLog, Said } from './log.ts';
 import type { Outcome } from './outcome.ts';
-import { appBlocksKey } from './saved-group.ts';
+import { appBlocksKey, closedBlocksKey } from './saved-group.ts';
 import type { AskedReplica, Sync } from './sync.ts';
 import { listOf } from './wire.ts';
 
@@ -46,8 +47,10 @@ export class AppEntries {
   /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;
   readonly #port: AppEntriesPort;
-  /** As under {@link appBlocksKey}. The saved values show a change only after its event. */
-  readonly #blocks = new Map<PeerId, readonly number[]>();
+  /** Lists of blocks, by their saved key. The saved values show a change only after its event. */
+  readonly #blocks = new Map<string, readonly number[]>();
+  /** Authors for whom {@link appBlocksKey} is known to be saved. */
+  readonly #marked = new Set<PeerId>();
   /** Entries that the current event has added. */
   readonly #added: Entry[] = [];
   #revoked: readonly Entry[] = [];
@@ -77,18 +80,27 @@ export class AppEntries {
 
   /** Adds the number of our last app entry to whatever we say. */
   linked(said: Said): Said {
-    const previousApp = this.log.by(this.#port.our).at(-1)?.number;
-    return previousApp === undefined ? said : { ...said, previousApp };
+    const previousApp = this.log.lines.get(this.#port.our)?.at(-1)?.number;
+    return previousApp === undefined ? said : Object.assign({}, said, { previousApp });
   }
 
   added(entry: Entry): void {
     this.#added.push(entry);
-    if (this.#blocksOf(entry.author) === undefined) this.#saveBlocks(entry.author, []);
+    if (this.#marked.has(entry.author)) return;
+    this.#marked.add(entry.author);
+    const key = appBlocksKey(entry.author);
+    if (this.#blocksAt(key) === undefined) this.#saveBlocks(key, []);
   }
 
   joined(author: PeerId, index: number): void {
-    if (numbersOf(index).every((number) => this.log.get(author, number) !== undefined))
-      this.#saveBlocks(author, [...(this.#blocksOf(author) ?? []), index]);
+    const entries = numbersOf(index).map((number) => this.log.get(author, number));
+    const isPure = !entries.includes(undefined);
+    this.#note(appBlocksKey(author), index, isPure);
+    this.#note(
+      closedBlocksKey(author),
+      index,
+      isPure && attachmentsIn(entries.map((entry) => entry!.data)).length === 0,
+    );
   }
 
   revoke(entries: readonly Entry[]): void {
@@ -133,7 +145,7 @@ export class AppEntries {
         const list: Uint8Array[] = [];
         let room = maxBytes;
         for (const [author, after, upTo] of (Array.isArray(wish) ? wish : []).slice(0, MAX_ASKED).filter(isSpan)) {
-          const line = this.log.by(author);
+          const line = this.log.by(author, after);
           for (let at = placeOf(line, upTo + 1) - 1; room > 0 && (line[at]?.number ?? after) > after; at -= 1) {
             list.push(line[at]!.signed);
             room -= line[at]!.signed.length;
@@ -154,13 +166,20 @@ export class AppEntries {
     return spans.slice(0, MAX_ASKED);
   }
 
-  #blocksOf(author: PeerId): readonly number[] | undefined {
-    return this.#blocks.get(author) ?? (this.#port.saved.get(appBlocksKey(author)) as readonly number[] | undefined);
+  /** A block may be made a second time, of other entries: a member who was removed can use its numbers again. */
+  #note(key: string, index: number, isListed: boolean): void {
+    const indexes = this.#blocksAt(key) ?? [];
+    if (indexes.includes(index) !== isListed)
+      this.#saveBlocks(key, isListed ? [...indexes, index] : indexes.filter((other) => other !== index));
   }
 
-  #saveBlocks(author: PeerId, indexes: readonly number[]): void {
-    this.#blocks.set(author, indexes);
-    this.#port.outcome().saves.push([appBlocksKey(author), indexes]);
+  #blocksAt(key: string): readonly number[] | undefined {
+    return this.#blocks.get(key) ?? (this.#port.saved.get(key) as readonly number[] | undefined);
+  }
+
+  #saveBlocks(key: string, indexes: readonly number[]): void {
+    this.#blocks.set(key, indexes);
+    this.#port.outcome().saves.push([key, indexes]);
   }
 }
 

@@ -6,7 +6,8 @@ import type { Passing } from './wire.ts';
 
 /** To files, an app entry is a message. So they spread and stay whether the app runs or not. */
 export function newsOfFiles(news: News, { log }: AppEntries): readonly News[] {
-  if (news.type === 'all') return [{ ...news, entries: news.entries.concat(log.entries) }];
+  // No entry in a closed block names a file.
+  if (news.type === 'all') return [{ ...news, entries: news.entries.concat(...log.lines.values()) }];
   if (news.type !== 'apps') return [news];
   return [
     { type: 'messages', entries: news.added },

@@ -6,6 +6,8 @@ import { assert } from '../errors.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { AppLog, isOfApp } from './app-log.ts';
+import type { ClosedBlock } from './app-log.ts';
+import { BLOCK } from './blocks.ts';
 import { merged, placeOf, withNumber } from './by-number.ts';
 
 /** What an author says. A new field belongs here, and into the two functions below. */
@@ -142,9 +144,10 @@ export class MessageLog {
     return (entries[placeOf(entries, from)]?.number ?? Infinity) <= to;
   }
 
-  /** One author's messages and app entries, by number. */
-  entriesBy(author: PeerId): readonly Entry[] {
-    return merged(this.#lines.get(author)?.entries ?? [], this.apps.by(author));
+  /** One author's messages and app entries after a number, by number. */
+  entriesBy(author: PeerId, after: number = 0): readonly Entry[] {
+    const chat = this.#lines.get(author)?.entries ?? [];
+    return merged(chat.slice(placeOf(chat, after + 1)), this.apps.by(author, after));
   }
 
   /** The author's last number that we know of. */
@@ -190,36 +193,45 @@ export class MessageLog {
 
   /**
    * Puts back what was on disk, without a look at it. Call {@link restoreFloor} first.
-   * @param entries by number
+   * @param entries by number. Every entry of a closed block counts
    * @param isApp for an author who has written app entries
    */
-  restore(author: PeerId, entries: readonly Entry[], hasLater: boolean, isApp?: (entry: Entry) => boolean): void {
+  restore(
+    author: PeerId,
+    entries: readonly (Entry | ClosedBlock<Entry>)[],
+    hasLater: boolean,
+    isApp?: (entry: Entry) => boolean,
+  ): void {
     const last = this.#countsUpTo(author);
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     const gaps: Range[] = [];
-    const [apps, links]: [Entry[], Entry[]] = [[], []];
-    let bytes = 0;
+    const [apps, links, blocks]: [Entry[], Entry[], ClosedBlock<Entry>[]] = [[], [], []];
+    let [bytes, lastApp] = [0, 0];
     for (const entry of entries) {
       const { number } = entry;
       if (number > last) break;
-      const isChat = isApp?.(entry) !== true;
+      const isBlock = 'open' in entry;
+      const isChat = !isBlock && isApp?.(entry) !== true;
+      const end = isBlock ? number + BLOCK - 1 : number;
       // An entry right behind an app entry names that one, so it need not be read.
-      if (isApp !== undefined && apps.at(-1)?.number !== number - 1) links.push(entry);
-      if (!isChat) apps.push(entry);
-      if (number <= line.high) continue;
+      if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
+      if (isBlock) blocks.push(entry);
+      else if (!isChat) apps.push(entry);
+      if (!isChat) lastApp = end;
+      if (end <= line.high) continue;
       if (number > line.high + 1) gaps.push([line.high + 1, number - 1]);
-      line.high = number;
+      line.high = end;
       if (!isChat) continue;
       line.entries.push(entry);
       bytes += bytesOf(entry);
     }
-    this.apps.restore(author, apps);
+    this.apps.restore(author, apps, blocks);
     this.#resize(line, line.entries.length, bytes);
     line.gaps = gaps;
     if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
     this.hasLater ||= hasLater;
     // Those of an author are in order.
-    this.#last = Math.max(this.#last, line.entries.at(-1)?.order ?? 0, apps.at(-1)?.order ?? 0);
+    this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
     if (line.high > 0) this.#lines.set(author, line);
     for (const entry of links) this.#witness(entry);
   }
@@ -338,7 +350,7 @@ export class MessageLog {
     for (const author of this.#lines.keys()) {
       const line = lines.get(author) ?? NOTHING;
       // Goes over our own messages, never over a range that somebody names.
-      for (const entry of this.entriesBy(author)) {
+      for (const entry of this.entriesBy(author, Math.min(line.high, ...line.gaps.map(([from]) => from - 1)))) {
         if (has(line, entry.number) || (isFirst && entry.isLater === true)) continue;
         bytes += entry.signed.length;
         if (bytes > maxBytes && found.length > 0) return found;
@@ -368,6 +380,10 @@ export class MessageLog {
     assert(line.entries.length <= this.count && line.bytes >= 0, 'the totals of a log cover each of its authors');
     assert(line.floor <= line.high, 'no message is dropped for good before it is known');
   }
+}
+
+function orderOf(entry: Entry | undefined): number {
+  return entry?.order ?? 0;
 }
 
 function largestOf<T>(all: readonly T[], sizeOf: (one: T) => number): T {

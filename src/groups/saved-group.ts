@@ -2,6 +2,7 @@
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
 import { isOfApp } from './app-log.ts';
+import type { ClosedBlock } from './app-log.ts';
 import { BLOCK, indexOf, messageKey, numbersOf, savedMessage } from './blocks.ts';
 import type { Blocks } from './blocks.ts';
 import type { Entry, MessageLog } from './log.ts';
@@ -22,6 +23,11 @@ export const HAS_LATER = 'later';
 
 /** Saved for each author who has app entries: the indexes of the blocks that hold nothing else. */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
+
+/** The indexes of those among them in which no entry names a file. A start leaves them closed. */
+export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${author}`;
+
+type Found = Entry | ClosedBlock<Entry>;
 
 /** What is on disk, by key. It may know how many bytes the values have without reading them. */
 export interface SavedValues extends ReadonlyMap<string, unknown> {
@@ -45,12 +51,12 @@ export function restore(
   const read = (author: PeerId, number: number): Entry => {
     const [seenAt, signed] = savedMessage(saved, author, number);
     const entry = entryOf(signed, rules);
-    if (entry !== undefined) return { ...entry, seenAt };
+    if (entry !== undefined) return Object.assign(entry, { seenAt });
     return { author, number, at: 0, order: 0, seenAt, data: undefined, link: '', signed, isUnreadable: true };
   };
-  const entries = new Map<PeerId, Entry[]>();
-  const entriesOf = (by: PeerId): Entry[] => entries.get(by) ?? entries.set(by, []).get(by)!;
-  let [author, prefix, found]: [PeerId | undefined, string, Entry[]] = [undefined, '', []];
+  const entries = new Map<PeerId, Found[]>();
+  const entriesOf = (by: PeerId): Found[] => entries.get(by) ?? entries.set(by, []).get(by)!;
+  let [author, prefix, found]: [PeerId | undefined, string, Found[]] = [undefined, '', []];
   for (const [key, length] of saved.lengths?.() ?? lengthsIn(saved)) {
     // The messages of one author are side by side. This is half of what an app waits for when it starts.
     if (author === undefined || !key.startsWith(prefix)) {
@@ -60,8 +66,12 @@ export function restore(
       if (kind === 'block') {
         const place = { author: name as PeerId, size: Math.ceil(length / BLOCK), read };
         blocks.foundBlock(place.author, Number(index));
-        const list = entriesOf(place.author);
-        for (const number of numbersOf(Number(index))) list.push(new SavedEntry(place, number));
+        const open = (): Entry[] => numbersOf(Number(index)).map((number) => new SavedEntry(place, number));
+        const before = Number(index) * BLOCK;
+        const isClosed =
+          (saved.get(closedBlocksKey(place.author)) as readonly number[] | undefined)?.includes(Number(index)) ===
+            true && before + BLOCK <= (members.members.get(place.author)?.upTo ?? 0);
+        entriesOf(place.author).push(...(isClosed ? [{ number: before + 1, size: place.size * BLOCK, open }] : open()));
       }
       if (kind !== 'm') continue;
       author = name as PeerId;
@@ -74,7 +84,7 @@ export function restore(
   }
   for (const [by, all] of entries) {
     all.sort((a, b) => a.number - b.number);
-    log.restore(by, all, saved.has(HAS_LATER), appTestOf(saved, all.at(-1)!));
+    log.restore(by, all, saved.has(HAS_LATER), appTestOf(saved, by, all.at(-1)!));
   }
   return map;
 }
@@ -84,9 +94,9 @@ export function restore(
  * @param last the author's last entry
  * @returns `undefined` if the author has written none
  */
-function appTestOf(saved: SavedValues, last: Entry): ((entry: Entry) => boolean) | undefined {
-  const indexes = saved.get(appBlocksKey(last.author)) as readonly number[] | undefined;
-  if (indexes === undefined && last.previousApp === undefined && !isOfApp(last)) return undefined;
+function appTestOf(saved: SavedValues, author: PeerId, last: Found): ((entry: Entry) => boolean) | undefined {
+  const indexes = saved.get(appBlocksKey(author)) as readonly number[] | undefined;
+  if (indexes === undefined && !('open' in last) && last.previousApp === undefined && !isOfApp(last)) return undefined;
   const pure = new Set(indexes);
   return (entry) => pure.has(indexOf(entry.number)) || isOfApp(entry);
 }

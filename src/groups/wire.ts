@@ -107,7 +107,7 @@ export function entryOf(signed: Uint8Array, rules: number = 1): Entry | undefine
   const said = saidIn(body);
   const { data } = said;
   const plain: Entry = { author, number, at, order, data, link: readHex(link, 0, link.length), signed };
-  const entry = body.length > 5 ? { ...plain, ...said } : plain;
+  const entry = body.length > 5 ? Object.assign(plain, said) : plain;
   return rules === 1 && !isFirst ? { ...entry, isLater: true } : entry;
 }
 

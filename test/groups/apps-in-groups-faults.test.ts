@@ -1,5 +1,7 @@
 /** Apps in a group whose members are removed, lack entries, run out of room, leave and restart. */
 import { expect, test } from '@jest/globals';
+import { insideOf } from '../../src/face.ts';
+import type { GroupHandle } from '../../src/groups/group-handle.ts';
 import { defineMarks, save, withGossip } from '../../src/index.ts';
 import type { Agent } from '../../src/index.ts';
 import { SECOND, versionOf } from '../support/version.ts';
@@ -78,6 +80,30 @@ test('an object is replayed without the calls that a removal revokes, also from 
   expect((await listAt(world, bob, true)).items).toEqual(['seen', ...later]);
 });
 
+test('a start opens no block that its snapshot covers, also later, and a removal still revokes calls there', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  const [items, atCat] = [Array.from({ length: 1_200 }, (_, i) => `item ${i}`), await listAt(world, cat)];
+  await listAt(world, bob, true);
+  await world.until(Promise.all(items.slice(0, 300).map(atCat.app.call.add)));
+  await world.settle();
+  await ann.stop();
+  await world.until(Promise.all(items.slice(300).map(atCat.app.call.add)));
+  await world.settle();
+  await bob.stop();
+  const atBob = await listAt(world, await bob.start(), true);
+  await world.settle();
+  const { lines } = (insideOf(bob.trip) as GroupHandle).shell!.apps.log;
+  expect([atBob.items, lines.get(cat.id)![0]!.number]).toEqual([items, 3 * 256 + 1]);
+
+  await removeUnseen(world, [ann, bob, cat]);
+  const after = await listAt(world, bob, true);
+  await world.settle();
+  expect([after.items, after.app.isComplete]).toEqual([items.slice(0, 300), true]);
+  await bob.stop();
+  expect((await listAt(world, await bob.start(), true)).items).toEqual(items.slice(0, 300));
+});
+
 test.each([
   ['runs', 0],
   ['does not run', 40_000],
@@ -144,6 +170,25 @@ test('at the limit a write fails and changes nothing, after a warning, and the c
   expect([atAnn.app.storage, atBob.app.storage]).toEqual([storage, storage]);
   expect([atAnn.items.length, atBob.items.length]).toEqual([10, 10]);
   for (const { texts } of [ann, bob]) expect(texts).toEqual(['before', large]);
+});
+
+test('one member can use the whole quota, which stays used after their removal, until the limit is raised', async () => {
+  const world = new Timed();
+  const limits = { maxSavedBytes: 2 ** 21 };
+  const [ann, bob] = [await world.device('Ann', { limits }), await world.device('Bob', { limits })];
+  await ann.open();
+  await bob.join(ann);
+  const [atAnn, atBob, large] = [await listAt(world, ann), await listAt(world, bob), 'x'.repeat(50_000)];
+  for (let i = 0; i < 10; i += 1) await atBob.add(large);
+  await world.settle();
+  await expect(atAnn.add(large)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
+  await world.until(ann.trip.remove(bob.id));
+  await world.settle();
+  await expect(atAnn.add(large)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
+  await ann.stop();
+  const again = await listAt(world, await ann.start({ limits: { maxSavedBytes: 2 ** 22 } }));
+  await again.add(large);
+  expect(again.items).toHaveLength(11);
 });
 
 test.each(['runs', 'is closed', 'has not run since the start'])(

@@ -105,7 +105,7 @@ export class AgentRun implements GroupRun {
   /** Makes the set of handled messages equal to that in the log: revokes what is gone, and delivers what is new. */
   #reconcile(): readonly Task[] {
     const channel = this.#channel;
-    const entries = [...channel.lines.values()].flat();
+    const { entries } = channel.log;
     const waiting = channel.waiting();
     const logged = [...entries.flatMap((entry) => channel.read(entry) ?? []), ...waiting];
     const unsaid = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));

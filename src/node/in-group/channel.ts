@@ -1,6 +1,7 @@
 /** One app's view of its group's log: it reads the app's messages, and appends new ones. */
 import type { Bowl, Effects } from '../../agent.ts';
 import { HearsayError } from '../../errors.ts';
+import type { AppLog } from '../../groups/app-log.ts';
 import { waitingIn } from '../../groups/bring-along.ts';
 import type { GroupHandle } from '../../groups/group-handle.ts';
 import type { GroupShell } from '../../groups/group-shell.ts';
@@ -68,9 +69,9 @@ export class Channel {
     return this.#shell.name;
   }
 
-  /** The entries of all apps, by author. Each is read from disk when somebody looks at more than its number. */
-  get lines(): ReadonlyMap<PeerId, readonly Entry[]> {
-    return this.#shell.apps.log.lines;
+  /** The entries of all apps. Each is decoded when somebody looks at more than its number. */
+  get log(): AppLog<Entry> {
+    return this.#shell.apps.log;
   }
 
   /** Our user's id in the group. */
@@ -84,7 +85,7 @@ export class Channel {
 
   /** News of an entry may be older than its revocation. */
   isStored({ author, number }: Entry): boolean {
-    return this.#shell.apps.log.get(author, number) !== undefined;
+    return this.log.get(author, number) !== undefined;
   }
 
   read(entry: Entry): LoggedMessage | undefined {

@@ -47,7 +47,8 @@ export class GroupHost {
   around(agent: Agent): Agent {
     const channel = this.#channel;
     const group = { me: () => channel.me };
-    const there = (bowl: Bowl): Bowl => ({ ...bowl, agent: channel.app, group });
+    // The host makes a context for each event, so it needs no copy, which would take as long as a small handler.
+    const there = (bowl: Bowl): Bowl => Object.assign(bowl, { agent: channel.app, group });
     const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
       audiences.set(bowl.run, (wrapped) => this.#begin(wrapped, there(bowl)));
       return agent[arm]?.(there(bowl));
@@ -123,7 +124,7 @@ export class GroupHost {
   /** Whether an author, or this device, belongs to another person than at the last call. */
   #hasOtherPeople(): boolean {
     const [channel, before] = [this.#channel, this.#people];
-    this.#people = new Map([channel.our, ...channel.lines.keys()].map((one) => [one, channel.personOf(one)]));
+    this.#people = new Map([channel.our, ...channel.log.lines.keys()].map((one) => [one, channel.personOf(one)]));
     return [...this.#people].some(([device, person]) => (before.get(device) ?? person) !== person);
   }
 

@@ -58,7 +58,8 @@ export class LoggedCalls implements Calls<GroupCall> {
     const channel = this.#channel;
     const snapshot = this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined;
     const holds = ([device, [length, number, person]]: readonly [string, Prefix]): boolean =>
-      channel.lines.get(device as PeerId)?.[length - 1]?.number === number &&
+      channel.log.get(device as PeerId, number) !== undefined &&
+      channel.log.countBefore(device as PeerId, number) === length - 1 &&
       channel.personOf(device as PeerId) === person;
     return snapshot?.log === channel.logName && Object.entries(snapshot.prefixes).every(holds) ? snapshot : undefined;
   }
@@ -105,9 +106,9 @@ export class LoggedCalls implements Calls<GroupCall> {
 
   #read(prefixes: SavedSnapshot['prefixes']): readonly GroupCall[] {
     const channel = this.#channel;
-    const tails = [...channel.lines].map(([device, line]): Tail => {
+    const tails = [...channel.log.lines.keys()].map((device): Tail => {
       const [from, before] = prefixes[device] ?? [0, 0];
-      const entries = line.slice(from);
+      const entries = channel.log.by(device, before);
       const calls = entries.map((entry) => this.#callIn(entry));
       return { device, person: channel.personOf(device), from, before, entries, calls };
     });
