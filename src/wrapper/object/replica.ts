@@ -16,10 +16,12 @@ import type { Target } from './options.ts';
 import { andThen, attempt, inTurn } from './steps.ts';
 import type { Step } from './steps.ts';
 
-/** A snapshot is due after this many calls (our choice: a start replays them in a few milliseconds). */
+/** A snapshot is due after this many calls (our choice: they take some tens of ms to replay). */
 export const SNAPSHOT_EVERY = 1_000;
 /** A snapshot leaves out this many of the newest calls, so that concurrent calls rarely sort before it (our choice). */
 export const SNAPSHOT_LAG = 100;
+/** A start takes a snapshot of as few calls as this: it replays them anyway, and the next one need not (our choice). */
+const SNAPSHOT_AT_START = 100;
 /**
  * The most that one call advances our Lamport clock (our choice: more calls than a log holds). Without it, one call
  * with the highest count would leave no room for later ones.
@@ -65,6 +67,8 @@ export class Replica<Call extends Ordered> {
   #sinceSnapshot = 0;
   /** After a failure this run takes no more snapshots, or each call would cause a replay. */
   #takesSnapshots: boolean;
+  /** A replay takes a snapshot if that covers this many more calls. */
+  #snapshotAfter: number = SNAPSHOT_AT_START;
   /** Replaced to end a replay that still waits for a method's promise. */
   #epoch: object = {};
 
@@ -119,6 +123,7 @@ export class Replica<Call extends Ordered> {
     return andThen(this.#rewind(effects), ({ calls, from }) => {
       for (const call of calls) this.#witness(call);
       const cut = this.#cutOf(calls, from);
+      this.#snapshotAfter = SNAPSHOT_EVERY;
       const each = (call: Call, index: number): Step => {
         if (this.#epoch !== epoch) return undefined;
         // A call that throws does so at every node, so it must not hold up the calls behind it.
@@ -172,7 +177,7 @@ export class Replica<Call extends Ordered> {
     if (!this.#takesSnapshots) return -1;
     const lagging = calls.length - SNAPSHOT_LAG - 1;
     const outdated = from === undefined ? this.#log.snapshot : undefined;
-    if (outdated === undefined) return lagging + 1 >= SNAPSHOT_EVERY ? lagging : -1;
+    if (outdated === undefined) return lagging + 1 >= this.#snapshotAfter ? lagging : -1;
     // A snapshot has to cover all packed calls.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);

@@ -362,6 +362,17 @@ describe('a snapshot', () => {
     expect((await ann.restart(resetting)).list.items).toEqual(numbers);
   });
 
+  test('is taken by a start that replays 200 calls, so that the next one replays 100', async () => {
+    let ann = await person(new TestNetwork(), snapshotting());
+    await Promise.all(numbers.slice(0, 199).map(ann.app.call.add));
+    ann = await ann.restart();
+    await ann.app.call.add('199');
+    ann = await ann.restart();
+    expect(ann.list.adds).toBe(200);
+    ann = await ann.restart();
+    expect([ann.list.items, ann.list.adds]).toEqual([numbers.slice(0, 200), SNAPSHOT_LAG]);
+  });
+
   test('gives way to a call that sorts before it, and a new subscriber gets the calls that it covers', async () => {
     const network = new TestNetwork();
     const [ann, bob] = [await busy(network), await person(network)];
