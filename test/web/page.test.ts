@@ -6,6 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { findChromium, openBrowser } from '../browser/chromium.ts';
 import type { Browser, Tab } from '../browser/chromium.ts';
+import { run } from '../cli/command.ts';
 import { builtFile, spawnFixture, spawnModule } from '../support/child.ts';
 import type { Running } from '../support/child.ts';
 import {
@@ -30,6 +31,7 @@ interface Element {
   readonly id: string;
   readonly textContent: string;
   value: string;
+  click(): void;
   focus(): void;
   blur(): void;
   getBoundingClientRect(): { readonly top: number; readonly bottom: number };
@@ -480,6 +482,69 @@ const inBrowser = (): void => {
     await expectAccessible(ann);
     await clicks(ann, 'Remove Cat');
     await sees(ann, '.stage', 'Nobody else is in yet.');
+  });
+
+  test('one checkbox invites a guest who is no friend, and another ends a friendship with a removal', async () => {
+    const home = join(dir, 'guests');
+    const ann = await open((await follow(spawnFixture('web/fixtures/trip', [home]))).url);
+    const relations = async (): Promise<string[]> => {
+      const { output } = await run(['pals', 'list', '--json', '--dir', home]);
+      return output.map((line) => (JSON.parse(line) as { relation: string }).relation);
+    };
+    const toggle = async (label: string): Promise<void> => {
+      await sees(ann, 'label', label);
+      await ann.run(
+        (text) =>
+          Array.from(document.querySelectorAll('label'))
+            .find(({ textContent }) => textContent.includes(text))!
+            .click(),
+        label,
+      );
+    };
+    const arrives = async (name: string): Promise<void> => {
+      const tab = await browser.open(await invitation(ann), name);
+      tabs.push(tab);
+      await types(tab, '#answer', name);
+      await sees(ann, 'dialog[aria-labelledby=invite]:not([open])'); // The link is used up.
+      await sees(ann, '.stage', name);
+      await types(tab, '#say', `I am ${name}`);
+      await sees(ann, '.explain', `${name} wrote it in trip`);
+    };
+    const beginsToRemove = async (name: string): Promise<string> => {
+      await sees(ann, '.who[role=button]', name);
+      await ann.run(
+        (text) =>
+          Array.from(document.querySelectorAll('.who[role=button]'))
+            .find(({ textContent }) => textContent.includes(text))!
+            .focus(),
+        name,
+      );
+      await ann.press('Enter');
+      await clicks(ann, `Remove ${name} from trip`);
+      return sees(ann, '.explain', `${name} keeps what is there`);
+    };
+    await openInvites(ann);
+    await choose(ann, '#place', 'trip');
+    await toggle('Make them my friends, too');
+    await sees(ann, '.invite', 'A browser is enough.');
+    await arrives('Gus');
+    expect(await relations()).toEqual([]);
+    expect(await beginsToRemove('Gus')).not.toContain('Also end our friendship');
+    await clicks(ann, 'Remove Gus');
+    await sees(ann, '.stage', 'Nobody else is in yet.');
+
+    await openInvites(ann);
+    await toggle('Make them my friends, too');
+    await sees(ann, '.invite', 'A browser is enough, and you are friends.');
+    await arrives('Fay');
+    expect(await relations()).toEqual([expect.stringMatching(/^(mutual|target)$/)]);
+    await beginsToRemove('Fay');
+    await toggle('Also end our friendship');
+    await expectAccessible(ann);
+    await clicks(ann, 'Remove Fay');
+    await sees(ann, '.stage', 'Nobody else is in yet.');
+    await sees(ann, '.explain', 'Fay wrote it in trip'); // The removal has returned.
+    expect((await relations()).filter((relation) => relation !== 'leeche')).toEqual([]);
   });
 
   test('what docs/page.md says shows an app, and a page for friends', async () => {

@@ -30,12 +30,7 @@ export function AboutPerson({ of }: { readonly of: Person }): VNode {
   };
   return (
     <section class="explain" aria-label={`About ${name}`}>
-      <header>
-        <h2>{name}</h2>
-        <button class="text" onClick={() => look('')}>
-          Back to the message
-        </button>
-      </header>
+      <Header name={name} />
       <Heard peer={id} />
       <dl>
         <dt>now</dt>
@@ -84,7 +79,33 @@ export function AboutPerson({ of }: { readonly of: Person }): VNode {
   );
 }
 
-function Mute({ of: { devices, name } }: { readonly of: Person }): VNode | null {
+/** A member of the open group who is no friend: a guest, or somebody whom another member let in. */
+export function AboutMember({ id }: { readonly id: string }): VNode {
+  const of = { devices: [id], name: nameOf(id) };
+  return (
+    <section class="explain" aria-label={`About ${of.name}`}>
+      <Header name={of.name} />
+      <p>{of.name} is in this group, and is not your friend.</p>
+      <Mute of={of} />
+      <Membership key={`${place.value} ${id}`} of={of} />
+    </section>
+  );
+}
+
+function Header({ name }: { readonly name: string }): VNode {
+  return (
+    <header>
+      <h2>{name}</h2>
+      <button class="text" onClick={() => look('')}>
+        Back to the message
+      </button>
+    </header>
+  );
+}
+
+type Member = Pick<Person, 'devices' | 'name'> & Partial<Pick<Person, 'relation'>>;
+
+function Mute({ of: { devices, name } }: { readonly of: Member }): VNode | null {
   const group = groups.value.find((one) => one.name === place.value);
   const member = group?.people.find(({ id }) => devices.includes(id));
   if (group === undefined || member === undefined) return null;
@@ -99,7 +120,7 @@ function Mute({ of: { devices, name } }: { readonly of: Person }): VNode | null 
 }
 
 /** Being friends and being in a group are two things. Asks first, since there is no way back without an invite. */
-function Membership({ of: { devices, name, relation } }: { readonly of: Person }): VNode | null {
+function Membership({ of: { devices, name, relation } }: { readonly of: Member }): VNode | null {
   const [isSure, beSure] = useState(false);
   const [unheard, warn] = useState<readonly string[]>([]);
   const [unfriend, setUnfriend] = useState(false);

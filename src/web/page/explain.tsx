@@ -2,14 +2,15 @@
 import type { VNode } from 'preact';
 import type { Fate, Message } from '../lines.ts';
 import { talkSince } from '../talk.ts';
-import { AboutPerson } from './about-person.tsx';
+import { AboutMember, AboutPerson } from './about-person.tsx';
 import { AboutStranger } from './about-stranger.tsx';
 import { Pips } from './pips.tsx';
+import { othersIn } from './places.ts';
 import { change } from './say.tsx';
 import { isHeld, show, shown } from './playback.ts';
 import { reasonOf } from './reasons.ts';
 import type { Reason } from './reasons.ts';
-import { attempt, beyond, config, friendOf, message, nameOf, people, person } from './state.ts';
+import { attempt, beyond, config, friendOf, message, nameOf, people, person, place } from './state.ts';
 import { Story } from './story.tsx';
 import { WhyNot } from './why-not.tsx';
 import { heat, list, time } from './words.ts';
@@ -17,6 +18,7 @@ import { heat, list, time } from './words.ts';
 export function Explain(): VNode {
   const chosen = friendOf(person.value);
   if (chosen !== undefined) return <AboutPerson of={chosen} />;
+  if (othersIn(place.value).includes(person.value)) return <AboutMember id={person.value} />;
   if (beyond.value?.people.some(({ id }) => id === person.value) === true) return <AboutStranger id={person.value} />;
   if (message.value !== undefined) return <AboutMessage message={message.value} />;
   return (

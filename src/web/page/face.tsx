@@ -1,6 +1,7 @@
 /** One person in the picture. */
 import type { VNode } from 'preact';
 import type { Plan, Spot } from './layout.ts';
+import { othersIn } from './places.ts';
 import { beyond, friendOf, groups, isUp, look, myId, nameOf, person, place } from './state.ts';
 import { heat, times } from './words.ts';
 
@@ -53,7 +54,10 @@ export function Face({ id, spot, where, left }: FaceProps): VNode {
     event.preventDefault();
     choose();
   };
-  const isKnown = friendOf(id) !== undefined || beyond.value?.people.some((one) => one.id === id) === true;
+  const isKnown =
+    friendOf(id) !== undefined ||
+    othersIn(place.value).includes(id) ||
+    beyond.value?.people.some((one) => one.id === id) === true;
   const button = isKnown
     ? { role: 'button' as const, tabindex: 0, 'aria-pressed': person.value === id, onClick: choose, onKeyDown }
     : { role: 'img' as const };

@@ -9,7 +9,7 @@ import { TALK } from '../talk.ts';
 import { Dialog } from './dialog.tsx';
 import { talks, titleOf } from './places.ts';
 import { QrCode } from './qr-code.tsx';
-import { added, all, ask, spoken } from './state.ts';
+import { added, all, ask, groups, spoken } from './state.ts';
 
 export const inviting: Signal<boolean> = signal(false);
 const invitation = signal<Invitation | undefined>(undefined);
@@ -29,6 +29,12 @@ const people = signal(1);
 /** Whether those who join the group become friends, too. */
 const befriends = signal(true);
 const isForGuests = computed(() => !befriends.value && place.value !== FRIENDSHIP);
+/** The others in all groups. A guest shows nowhere else. */
+const members = computed(() =>
+  groups.value.flatMap(({ name, people: inside }) =>
+    inside.flatMap(({ id, me }) => (me ? [] : { group: name, key: `${id} ${name}` })),
+  ),
+);
 
 async function prepare(): Promise<void> {
   const [group, count, guests] = [place.value, people.value, isForGuests.value];
@@ -51,7 +57,7 @@ async function prepare(): Promise<void> {
 }
 
 export function Invite(): VNode {
-  /** Whom the user had added when the dialog opened. Somebody new has used the invite. */
+  /** The user's friends and the members of groups at the last look. Somebody new has used the invite. */
   const before = useRef<readonly string[] | undefined>(undefined);
   useEffect(() => {
     before.current = undefined;
@@ -59,17 +65,18 @@ export function Invite(): VNode {
   }, [inviting.value, all.value === undefined]);
   useEffect(() => {
     if (!inviting.value || all.value === undefined) return;
-    const ids = added.value;
-    const hasCome = ids.some((id) => before.current?.includes(id) === false);
-    before.current ??= ids;
+    const invited = isForGuests.value
+      ? members.value.filter(({ group }) => place.value === '' || group === place.value).map(({ key }) => key)
+      : added.value;
+    const hasCome = invited.some((key) => before.current?.includes(key) === false);
+    before.current = [...added.value, ...members.value.map(({ key }) => key)];
     if (!hasCome) return;
-    before.current = ids;
     unused = '';
     // More may come, who need the link, too.
     inviting.value = people.value > 1;
     // Of a conversation, the page says who is there.
     if (place.value === FRIENDSHIP) spoken.value = 'You have a new friend';
-  }, [inviting.value, added.value]);
+  }, [inviting.value, added.value, members.value]);
   return (
     <Dialog name="invite" title="Invite a friend" isOpen={inviting}>
       <Place />
