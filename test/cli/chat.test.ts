@@ -73,6 +73,33 @@ test('a friend without hearsay can open the link that the chat prints', async ()
   await end(cat);
 });
 
+test('/invite with guests lets several people in, and makes none of them a friend', async () => {
+  const dir = newDir();
+  const cat = hearsay('chat', 'party', '--name', 'Cat', '--dir', dir);
+  const invitation = /chat "(\S+)"$/;
+  const nextLink = async (): Promise<string> => invitation.exec(await cat.line((line) => invitation.test(line)))![1]!;
+  const forFriend = await nextLink();
+  cat.write('/invite 2 guests');
+  const forGuests = await nextLink();
+  await complains(cat, /^Whoever uses this joins the group, and does not become your friend\.$/m);
+  const node = (name: string) => createNode({ dir: newDir(), name, listen: 'ws://localhost:0' });
+  await using dan = await node('Dan');
+  await using eve = await node('Eve');
+  await using fay = await node('Fay');
+  for (const [one, link] of [
+    [dan, forGuests],
+    [eve, forGuests],
+    [fay, forFriend],
+  ] as const) {
+    await (await one.accept(link)).send('hello');
+    await cat.line((line) => line.endsWith(': hello'));
+  }
+  const { output } = await run(['pals', 'list', '--json', '--dir', dir]);
+  expect(output.map((line) => JSON.parse(line) as unknown)).toMatchObject([{ id: fay.id }]);
+  expect([dan, eve, fay].map(({ pals }) => pals.targets().length)).toEqual([0, 0, 1]);
+  await end(cat);
+});
+
 test('a chat shows what a friend changes and takes back', async () => {
   ann().write('/invite');
   const invitation = /chat "(\S+)"$/;

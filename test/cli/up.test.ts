@@ -102,6 +102,26 @@ test('an invite can be taken back', async () => {
 });
 
 describe('config', () => {
+  test('an admin makes a node talk, connect to an address, and meet further peers', async () => {
+    const [ann, cat] = await Promise.all([up('-d', newDir()), up()]);
+    const [bob, dan] = await Promise.all([up('--admin', ann.id, '-c', ann.address), up('-c', cat.address)]);
+    const set = async (field: string, value: string): Promise<void> =>
+      expect(await run(['config', 'set', field, value, '-d', ann.dir, '--peer', bob.id])).toEqual({
+        code: 0,
+        output: [`${field} ${value}`],
+        errors: [],
+      });
+    await ann.tells((event) => meets(event) && event.peer === bob.id);
+    await set('period', '0.1');
+    await ann.tells((event) => event.type === 'heard' && event.peer === bob.id);
+    await set('connect', cat.address);
+    await cat.tells((event) => event.type === 'heard' && event.peer === bob.id);
+    await set('period', '0');
+    await set('update', 'all');
+    await dan.tells((event) => meets(event) && event.peer === bob.id);
+    await end(ann, bob, cat, dan);
+  });
+
   test('only the user and admins on other nodes can change the config of a running node', async () => {
     const ann = await up('-d', newDir());
     const [bob, cat] = await Promise.all([
