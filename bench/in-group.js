@@ -1,65 +1,173 @@
 /**
- * The CPU of a wrapped object in a group: a call beside `group.send`, and a start with 50,000 calls and a snapshot
- * beside an empty one. Each ratio is the median of five alternating pairs. Build first, then `node bench/in-group.js`.
+ * The CPU of a wrapped object: a call in a group beside `group.send`, and a start with 50,000 calls and a snapshot
+ * beside an empty one, in a group and among friends. docs/wrap-your-app.md has the figures and the method.
+ *
+ *   npm run build && node bench/in-group.js [call] [group] [friends]
  */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createNode, withGossip } from '../dist/index.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 
-const root = mkdtempSync(join(tmpdir(), 'hearsay-bench-'));
+/** @type {typeof import('../dist/index.js')} The bundle that Node gets. Single files would pad each start. */
+const { createNode, withGossip } = await import(new URL('../dist/bundled/index.js', import.meta.url).href);
 
-async function member(name, link) {
-  const node = await createNode({ dir: join(root, name), keep: false });
-  const group = await (link === undefined ? node.group('trip') : node.accept(link));
-  const counter = { sum: 0, add: (n) => void (counter.sum += n) };
-  const snapshot = { save: () => counter.sum, load: (sum) => void (counter.sum = sum) };
-  const shared = withGossip(counter, { methods: { add: Number }, reset: () => (counter.sum = 0), snapshot });
-  return { node, group, counter, app: await node.run('sum', shared, { in: group }) };
-}
+const SAMPLES = 5;
+const CALLS = 50_000;
+/** Between the start of a node and `node.run`. A group defers some work by a second, and that counts as its start. */
+const IDLE_MS = 1_500;
+/** Calls and messages take turns after this many, so that both meet the same load of the machine. */
+const ROUND = 200;
 
-async function repeat(count, write) {
-  for (let done = 0; done < count; done += 100) await Promise.all(Array.from({ length: 100 }, write));
-}
+/** @typedef {{ readonly n: number }} Step */
 
-async function until(holds) {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5));
-}
+/** The schema of both calls and messages. @type {import('@standard-schema/spec').StandardSchemaV1<Step>} */
+const step = {
+  '~standard': { version: 1, vendor: 'bench', validate: (given) => ({ value: { n: Number(Object(given).n) } }) },
+};
 
-async function cpuMs(run) {
-  const before = process.cpuUsage();
-  await run();
-  const { user, system } = process.cpuUsage(before);
+function cpuMs() {
+  const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }
 
-async function compare(what, one, other) {
-  const pairs = [];
-  for (let i = 0; i < 5; i += 1) pairs.push([await cpuMs(one), await cpuMs(other)]);
-  const [a, b] = pairs.sort(([p, q], [r, s]) => p / q - r / s)[2];
-  console.log(`${what}: ${(a / b).toFixed(2)} (${a.toFixed(0)} ms and ${b.toFixed(0)} ms)`);
+/**
+ * Starts a node with a counter.
+ * @param {string} dir @param {string} audience @param {string} [link] @param {number} [idleMs] before `node.run`
+ */
+async function start(dir, audience, link, idleMs = 0) {
+  const atMs = cpuMs();
+  const node = await createNode({ dir, keep: false });
+  const open = () => (link === undefined ? node.group('trip', { schema: step }) : node.accept(link, { schema: step }));
+  const group = audience === 'group' ? await open() : undefined;
+  const counter = { sum: 0, add: (/** @type {Step} */ { n }) => void (counter.sum += n) };
+  const snapshot = { save: () => counter.sum, load: (/** @type {number} */ sum) => void (counter.sum = sum) };
+  const shared = withGossip(counter, { methods: { add: step }, reset: () => (counter.sum = 0), snapshot });
+  await delay(idleMs);
+  const runAtMs = cpuMs();
+  const app = await (group === undefined ? node.run('sum', shared) : node.run('sum', shared, { in: group }));
+  return { node, group, counter, app, runMs: cpuMs() - runAtMs, allMs: cpuMs() - atMs };
 }
 
-const ann = await member('ann');
-const bob = await member('bob', await ann.group.invite());
-await compare(
-  '1,000 calls beside 1,000 messages, at both members',
-  () => repeat(1_000, () => ann.app.call.add(1)).then(() => until(() => bob.counter.sum === ann.counter.sum)),
-  () =>
-    repeat(1_000, () => ann.group.send(1)).then(() =>
-      until(() => bob.group.history.length === ann.group.history.length),
-    ),
-);
-await Promise.all([ann.node.close(), bob.node.close()]);
+/** @param {number} count @param {number} atOnce @param {() => unknown} write */
+async function repeat(count, atOnce, write) {
+  for (let done = 0; done < count; done += atOnce) await Promise.all(Array.from({ length: atOnce }, write));
+}
 
-const cat = await member('cat');
-await repeat(50_000, () => cat.app.call.add(1));
-const dan = await member('dan', await cat.group.invite());
-await until(() => dan.counter.sum === cat.counter.sum);
-console.log(`the sum of a newcomer after 50,000 calls: ${dan.counter.sum}, in ${cat.app.storage.usedBytes} bytes`);
-await Promise.all([cat.node.close(), dan.node.close()]);
+/** @param {() => boolean} holds */
+async function until(holds) {
+  while (!holds()) await delay(5);
+}
 
-const restart = (name) => async () => (await member(name)).node.close();
-await restart('empty')();
-await compare('start and close of node, group and object, 50,000 calls beside none', restart('cat'), restart('empty'));
-rmSync(root, { recursive: true });
+/** @param {readonly number[]} values */
+function median(values) {
+  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN;
+}
+
+/** @param {string} what @param {readonly (readonly [number, number])[]} pairs in ms */
+function print(what, pairs) {
+  const ratios = pairs.map(([a, b]) => a / b);
+  const [ratio, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((one) => one.toFixed(2));
+  const [a, b] = [median(pairs.map(([one]) => one)), median(pairs.map(([, other]) => other))];
+  console.log(`${what}: ${ratio} (${least} to ${most}), ${a.toFixed(1)} ms and ${b.toFixed(1)} ms`);
+}
+
+/**
+ * Two members who both add up what the first one writes.
+ * @param {string} dir @param {'call' | 'send'} way @param {number} atOnce
+ */
+async function members(dir, way, atOnce) {
+  const ann = await start(`${dir}-ann`, 'group');
+  const bob = await start(`${dir}-bob`, 'group', await ann.group?.invite());
+  for (const { group, counter } of [ann, bob]) group?.messages$.subscribe(({ data }) => counter.add(data));
+  const write = () => (way === 'call' ? ann.app.call.add({ n: 1 }) : ann.group?.send({ n: 1 }));
+  let written = 0;
+  return {
+    async round() {
+      const atMs = cpuMs();
+      await repeat(ROUND, atOnce, write);
+      written += ROUND;
+      await until(() => ann.counter.sum === written && bob.counter.sum === written);
+      return cpuMs() - atMs;
+    },
+    close: () => Promise.all([ann.node.close(), bob.node.close()]),
+  };
+}
+
+/** 5,000 of each warm up, and a sample has 1,000. So no chat is evicted. @param {string} dir @param {number} atOnce */
+async function callsBesideMessages(dir, atOnce) {
+  const calls = await members(`${dir}-calls`, 'call', atOnce);
+  const messages = await members(`${dir}-messages`, 'send', atOnce);
+  /** @type {[number, number][]} */
+  const pairs = [];
+  while (pairs.length < 2 * SAMPLES) {
+    let [callsMs, messagesMs] = [0, 0];
+    for (let done = 0; done < 1_000; done += ROUND) {
+      callsMs += await calls.round();
+      messagesMs += await messages.round();
+    }
+    pairs.push([callsMs, messagesMs]);
+  }
+  await Promise.all([calls.close(), messages.close()]);
+  print(`1,000 calls beside 1,000 messages, ${atOnce} at once`, pairs.slice(SAMPLES));
+}
+
+/** @typedef {{ sum: number, runMs: number, allMs: number }} Start */
+
+/** @param {string} dir @param {string} audience @returns {Promise<Start>} */
+async function startHere(dir, audience) {
+  const { node, counter, runMs, allMs } = await start(dir, audience, undefined, IDLE_MS);
+  await node.close();
+  return { sum: counter.sum, runMs, allMs };
+}
+
+/** @param {string} dir @param {string} audience @returns {Start} */
+function startInNewProcess(dir, audience) {
+  const given = [fileURLToPath(import.meta.url), 'start', dir, audience];
+  return JSON.parse(execFileSync(process.execPath, given, { encoding: 'utf8' }));
+}
+
+/** @param {string} dir @param {string} audience */
+async function starts(dir, audience) {
+  const [full, empty] = [`${dir}-full`, `${dir}-empty`];
+  const writer = await start(full, audience);
+  await repeat(CALLS, 100, () => writer.app.call.add({ n: 1 }));
+  if (writer.group !== undefined) {
+    const newcomer = await start(`${dir}-newcomer`, audience, await writer.group.invite());
+    await until(() => newcomer.counter.sum === CALLS);
+    console.log(`${audience}: a newcomer has the state of ${CALLS} calls`);
+    await newcomer.node.close();
+  }
+  await writer.node.close();
+  await startHere(empty, audience);
+  const { runMs } = startInNewProcess(full, audience);
+  console.log(
+    `${audience}: the first node.run, which replays 1,000 calls and takes a snapshot: ${runMs.toFixed(0)} ms`,
+  );
+  const ways = { 'a new process': startInNewProcess, 'a warm process': startHere };
+  for (const [where, run] of Object.entries(ways)) {
+    /** @type {[Start, Start][]} */
+    const pairs = [];
+    while (pairs.length < SAMPLES) pairs.push([await run(full, audience), await run(empty, audience)]);
+    if (pairs.some(([{ sum }]) => sum !== CALLS)) throw new Error('The object is not back after a start.');
+    const of = (/** @type {'allMs' | 'runMs'} */ part) =>
+      pairs.map(([a, b]) => /** @type {const} */ ([a[part], b[part]]));
+    print(`${audience}: node.run in ${where}, ${CALLS} calls beside none`, of('runMs'));
+    print('  with the start of the node before it', of('allMs'));
+  }
+}
+
+const [first, ...rest] = process.argv.slice(2);
+if (first === 'start') console.log(JSON.stringify(await startHere(String(rest[0]), String(rest[1]))));
+else {
+  const root = mkdtempSync(join(tmpdir(), 'hearsay-bench-'));
+  for (const part of first === undefined ? ['call', 'group', 'friends'] : [first, ...rest]) {
+    if (part === 'group' || part === 'friends') await starts(join(root, part), part);
+    else if (part === 'call')
+      for (const atOnce of [100, 10, 1]) await callsBesideMessages(join(root, `${atOnce}`), atOnce);
+    else throw new Error(`Expected call, group or friends, got ${part}.`);
+  }
+  rmSync(root, { recursive: true });
+}
