@@ -192,6 +192,8 @@ export class MyGroups {
     const missing = [...notes].filter(([id]) => !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id));
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, patience)));
+    // Our user did not ask for these, so a note of leaving that came meanwhile stands.
+    if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#settleLeft(others);
     const here = this.#here;
     const news = [...here].filter(([id, [, group]]) => rulesOf(notes.get(id)) < rulesOf(group));

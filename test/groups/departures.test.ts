@@ -344,3 +344,17 @@ test('text in the place of a flag is refused, and does not count as a yes', asyn
   await expect(ann.node.me.remove(ann.id, { now: 'false' as never })).rejects.toMatchObject({ field: 'now' });
   expect(ann.texts).toEqual([]);
 });
+
+test('a device that was off hides a private group that its sibling left everywhere, until it leaves, too', async () => {
+  const world = new Timed();
+  const [laptop] = await world.group('Ann');
+  const phone = await laptop.link();
+  await phone.stop();
+  await world.until(laptop.trip.leave({ everywhere: true }));
+  await phone.start();
+  await world.settle();
+  expect([laptop.node.groups, phone.node.groups, phone.node.me.hidden]).toEqual([[], [], ['trip']]);
+  await world.until(phone.trip.leave());
+  await world.settle();
+  expect([laptop.node.groups, phone.node.groups, phone.node.me.hidden]).toEqual([[], [], []]);
+});
