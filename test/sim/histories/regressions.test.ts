@@ -292,3 +292,17 @@ test('a device that keeps fewer messages than there are people does not drop the
     ['visit', { device: 'Dan', n: 18 }],
     ['takeTurns', { n: 2900 }],
   ]));
+
+test('a device that joins a sibling’s group by itself does not undo that the sibling left it', () =>
+  expectToHold(5002, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann2', group: 'home' }],
+    ['goOffline', { device: 'Ann2' }],
+    ['goOffline', { device: 'Ann' }],
+    ['open', { by: 'Ann', group: 'home' }],
+    ['link', { by: 'Ann2', device: 'Ann3' }],
+    ['leave', { by: 'Ann2', group: 'home', everywhere: true }],
+    ['settle', { n: 100000 }],
+  ]));
