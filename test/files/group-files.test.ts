@@ -505,6 +505,16 @@ test.each(['close', 'leave'] as const)('attach is refused after %s', async (end)
   await expect(group.attach(content(10))).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
 });
 
+test.each(['takeBack', 'delete'])('a forward that a %s of the original overtakes says so', async (how) => {
+  const { node, group } = await new Friends().join();
+  const family = await node.group<Post>('family');
+  const photo = await group.attach(content(700_000));
+  await group.send({ text: 'the view', photo });
+  const outcome = family.send({ text: 'the view', photo }).catch((error: unknown) => error);
+  await (how === 'delete' ? group.file(photo).delete() : group.takeBack(group.history[0]!.id));
+  expect(await outcome).toMatchObject({ code: 'HEARSAY_BAD_DATA', value: photo.file });
+});
+
 test('a forward that the closing node interrupts says that its file was not copied', async () => {
   const { node, group } = await new Friends().join();
   const family = await node.group<Post>('family');
