@@ -2,12 +2,12 @@
 import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { PeerId } from '../ids.ts';
-import { goodbyeTaken$, stayOut } from './farewells.ts';
 import { devicesWith } from './grants.ts';
 import type { GroupCore } from './group-core.ts';
 import type { GroupShell } from './group-shell.ts';
 import type { GroupEvent, Keeper, Person } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
+import { goodbyeTaken$, stayOut } from './leaving.ts';
 import type { Past } from './membership.ts';
 import { refusalOf, unheardError } from './refusals.ts';
 
@@ -140,14 +140,23 @@ export class Departures {
     // Nobody can bring us back to a group that never had another device.
     if (group.people.length === 0 && members.members.size === 1) return true;
     // A grant that is on its way needs a goodbye, too.
-    if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) return true;
+    if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
+      // Members may have seen numbers that the removal deleted, so a new invite must not use them again.
+      await this.#remember(members.members.get(our)!.upTo);
+      return true;
+    }
     const out = stayOut(group.shell!, our);
     const taken = group.people.length === 0 ? Promise.resolve(true) : this.isGoodbyeTaken(GOODBYE_MS);
     const isTaken = await taken.finally(() => out.unsubscribe());
-    let past!: Past;
-    await group.command((core) => void ({ past } = core));
-    await this.#port.remembers(group.name, past);
+    await this.#remember();
     return isTaken;
+  }
+
+  /** Saves what this device needs if it returns. @param known the last message number that members can tell it */
+  async #remember(known: number = -1): Promise<void> {
+    let past!: Past;
+    await this.#group.command((core) => void ({ past } = core));
+    if (past.number > known) await this.#port.remembers(this.#group.name, past);
   }
 
   /** Waits until a member has this device's goodbye. @returns `false` if none has by then */

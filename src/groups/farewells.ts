@@ -2,19 +2,17 @@
  * Groups that this device left while no member could hear it. Each runs on, hidden from the app, until a member has the
  * goodbye. Its messages are deleted as soon as a member or a keeper has them.
  */
-import { filter, firstValueFrom, map, merge, NEVER, ReplaySubject, switchMap } from 'rxjs';
-import type { Observable, Subscription } from 'rxjs';
+import { filter, firstValueFrom, merge, ReplaySubject } from 'rxjs';
+import type { Observable } from 'rxjs';
 import type { Clock } from '../clock.ts';
 import type { PeerId } from '../ids.ts';
 import { after } from './after.ts';
 import { idOfGroup } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
+// From the entry, so that bundlers keep the code of groups in one chunk.
+import { goodbyeTaken$, stayOut, TICK_MS } from './group-code.ts';
 import type { GroupShell } from './group-shell.ts';
-import { TICK_MS } from './presence.ts';
-
-/** Members first take the goodbye, and then ask for the last messages: within this time, in ms (our choice). */
-const QUIET_MS = 250;
 
 export interface FarewellsPort {
   readonly our: PeerId;
@@ -96,25 +94,4 @@ export class Farewells {
     }
     await directory.command({ type: 'farewell-over', id });
   }
-}
-
-/** A goodbye ends the grants that this device knew. For any other that arrives, it signs another one. */
-export function stayOut(shell: GroupShell, our: PeerId): Subscription {
-  return shell.news$.pipe(filter(({ type }) => type === 'all' || type === 'people')).subscribe({
-    // After a failure the goodbye does not count as taken, so the farewell goes on.
-    next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
-    // The caller hears of that from `goodbyeTaken$`.
-    error: () => undefined,
-  });
-}
-
-/** Emits who has this device's goodbye, once no member has asked for more since a moment. */
-export function goodbyeTaken$(shell: GroupShell, clock: Clock): Observable<'member' | 'keeper'> {
-  return shell.news$.pipe(
-    filter(({ type }) => type === 'all' || type === 'sync' || type === 'keepers' || type === 'people'),
-    switchMap(() => {
-      const { goodbye } = shell;
-      return goodbye === undefined ? NEVER : after(clock, QUIET_MS).pipe(map(() => goodbye));
-    }),
-  );
 }

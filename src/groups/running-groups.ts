@@ -21,6 +21,7 @@ import { noGroupError } from './refusals.ts';
 
 /** Load this before changing anything, since a page's host may be unreachable. */
 const load = /* @__PURE__ */ lazily(() => import('./group-code.ts'));
+const loadFarewells = /* @__PURE__ */ lazily(() => import('./farewells.ts'));
 type Code = Awaited<ReturnType<typeof load>>;
 
 export interface RunningPort extends GroupShellPort {
@@ -78,10 +79,10 @@ export class RunningGroups {
   /** Goes on telling the groups that this device left while it was offline. */
   async resumeFarewells(): Promise<void> {
     if (this.#directory.farewells.length === 0) return;
-    const code = await load();
+    const [code, { Farewells: AnyFarewells }] = await Promise.all([load(), loadFarewells()]);
     if (this.#isClosed) return;
     const run = (group: SavedGroup): Promise<GroupShell> => code.runGroup(this.#port, group, this.#everything);
-    this.#farewells ??= new code.Farewells({
+    this.#farewells ??= new AnyFarewells({
       our: this.#port.our,
       clock: this.#port.clock,
       directory: this.#directory,

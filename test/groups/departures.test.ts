@@ -231,7 +231,7 @@ test('somebody who left, and is invited by a member who has not heard of it, get
     ]);
 });
 
-test('somebody whose message a removal deleted does not use its number again after a new invite', async () => {
+test.each([false, true])('a removed member who returns reuses no deleted number (left between: %s)', async (leaves) => {
   const world = new Timed();
   const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
   await ann.stop();
@@ -241,6 +241,7 @@ test('somebody whose message a removal deleted does not use its number again aft
   await world.until(ann.trip.remove(bob.id));
   await bob.start();
   await world.settle();
+  if (leaves) await world.until(bob.trip.leave());
   await bob.join(ann);
   await bob.say('back');
   expect(bob.trip.history.at(-1)!.reached).toEqual([ann.id]);
