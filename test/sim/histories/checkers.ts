@@ -359,9 +359,9 @@ function* siblingsIn(world: World): Iterable<readonly [Device, Device]> {
   for (const device of world.running)
     for (const { id, isThis } of device.node!.me.devices) {
       const other = world.find(id);
-      // A lost device begins anew. Then it cannot tell one whose backup knows of no other, or who undid the removal.
-      const isUndone = other?.lostBy?.lostBy !== undefined && !world.strict.has('removal-undone');
-      if (isUndone || (device.isRestored && other?.lostBy !== undefined)) continue;
+      // A lost device begins anew, and tells nobody. A restored one, or one that is lost itself, may know no other.
+      const isUntold = other?.lostBy !== undefined && (device.isRestored || device.lostBy !== undefined);
+      if (isUntold || (other?.lostBy?.lostBy !== undefined && !world.strict.has('removal-undone'))) continue;
       if (!isThis && other?.node !== undefined && !world.model.relinked.has(device.person)) yield [device, other];
     }
 }

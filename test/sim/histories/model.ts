@@ -118,7 +118,7 @@ export class Room {
   readonly marked = new Map<string, Set<Said>>();
   /** Its last member has left, so nobody can tell those who are out and do not know it. */
   isAbandoned = false;
-  /** Devices that have left, and have not come back by a link. */
+  /** Devices that have left or were removed, and have not come back by a link. */
   readonly leavers = new Set<Device>();
 
   constructor(founder: string) {

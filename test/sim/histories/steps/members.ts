@@ -169,6 +169,7 @@ export const MEMBERS = {
         return undefined;
       act.outcome = outcome.is;
       model.cut(target.person, room, device);
+      for (const one of devices) room.leavers.add(one);
       if (isWhole) model.bar(act, 'remove', target.person, devices);
       else if (person.me && room.admissionsOf(target.person).length <= 1) model.bar(act, 'remove', target, devices);
       return undefined;
