@@ -221,7 +221,7 @@ export const CHECKERS = {
         for (const open of a.open.values()) {
           if (!open.isMember || world.model.wasCut(a, open.room) || world.model.wasCut(b, open.room)) continue;
           // A private group that `b` has merged into another one.
-          if (a.node!.me.hidden.includes(open.name) && open.group.people.length === 1) continue;
+          if ([...a.node!.me.hidden, ...a.unhidden].includes(open.name) && open.group.people.length === 1) continue;
           if (!open.group.people.some(({ me, devices }) => me && devices.includes(b.id)))
             yield `${at(open)} does not count ${b.label} as the same person`;
           else if (![...b.open.values()].some(({ room }) => room === open.room))

@@ -85,6 +85,8 @@ export class Device {
   readonly open = new Map<string, Open>();
   /** Groups that the app has closed, and leaves closed. */
   readonly closed = new Set<string>();
+  /** Hidden groups that the app has opened. */
+  readonly unhidden = new Set<string>();
   readonly #world: World;
   readonly #identity: Identity;
   #process: Process | undefined;

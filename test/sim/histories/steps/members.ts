@@ -81,6 +81,7 @@ export const MEMBERS = {
     (dice) =>
       dice.onDevice(({ closed, node }) => ({ group: dice.pick([...closed, ...node!.me.hidden]) ?? dice.groupName() })),
     async (world, device, { group }) => {
+      if (device.node!.me.hidden.includes(group)) device.unhidden.add(group);
       const opened = await world.try(device, () => device.node!.group<Data>(group, device.groupOptions));
       if (opened.is === 'done' && device.node !== undefined) device.hold(opened.value);
     },
