@@ -218,8 +218,12 @@ export class Members {
       take(agreements.get(one.id));
       // The reader may know a removal of its author, and not the removal which overrules that one.
       for (const { statement } of overruled as readonly Said<Removal>[])
-        if (statement.ends.includes(one.statement.place))
+        if (statement.ends.includes(one.statement.place)) {
           for (const end of places.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
+          // Where devices remove each other, the oldest one's statement that the removal does not keep decides.
+          const { ends, keeps } = statement;
+          take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
+        }
     };
     said.forEach(take);
     return [...found];
