@@ -61,7 +61,10 @@ export const CHECKERS = {
   'left-stays-away': {
     promise: 'A group that a device has left does not come back to it',
     *always({ model, opens }) {
-      for (const { device, room, name } of opens)
+      // A device that is linked anew lists all groups of the other one, also those from which that one is out.
+      for (const { device, room, name } of opens.filter(
+        (one) => one.isMember || !model.relinked.has(one.device.person),
+      ))
         if (room.bars.some((bar) => bar.kind === 'leave' && bar.by === device && model.keepsOut(bar, device)))
           yield `${device.label} has left "${name}", and has it again`;
     },
