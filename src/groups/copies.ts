@@ -64,7 +64,7 @@ export class Copies {
   /** The ids under which a change may name this message. A take-back from a replaced group names its origin. */
   idsOf(id: string, entry: Entry): readonly string[] {
     if (entry.origin === undefined) return [id];
-    return [id, ...this.#copiesOf(entry, entry.origin), ...[forkedIdOf(entry) ?? entry.origin ?? []].flat()];
+    return [id, ...this.#copiesOf(entry, entry.origin), forkedIdOf(entry) ?? id, entry.origin];
   }
 
   /** The ids of other entries that may show differently when this one comes, or changes. */

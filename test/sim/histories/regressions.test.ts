@@ -306,3 +306,17 @@ test('a device that joins a sibling’s group by itself does not undo that the s
     ['leave', { by: 'Ann2', group: 'home', everywhere: true }],
     ['settle', { n: 100000 }],
   ]));
+
+test('a message that is taken back while it waits to move to another group stays away', () =>
+  expectToHold(6860, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['loseFrames', { device: 'Ann2', link: 0, silenceMs: 0 }],
+    ['open', { by: 'Ann', group: 'trip' }, 300],
+    ['send', { by: 'Ann', group: 'trip', n: 1 }],
+    ['open', { by: 'Ann2', group: 'trip' }, 300],
+    ['open', { by: 'Ann2', group: 'trip' }, 300],
+    ['takeBack', { by: 'Ann', group: 'trip', of: 1 }],
+    ['open', { by: 'Ann', group: 'trip' }, 300],
+  ]));
