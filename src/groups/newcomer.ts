@@ -32,7 +32,9 @@ export class Newcomer {
     await this.#expectRoomFor(inviter, as);
     await inviter.redeem();
     const welcome = await this.#welcome(inviter);
-    const entered = this.#turn.then(() => this.#enter(welcome, inviter, as, keep));
+    const entered = this.#turn.then(() =>
+      this.#running.enter(idOfGroup(welcome), () => this.#enter(welcome, inviter, as, keep)),
+    );
     this.#turn = entered.catch(() => undefined);
     const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;

@@ -53,6 +53,8 @@ export class RunningGroups {
   #isClosed = false;
   /** Settle when a {@link visit} is over, by topic. */
   readonly #visits = new Map<string, Promise<unknown>>();
+  /** Settle when an {@link enter} is over, by group id. */
+  readonly #entering = new Map<string, Promise<unknown>>();
   #farewells: Farewells | undefined;
   /** Set by `node.me` once this device has others, or a backup. */
   own: OwnDevices | undefined;
@@ -111,6 +113,14 @@ export class RunningGroups {
     const visiting = visit().finally(() => this.#visits.delete(topic));
     this.#visits.set(topic, Promise.allSettled([visiting]));
     return visiting;
+  }
+
+  /** Gives a group its name here. A link and another device of our user may both bring it, so they take turns. */
+  async enter<T>(id: string, save: () => Promise<T>): Promise<T> {
+    while (this.#entering.has(id)) await this.#entering.get(id);
+    const saved = save().finally(() => this.#entering.delete(id));
+    this.#entering.set(id, Promise.allSettled([saved]));
+    return saved;
   }
 
   readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;

@@ -258,20 +258,22 @@ export class MyGroups {
     const id = idOfGroup(group);
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, idOfGroup(same), group, replaces));
-    // Our user may have accepted a link to it meanwhile.
-    if (this.#here.has(id)) return true;
-    if (verdict === 'yes') {
-      (await running.replace(name, group, DEFAULT_KEEP)).release();
-      await this.#notes.write({ [GROUP + idOfGroup(same!)]: null });
+    return running.enter(id, async () => {
+      // Our user may have accepted a link to it meanwhile.
+      if (this.#here.has(id)) return true;
+      if (verdict === 'yes') {
+        (await running.replace(name, group, DEFAULT_KEEP)).release();
+        await this.#notes.write({ [GROUP + idOfGroup(same!)]: null });
+        return true;
+      }
+      if (verdict === 'later' && patience === 0) return false;
+      let free = name;
+      for (let i = 2; taken.has(free); i += 1) free = `${name}-${i}`;
+      taken.add(free);
+      await directory.save(free, group);
+      await this.#open(id, free);
       return true;
-    }
-    if (verdict === 'later' && patience === 0) return false;
-    let free = name;
-    for (let i = 2; taken.has(free); i += 1) free = `${name}-${i}`;
-    taken.add(free);
-    await directory.save(free, group);
-    await this.#open(id, free);
-    return true;
+    });
   }
 
   /**
