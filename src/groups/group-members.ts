@@ -124,7 +124,7 @@ export class GroupMembers {
   revoke(grant: string): void {
     if (!this.isIn) return this.#refuse('not-a-member');
     if (this.#members.removalsLeft <= 1) return this.#refuse('no-removals-left');
-    if (this.#say(this.#members.revoke(grant))) this.#rotate();
+    if (this.#say(this.#members.revoke(grant))) this.rotate();
   }
 
   /**
@@ -134,7 +134,7 @@ export class GroupMembers {
   rotateIfStale(): void {
     const { our, ring } = this.#port;
     if (this.isIn && this.#members.isKeyStale && ring.current !== undefined && this.#members.mayRead(our))
-      this.#rotate();
+      this.rotate();
   }
 
   /**
@@ -220,7 +220,7 @@ export class GroupMembers {
     // Repeats the removal, if this device has the right.
     this.#introduce();
     // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
-    if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.#rotate();
+    if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 
   /** @returns whether any statement was new */
@@ -244,7 +244,8 @@ export class GroupMembers {
     if (this.#members.secrets.join() !== before) keepers.writeSecrets();
   }
 
-  #rotate(): void {
+  /** Replaces the key. Call it only while this device is a member. */
+  rotate(): void {
     this.#sayWithSecret((makeSecret) => this.#members.renew(makeSecret));
     assert(
       !this.#members.isKeyStale || !this.#members.mayRead(this.#port.our),
@@ -260,7 +261,7 @@ export class GroupMembers {
     if (since !== undefined) this.#save(RENEWAL, since);
     const isShared = [...members.values()].filter(({ isIn }) => isIn).length > 1;
     if (!isShared || !this.isIn) return;
-    if (this.#renewal.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.#rotate();
+    if (this.#renewal.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
   }
 
   #introduce(): void {

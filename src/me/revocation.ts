@@ -119,10 +119,13 @@ export class Revocation {
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
     // A backup that was restored shows all its grants, and one with a note lists them.
-    if (grant === undefined) return grants === undefined && key === undefined ? [stillThere(name, 'limit', [])] : [];
-    if (rules === 1) return [this.#report(handle, 'old-rules', [])];
+    if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
+    if (rules === 1) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
+    // A group that is newer than the backup has its first secret in the map, which the backup's key can open.
     return handle
-      .command((core) => core.membership.revoke(grant))
+      .command(({ membership }) =>
+        grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
+      )
       .then(
         () => [],
         (error: unknown) => [this.#report(handle, reasonOf(error, handle), [])],

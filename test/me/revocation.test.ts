@@ -1,5 +1,7 @@
 /** `me.remove` and `me.revoke` end access everywhere, or say where they could not. */
 import { expect, test } from '@jest/globals';
+import { insideOf } from '../../src/face.ts';
+import type { GroupHandle } from '../../src/groups/group-handle.ts';
 import { Timed } from '../groups/timed.ts';
 
 test('a group that the app has closed is covered', async () => {
@@ -237,4 +239,14 @@ test('a restored device that removes the lost one at once keeps what that one wr
   expect(await world.until(restored.node.me.remove(laptop.id))).toEqual([]);
   await world.settle();
   expect([bob.texts, restored.texts]).toEqual([['after the backup'], ['after the backup']]);
+});
+
+test('revoking a backup also rotates the key of a group that is newer than the backup', async () => {
+  const world = new Timed();
+  const { node } = await world.device('Ann');
+  await node.me.backup();
+  const { shell } = insideOf(await node.group('later')) as GroupHandle;
+  expect(shell!.members.secrets).toEqual([]);
+  expect(await world.until(node.me.revoke(node.me.backups[0]!.id))).toEqual([]);
+  expect(shell!.members.secrets).toHaveLength(1);
 });
