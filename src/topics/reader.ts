@@ -1,6 +1,7 @@
 /**
  * One reader of a topic, with a queue of unread messages. A slow reader loses messages, and does not delay the others.
  */
+import type { TopicMessage } from './message.ts';
 import { Unread } from './unread.ts';
 import type { UnreadLimits } from './unread.ts';
 
@@ -15,25 +16,25 @@ import type { UnreadLimits } from './unread.ts';
 export interface TopicSubscription extends AsyncIterableIterator<Uint8Array>, AsyncDisposable {
   /** The number of messages that it lost because it read too slowly. */
   readonly lost: number;
-  /** Ends the reader and drops its unread messages. Safe to call twice. */
+  /** Ends the reader. Its unread messages wait for the next one, unless another reader got them. Safe to call twice. */
   close(): void;
 }
 
 export interface ReaderPort {
   /** The reader reads again, or closes, after it lost this many messages. */
   lagged(count: number): void;
-  closed(): void;
+  closed(unread: readonly TopicMessage[]): void;
 }
 
 export class TopicReader implements TopicSubscription {
   readonly #port: ReaderPort;
-  readonly #unread: Unread<Uint8Array>;
+  readonly #unread: Unread<TopicMessage>;
   /** Calls of `next` that wait for a message. */
   readonly #waiting: ((result: IteratorResult<Uint8Array, undefined>) => void)[] = [];
   #state: 'open' | 'ended' | 'closed' = 'open';
 
   constructor(limits: UnreadLimits, port: ReaderPort) {
-    this.#unread = new Unread(limits, (bytes) => bytes.length);
+    this.#unread = new Unread(limits, ({ bytes }) => bytes.length);
     this.#port = port;
   }
 
@@ -41,16 +42,16 @@ export class TopicReader implements TopicSubscription {
     return this.#unread.lost;
   }
 
-  push(bytes: Uint8Array): void {
+  push(message: TopicMessage): void {
     if (this.#state !== 'open') return;
     const waiting = this.#waiting.shift();
-    if (waiting !== undefined) return waiting({ done: false, value: bytes });
-    this.#unread.push(bytes);
+    if (waiting !== undefined) return waiting({ done: false, value: message.bytes });
+    this.#unread.push(message);
   }
 
   next(): Promise<IteratorResult<Uint8Array, undefined>> {
     this.#reportLost();
-    const value = this.#unread.shift();
+    const value = this.#unread.shift()?.bytes;
     if (value !== undefined) return Promise.resolve({ done: false, value });
     if (this.#state !== 'open') return Promise.resolve({ done: true, value: undefined });
     return new Promise((resolve) => this.#waiting.push(resolve));
@@ -72,9 +73,9 @@ export class TopicReader implements TopicSubscription {
     if (this.#state === 'closed') return;
     this.end();
     this.#state = 'closed';
-    this.#unread.takeAll();
+    const unread = this.#unread.takeAll();
     this.#reportLost();
-    this.#port.closed();
+    this.#port.closed(unread);
   }
 
   [Symbol.asyncIterator](): this {

@@ -284,6 +284,11 @@ export class SharedTopic {
     this.#events.complete();
   }
 
+  /** See {@link Inbox.takeBack}. */
+  takeBack(unread: readonly TopicMessage[]): void {
+    this.#inbox.takeBack(unread);
+  }
+
   /** Saves messages for the next reader. If the disk does not take them, they are missed. */
   async #hold(messages: readonly TopicMessage[]): Promise<void> {
     if (messages.length === 0) return;

@@ -132,14 +132,15 @@ export class TopicHandle implements Topic {
   #read(messages$: Observable<TopicMessage>, closed: () => void): TopicReader {
     const reader: TopicReader = new TopicReader(this.#limits, {
       lagged: (count) => this.#lagged.next({ type: 'Lagged', count, subscription: reader }),
-      closed: () => {
+      closed: (unread) => {
         messages.unsubscribe();
+        this.#shared.takeBack(unread);
         closed();
       },
     });
     const messages = messages$
       .pipe(filter(isForReaders))
-      .subscribe({ next: ({ bytes }) => reader.push(bytes), complete: () => reader.end() });
+      .subscribe({ next: (message) => reader.push(message), complete: () => reader.end() });
     return reader;
   }
 

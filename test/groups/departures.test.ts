@@ -339,7 +339,8 @@ test('a group that the app makes right after leaving does not fail with the one 
 
 test('text in the place of a flag is refused, and does not count as a yes', async () => {
   const [ann] = await new Timed().group('Ann');
-  await expect(ann.trip.send('hi', { keep: 'false' as never })).rejects.toMatchObject({ field: 'keep' });
+  for (const keep of ['false', null] as never[])
+    await expect(ann.trip.send('hi', { keep })).rejects.toMatchObject({ field: 'keep' });
   await expect(ann.trip.invite({ device: 'false' as never })).rejects.toMatchObject({ field: 'device' });
   await expect(ann.trip.mute(ann.id, 'false' as never)).rejects.toMatchObject({ field: 'on' });
   await expect(ann.node.me.remove(ann.id, { now: 'false' as never })).rejects.toMatchObject({ field: 'now' });

@@ -314,6 +314,22 @@ describe('without a reader', () => {
     expect([one, two, await missed]).toEqual([['c', 'd'], ['c', 'd'], { type: 'Missed', count: 2 }]);
   });
 
+  test('a loop that stops early leaves the rest for the next reader, unless another one got it', async () => {
+    const the = await pair();
+    const readOne = async (): Promise<string | undefined> => {
+      for await (const message of the.atBob) return text(message);
+      return undefined;
+    };
+    await say(the, 'a', 'b', 'c');
+    expect([await readOne(), await readOne()]).toEqual(['a', 'b']);
+    const other = the.atBob.subscribe();
+    const heard = next(the.atBob.messages$);
+    expect(text(await heard)).toBe('c');
+    other.close();
+    await say(the, 'd');
+    expect(await readOne()).toBe('d');
+  });
+
   test('messages wait across a restart, and arrive once', async () => {
     const the = await pair();
     await say(the, 'a', 'b');
