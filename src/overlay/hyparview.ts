@@ -82,6 +82,7 @@ export class HyParView {
         return undefined;
       case 'RecordChanged':
         this.#members.me = { peer: this.#members.self, record: input.record };
+        if (input.isDialable === true) this.#members.role = 'member';
         return undefined;
       case 'JoinRequested':
         return this.#seeking.join(input.contacts);

@@ -98,8 +98,8 @@ export type Role = 'member' | 'leaf';
 export type OverlayInput =
   /** The first input, with our own record. */
   | { readonly type: 'Started'; readonly role: Role; readonly record: Uint8Array | undefined }
-  /** Our own record is new. */
-  | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined }
+  /** Our own record is new. With `isDialable`, a leaf becomes a member. */
+  | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined; readonly isDialable?: boolean }
   /** Join through one of these peers. The core asks the first 8, one after another. */
   | { readonly type: 'JoinRequested'; readonly contacts: readonly Contact[] }
   /** Make this peer from the address book a neighbour, in case it is in another part of the topic. */

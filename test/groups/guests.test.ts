@@ -99,3 +99,26 @@ test('values other than true and false are refused, and so is `unfriend` for one
   await expect(trip.remove(ann.id, { unfriend: true })).rejects.toMatchObject(bad('unfriend'));
   expect(trip.people).toHaveLength(2);
 });
+
+test('a guest and the inviter who each have two devices find each other after a restart', async () => {
+  const friends = new Friends();
+  let [ann, zoe] = [await friends.node('Ann'), await friends.node('Zoe')];
+  await zoe.accept(await (await ann.group('street')).invite({ befriend: false }));
+  for (const node of [ann, zoe]) {
+    const phone = await friends.node('phone', { link: await node.me.link({ confirm: () => true }) });
+    await phone.close();
+  }
+  for (const node of [ann, zoe]) await node.close();
+  // Such a node opens its groups by itself, and a socket may take longer than that to listen.
+  const again = (node: typeof ann, name: string): Promise<typeof ann> => {
+    const transport = friends.network.memory.transport(name);
+    const listen: typeof transport.listen = async (...given) => {
+      for (let turn = 0; turn < 500; turn += 1) await new Promise(setImmediate);
+      return transport.listen(...given);
+    };
+    return friends.node(name, { transports: [{ ...transport, listen }] }, node.remains);
+  };
+  [zoe, ann] = [await again(zoe, 'Zoe'), await again(ann, 'Ann')];
+  await (await zoe.group<string>('street')).send('back');
+  expect(await history(await ann.group<string>('street'), (lines) => lines.length > 0)).toEqual(['Zoe: back']);
+});

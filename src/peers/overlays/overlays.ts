@@ -82,6 +82,7 @@ interface RunningOverlay {
   readonly overlay: TopicOverlay;
   /** Whether strangers may join. */
   readonly isOpen: boolean;
+  readonly wish: Role;
 }
 
 export class Overlays implements LocalSource {
@@ -137,7 +138,7 @@ export class Overlays implements LocalSource {
     this.#leave(topic);
     const port = this.#topicPort(name, topic, random.fork(`${topic} ${random.below(2 ** 32)}`), changed);
     const overlay = new this.#TopicOverlay({ ...port, isPrivate: !isOpen }, this.#port.overlay);
-    this.#running.set(topic, { name, overlay, isOpen });
+    this.#running.set(topic, { name, overlay, isOpen, wish });
     overlay.start(addresses.own.length === 0 ? 'leaf' : wish, addresses.record);
     for (const [peer, names] of this.#declined) if (names.has(this.#port.names.by(peer, topic))) overlay.hostUp(peer);
     if (isOpen) this.#strangers.seekAnew();
@@ -263,7 +264,10 @@ export class Overlays implements LocalSource {
   }
 
   recordChanged(record: Uint8Array): void {
-    for (const { overlay } of this.#running.values()) overlay.recordChanged(record);
+    // A node with several devices opens its groups before it listens. Two leaves would never become neighbours.
+    const isDialable = this.#port.addresses.own.length > 0;
+    for (const { overlay, wish } of this.#running.values())
+      overlay.recordChanged(record, isDialable && wish === 'member');
     this.#strangers.seekAnew();
   }
 

@@ -123,9 +123,9 @@ export class TopicOverlay {
     this.#step({ type: 'SilenceNoticed', peers });
   }
 
-  /** We have a new address record. */
-  recordChanged(record: Uint8Array): void {
-    this.#step({ type: 'RecordChanged', record });
+  /** We have a new address record. @param isDialable makes a leaf a member */
+  recordChanged(record: Uint8Array, isDialable: boolean = false): void {
+    this.#step({ type: 'RecordChanged', record, isDialable });
   }
 
   /**
