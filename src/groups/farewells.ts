@@ -10,9 +10,9 @@ import { after } from './after.ts';
 import { idOfGroup } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
-// From the entry, so that bundlers keep the code of groups in one chunk.
-import { goodbyeTaken$, stayOut, TICK_MS } from './group-code.ts';
 import type { GroupShell } from './group-shell.ts';
+import { goodbyeTaken$, stayOut } from './leaving.ts';
+import { TICK_MS } from './presence.ts';
 
 export interface FarewellsPort {
   readonly our: PeerId;

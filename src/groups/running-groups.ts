@@ -21,7 +21,7 @@ import { noGroupError } from './refusals.ts';
 
 /** Load this before changing anything, since a page's host may be unreachable. */
 const load = /* @__PURE__ */ lazily(() => import('./group-code.ts'));
-const loadFarewells = /* @__PURE__ */ lazily(() => import('./farewells.ts'));
+const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-code.ts'));
 type Code = Awaited<ReturnType<typeof load>>;
 
 export interface RunningPort extends GroupShellPort {
@@ -81,10 +81,10 @@ export class RunningGroups {
   /** Goes on telling the groups that this device left while it was offline. */
   async resumeFarewells(): Promise<void> {
     if (this.#directory.farewells.length === 0) return;
-    const [code, { Farewells: AnyFarewells }] = await Promise.all([load(), loadFarewells()]);
+    const code = await loadEnding();
     if (this.#isClosed) return;
     const run = (group: SavedGroup): Promise<GroupShell> => code.runGroup(this.#port, group, this.#everything);
-    this.#farewells ??= new AnyFarewells({
+    this.#farewells ??= new code.Farewells({
       our: this.#port.our,
       clock: this.#port.clock,
       directory: this.#directory,
@@ -173,7 +173,7 @@ export class RunningGroups {
    * along: the same line of code may have made it before the link was there.
    */
   async replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
-    await load();
+    await (this.#directory.groups.has(name) ? loadEnding() : load());
     if (this.#directory.groups.has(name)) await this.own?.merges(name);
     return this.#replace(name, group, keep);
   }
@@ -267,7 +267,7 @@ export class RunningGroups {
 
   /** Connects a handle to the group that is saved under its name. First, all of the one before it comes along. */
   async #follow(handle: AnyHandle, keep: Keep): Promise<AnyHandle> {
-    const { copyGroup, runGroup } = await load();
+    const { runGroup } = await load();
     const { name } = handle;
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
@@ -279,7 +279,7 @@ export class RunningGroups {
     else {
       const old = handle.shell ?? (await runGroup(this.#port, before, keep));
       try {
-        if (before.isCopied !== true) await copyGroup(old, app);
+        if (before.isCopied !== true) await (await loadEnding()).copyGroup(old, app);
       } catch (error) {
         await app.close();
         if (handle.shell === undefined) await old.close();
@@ -307,7 +307,7 @@ export class RunningGroups {
 
   /** Nobody waits for this, since it may begin while the directory is letting somebody in. */
   async #forget(name: string, old: GroupShell, app: GroupShell): Promise<void> {
-    if (app.succeeds(old)) await (await load()).stayBehind(old, app);
+    if (app.succeeds(old)) await (await loadEnding()).stayBehind(old, app);
     await old.command((core) => core.wipe());
     await old.close();
     // By now, the group may have moved on.
