@@ -202,15 +202,18 @@ export class GossipModel {
   /** The devices that a tip may reach, by `hops`, `hear` and `tell`. */
   audienceOf(tip: Tip): ReadonlySet<Device> {
     const reached = new Set([tip.by]);
-    const { devices } = this.#model.world;
-    // A backup holds what the app has heard. Parents come before their children.
-    const restore = (): void => {
-      for (const device of devices) if (device.isRestored && reached.has(device.parent!)) reached.add(device);
+    const { devices, app } = this.#model.world;
+    // A backup holds what the app has heard, and an object's signed calls need no hop between devices of a person.
+    const isFree = (from: Device, to: Device): boolean =>
+      (to.isRestored && to.parent === from) ||
+      (app === 'object' && to.person === from.person && this.#mayPass(tip, from, to));
+    const spread = (): void => {
+      for (const from of reached) for (const to of devices) if (isFree(from, to)) reached.add(to);
     };
-    restore();
+    spread();
     for (let hop = 0; hop < Math.min(tip.hops, devices.length); hop += 1) {
       for (const from of [...reached]) for (const to of devices) if (this.#mayPass(tip, from, to)) reached.add(to);
-      restore();
+      spread();
     }
     return reached;
   }
