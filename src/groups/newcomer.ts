@@ -29,11 +29,12 @@ export class Newcomer {
 
   /** @param as our name for the group. By default, it is the inviter's */
   async join(inviter: Inviter, as: string | undefined, keep: Keep): Promise<AnyHandle> {
+    const wasHere = as !== undefined && this.#directory.groups.has(as);
     await this.#expectRoomFor(inviter, as);
     await inviter.redeem();
     const welcome = await this.#welcome(inviter);
     const entered = this.#turn.then(() =>
-      this.#running.enter(idOfGroup(welcome), () => this.#enter(welcome, inviter, as, keep)),
+      this.#running.enter(idOfGroup(welcome), () => this.#enter(welcome, inviter, as, keep, wasHere)),
     );
     this.#turn = entered.catch(() => undefined);
     const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
@@ -73,11 +74,13 @@ export class Newcomer {
     return siblings.some((device) => shell!.members.isIn(device) && shell!.members.hasSpoken(device));
   }
 
+  /** @param wasHere whether a group had the name `as` when our user chose it */
   async #enter(
     welcome: Welcome,
     { hash: invite, asHost }: Inviter,
     as: string | undefined,
     keep: Keep,
+    wasHere: boolean,
   ): Promise<AnyHandle> {
     const { person } = welcome;
     const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
@@ -85,7 +88,9 @@ export class Newcomer {
       await this.#directory.change(known, { invite, ...asHost, isAwaited: true });
       return this.#running.open(known, keep, false);
     }
-    if (as !== undefined) await this.#expectRoom(as, true);
+    // A private group that another device of ours has brought since then is none that our user meant to share.
+    if (as !== undefined)
+      await this.#expectRoom(as, wasHere || this.#directory.groups.get(as)?.creator === this.#port.our);
     const name = as ?? (await this.#freeName(welcome.name));
     const replaced = this.#directory.groups.get(name);
     const group = {
