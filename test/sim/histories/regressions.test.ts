@@ -320,3 +320,39 @@ test('a message that is taken back while it waits to move to another group stays
     ['takeBack', { by: 'Ann', group: 'trip', of: 1 }],
     ['open', { by: 'Ann', group: 'trip' }, 300],
   ]));
+
+test('accept does not take along a private group that a sibling brings during the call', () =>
+  expectToHold(9688, [
+    ['runInGroups', { as: 'agent' }],
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['keepApart', {}],
+    ['open', { by: 'Bob', group: 'home' }],
+    ['send', { by: 'Bob', group: 'home', n: 2 }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann2', group: 'home' }],
+    ['join', { by: 'Ann2', group: 'home', who: 'Bob' }],
+    ['stop', { device: 'Ann' }],
+    ['start', { device: 'Ann' }],
+    ['callInGroup', { by: 'Ann2', group: 'trip', n: 50017 }, 300],
+    ['join', { by: 'Bob', group: 'home', who: 'Ann', as: 'home' }],
+    ['send', { by: 'Ann2', group: 'home', n: 16 }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('a link and a sibling’s note of the same group do not both start it', () =>
+  expectToHold(7108, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['keepApart', {}],
+    ['link', { by: 'Bob2', device: 'Bob3' }],
+    ['open', { by: 'Bob3', group: 'home' }],
+    ['open', { by: 'Ann', group: 'home' }, 3000],
+    ['join', { by: 'Ann', group: 'home', who: 'Bob2', as: 'home' }, 3000],
+    ['join', { by: 'Bob2', group: 'home', who: 'Bob3', as: 'home' }],
+  ]));
