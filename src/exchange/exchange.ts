@@ -239,9 +239,17 @@ export class Exchange<Rumor extends Readable> {
     this.#log.isPublic = isPublic;
   }
 
-  /** The peer subscribes to us. */
-  startTelling(to: Peer, nowMs: number): void {
-    this.#telling.start(to, nowMs);
+  /** The app knows every rumor up to this number: it was handed them, or published them itself. */
+  get knownToApp(): number {
+    const rumors = this.#rumors;
+    let number = rumors.from(this.#handed + 1);
+    while (number <= rumors.last && rumors.source[rumors.slotOf(number)] === 0) number = rumors.from(number + 1);
+    return Math.min(number - 1, rumors.last);
+  }
+
+  /** The peer subscribes to us. @param greetedTo its first answers know of no rumor behind this number */
+  startTelling(to: Peer, nowMs: number, greetedTo: number = this.last): void {
+    this.#telling.start(to, nowMs, greetedTo);
   }
 
   /** The peer may not hear us any more: it is owed nothing. */

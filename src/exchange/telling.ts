@@ -81,9 +81,9 @@ export class Telling {
     this.served = this.#known = this.#knownNow = this.#rumors.last;
   }
 
-  /** It subscribes. */
-  start(to: Peer, nowMs: number): void {
-    if (!to.isTold && !to.isOwed) to.since = to.cursor = this.#beforeRecent(nowMs);
+  /** It subscribes. @param greetedTo it gets at least the rumors behind this number */
+  start(to: Peer, nowMs: number, greetedTo: number): void {
+    if (!to.isTold && !to.isOwed) to.since = to.cursor = Math.min(greetedTo, this.#beforeRecent(nowMs));
     this.stop(to);
     to.startTelling();
     to.isOwed = to.isPal;

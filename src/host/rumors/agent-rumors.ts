@@ -61,6 +61,8 @@ export class AgentRumors {
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
   readonly #flushes = new Set<Flush>();
   readonly #cut = new CutPeers();
+  /** Where each subscription begins in the log. */
+  readonly #greetedTo = new WeakMap<Subscriber, number>();
   #savedHanded = 0;
   #isWriting = false;
   #hasFailed = false;
@@ -253,6 +255,15 @@ export class AgentRumors {
     if (this.#port.keepsRumors) this.#exchange.setPal(peer, isPal);
   }
 
+  /**
+   * The agent is about to greet a subscriber. The subscription begins here, since the log grows until that event is on
+   * disk. A pal also gets the rumors that still wait for the agent. For a stranger, those may be private.
+   */
+  admit(subscriber: Subscriber): void {
+    const exchange = this.#exchange;
+    this.#greetedTo.set(subscriber, this.#port.isTarget(subscriber.peer) ? exchange.knownToApp : exchange.last);
+  }
+
   /** A peer listens to us. */
   startTelling(subscriber: Subscriber): void {
     const peer = this.#peer(subscriber.peer);
@@ -261,7 +272,7 @@ export class AgentRumors {
     this.#exchangePort.subscribers.set(peer, subscriber);
     before?.end('replaced');
     this.#cut.returned(subscriber.peer);
-    this.#exchange.startTelling(peer, this.#port.clock.now());
+    this.#exchange.startTelling(peer, this.#port.clock.now(), this.#greetedTo.get(subscriber));
     subscriber.receipts = (frame) => {
       this.#exchange.answered(peer, frame);
       this.#port.soon();
