@@ -39,7 +39,10 @@ const ELSEWHERE = {
     ['Live messages of a group whose ids a member holds in RAM, whatever `keep` says', 'topic/spread.ts MAX_MESSAGES'],
     ['Taken-back attachments of a group that `send` still refuses', 'groups/taken-back-files.ts MAX_SPENT'],
     ['Schemas that look alike and share one object of a group', 'groups/schema-faces.ts MAX_SCHEMAS'],
-['Values of one depth that are tested one by one for whether a schema needs them', 'marks/check-to-send.ts MAX_SINGLY'],
+    [
+      'Values of one depth that are tested one by one for whether a schema needs them',
+      'marks/check-to-send.ts MAX_SINGLY',
+    ],
     ['Groups that were left offline, and whose goodbye waits', 'groups/directory-agent.ts MAX_FAREWELLS'],
     ['Groups that were left, and whose goodbye a device remembers', 'groups/directory-agent.ts MAX_PASTS'],
     ['Messages that a device repairs after it ran on an old copy', 'groups/forks.ts MAX_COMPARED'],
@@ -61,8 +64,7 @@ const ELSEWHERE = {
   Invites: [
     ['Characters of a link', 'pals/pasted-link.ts MAX_LINK_LENGTH'],
     ['Characters of a pasted text in which a link is found', 'pals/pasted-link.ts MAX_TEXT_LENGTH'],
-['Links in a pasted text that are tried', 'me/door.ts
-src/pals/pasted-link.ts MAX_LINKS'],
+    ['Links in a pasted text that are tried', 'pals/pasted-link.ts MAX_LINKS'],
     ['People for one invite', 'pals/invite-table.ts MAX_PEOPLE'],
     [
       'How long it works, by default and at most',
