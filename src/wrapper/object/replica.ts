@@ -6,13 +6,12 @@
  * repairs every other difference, too: a method that threw halfway, or a call that did not reach the disk.
  */
 import type { AgentEvent, Bowl, Effect } from '../../agent.ts';
-import { assert } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
-import { decodePayload, encodePayload } from '../../marks/payload.ts';
 import { byOrder } from './call.ts';
 import type { Place } from './call.ts';
 import type { Snapshot } from './call-log.ts';
 import type { Target } from './options.ts';
+import { decodeState, encodeState } from './snapshot-codec.ts';
 import { andThen, attempt, inTurn } from './steps.ts';
 import type { Step } from './steps.ts';
 
@@ -27,6 +26,9 @@ const SNAPSHOT_AT_START = 100;
  * with the highest count would leave no room for later ones.
  */
 const MAX_CLOCK_STEP: number = 2 ** 24;
+
+/** Part of a snapshot's version, so that one in another encoding is computed anew. */
+const ENCODING = { encoding: 2 };
 
 /** The ids of the calls that an object without `reset` has had. It outlives a run, as the object does. */
 const appliedTo = new WeakMap<object, Set<string>>();
@@ -162,7 +164,7 @@ export class Replica<Call extends Ordered> {
     const [from, calls] = [this.#log.snapshot, this.#log.unpacked()];
     if (options === undefined || from?.version !== this.#version) return fromNothing();
     if (calls[0] !== undefined && byOrder(calls[0], from.last) <= 0) return fromNothing();
-    const load = (): Step => this.#enter(() => options.load(stateOf(from)));
+    const load = (): Step => this.#enter(() => options.load(decodeState(from.state)));
     return attempt(
       () => andThen(andThen(this.#enter(reset), load), () => ({ calls, from })),
       (error) => {
@@ -185,7 +187,7 @@ export class Replica<Call extends Ordered> {
 
   #takeSnapshot({ count, id }: Call, bowl: Bowl, effects: Effect[]): void {
     try {
-      const state = encodePayload(this.#target.snapshot!.save(), Infinity);
+      const state = encodeState(this.#target.snapshot!.save());
       effects.push(
         ...bowl.check(this.#log.pack({ last: { count, id }, clock: this.clock, version: this.#version, state })),
       );
@@ -201,7 +203,8 @@ export class Replica<Call extends Ordered> {
 
   /** The names of the methods are part of it, because a call of a method that is not shared is skipped. */
   get #version(): string {
-    return JSON.stringify([this.#target.snapshot?.version ?? null, ...[...this.#target.methods.keys()].sort()]);
+    const { snapshot, methods } = this.#target;
+    return JSON.stringify([ENCODING, snapshot?.version ?? null, ...[...methods.keys()].sort()]);
   }
 
   get #applied(): Set<string> {
@@ -240,10 +243,4 @@ export function failure(name: 'call-failed' | 'snapshot-failed', thrown: unknown
     type: 'report',
     report: { type: 'event', event: { name, reason: error.message, error, count } satisfies AgentEvent },
   };
-}
-
-function stateOf({ state }: Snapshot): unknown {
-  const decoded = decodePayload(state);
-  assert(decoded.ok, 'a snapshot can be read again');
-  return decoded.value;
 }

@@ -1,0 +1,60 @@
+/**
+ * Encodes the state of a wrapped object so that it comes back exactly. The payload encoding is canonical: it sorts keys,
+ * drops `undefined`, and copies an object that is referenced twice. A method can tell all of that, so a node that loaded
+ * such a state would diverge from those that replay the calls.
+ */
+import { assert } from '../../errors.ts';
+import { isBytes } from '../../is-bytes.ts';
+import { decodePayload, encodePayload } from '../../marks/payload.ts';
+
+/** The first item of each encoded list. Objects are numbered in the order in which they begin. */
+const Tag = { array: 0, object: 1, bare: 2, bytes: 3, again: 4, undefined: 5, minusZero: 6 } as const;
+
+/** @throws HearsayError `HEARSAY_BAD_DATA` unless the state is plain data */
+export function encodeState(state: unknown): Uint8Array {
+  const numbers = new Map<object, number>();
+  const pack = (value: unknown): unknown => {
+    if (value === undefined) return [Tag.undefined];
+    if (Object.is(value, -0)) return [Tag.minusZero];
+    if (typeof value !== 'object' || value === null) return value;
+    if (numbers.has(value)) return [Tag.again, numbers.get(value)];
+    numbers.set(value, numbers.size);
+    if (isBytes(value)) return [Tag.bytes, value];
+    if (Array.isArray(value)) return [Tag.array, ...Array.from(value, pack)];
+    const prototype: unknown = Object.getPrototypeOf(value);
+    // The payload encoding refuses instances of classes, and names them in its error.
+    if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return value;
+    const members = Object.entries(value).flatMap(([key, member]) => [key, pack(member)]);
+    return [prototype === null ? Tag.bare : Tag.object, ...members];
+  };
+  return encodePayload(pack(state), Infinity);
+}
+
+/** Each call returns a copy of its own. */
+export function decodeState(bytes: Uint8Array): unknown {
+  const decoded = decodePayload(bytes);
+  assert(decoded.ok, 'a snapshot can be read again');
+  const objects: unknown[] = [];
+  const begin = <T>(object: T): T => (objects.push(object), object);
+  const unpack = (packed: unknown): unknown => {
+    if (!Array.isArray(packed)) return packed;
+    const [tag, first] = packed as readonly unknown[];
+    if (tag === Tag.undefined) return undefined;
+    if (tag === Tag.minusZero) return -0;
+    if (tag === Tag.again) return objects[first as number];
+    if (tag === Tag.bytes) return begin(first);
+    if (tag === Tag.array) {
+      const items = begin<unknown[]>([]);
+      for (let at = 1; at < packed.length; at += 1) items.push(unpack(packed[at]));
+      return items;
+    }
+    const object = begin(tag === Tag.bare ? (Object.create(null) as object) : {});
+    // An assignment to `__proto__` would change the prototype.
+    for (let at = 1; at < packed.length; at += 2)
+      Object.defineProperty(object, packed[at] as string, { ...OWN, value: unpack(packed[at + 1]) });
+    return object;
+  };
+  return unpack(decoded.value);
+}
+
+const OWN = { writable: true, enumerable: true, configurable: true };
