@@ -7,6 +7,7 @@ import { idOf } from './history.ts';
 import type { Waiting } from './history.ts';
 import type { News } from './news.ts';
 import { shortHash } from './seal.ts';
+import { entryOf } from './wire.ts';
 
 /** Where a group notes the one whose content it has, in the same commit. */
 const COPIED = 'copied';
@@ -17,7 +18,9 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   if (to.saved(COPIED)[COPIED] === from.name) return;
   if (to.succeeds(from)) return to.adopt(from, note);
   const news = (await firstValueFrom(from.news$)) as Extract<News, { type: 'all' }>;
-  const entries = [...news.entries].sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
+  // Decoded anew, since the app may have changed the objects in its history.
+  const stored = news.entries.map(({ signed }) => entryOf(signed, from.rules)!);
+  const entries = stored.sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
   const changes = new Changes();
   for (const entry of entries) changes.add(entry);
   const texts = entries.flatMap<Omit<Waiting, 'key'>>(

@@ -13,7 +13,7 @@ import type { Entry, MessageLog, Said } from './log.ts';
 import { shortHash } from './seal.ts';
 import { isRecord } from './summaries.ts';
 import type { AskedReplica } from './sync.ts';
-import { listOf } from './wire.ts';
+import { entryOf, listOf } from './wire.ts';
 
 /** The name of the replica. */
 export const FORK = 'fork';
@@ -161,7 +161,8 @@ export class Forks implements AskedReplica {
   }
 
   #copy(entry: Entry, changes: Said['changes'] = entry.changes): void {
-    this.#port.say({ data: entry.data, changes, origin: forkOrigin(entry) });
+    // Decoded anew, since the app may have changed the object in its history.
+    this.#port.say({ data: entryOf(entry.signed)!.data, changes, origin: forkOrigin(entry) });
   }
 
   /** Whether the hash chain in our log leads from an entry back to an earlier one. */

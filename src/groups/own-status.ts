@@ -19,6 +19,8 @@ export interface OwnStatusPort {
 export class OwnStatus {
   readonly #port: OwnStatusPort;
   #current: unknown = null;
+  /** A copy of the current status for `people`, where the app may change it. */
+  shown: unknown = null;
   /** The last status that left the device. */
   #told: unknown = null;
   /** Settles when the pause after a heartbeat is over, and whatever was shown meanwhile has left. */
@@ -58,7 +60,7 @@ export class OwnStatus {
   }
 
   #set(status: unknown): void {
-    this.#current = status;
+    [this.#current, this.shown] = [status, copyData(status)];
     this.#port.changed();
   }
 }
