@@ -6,9 +6,11 @@ import { keepNewest } from '../keep-newest.ts';
 import { encodePayload } from '../marks/payload.ts';
 import { PalsHandle } from '../pals/pals-handle.ts';
 import type { RemoteAgents } from '../topic/port.ts';
+import { takeCause } from './inherited-friends.ts';
+import type { Cause } from './inherited-friends.ts';
 import { groupTag } from './lost-by-friends.ts';
 import { DEVICES } from './me-agent.ts';
-import { PAL } from './notes.ts';
+import { DEVICE, endedKey, FOLLOWS, PAL, VIA } from './notes.ts';
 import type { Notes } from './notes.ts';
 import { isRemoval, MAX_COVERED } from './shown-devices.ts';
 import type { ShownDevices } from './shown-devices.ts';
@@ -37,6 +39,12 @@ export interface Ours {
 /** Our user's labels for a friend. */
 type Lists = readonly string[];
 
+/** Values for the map, and for {@link Notes.agreed}. */
+interface Writes {
+  readonly news: Record<string, unknown>;
+  readonly agreed: Record<string, Lists | undefined>;
+}
+
 /** Links that we remember: as many as a node has (our choice). */
 const MAX_LINKS = 256;
 
@@ -49,6 +57,8 @@ export class MyFriends {
   /** The last list of our devices that each friend got, and whether the friend took it. */
   readonly #shown = new Map<PeerId, { readonly hash: string; isTaken: boolean }>();
   #changes: Subscription | undefined;
+  /** Our devices at the latest {@link settle}. */
+  #inside: readonly PeerId[] = [];
 
   constructor(port: MyFriendsPort, notes: Notes, ours: () => Ours) {
     this.#port = port;
@@ -69,34 +79,67 @@ export class MyFriends {
   async settle(): Promise<void> {
     const { our, pals } = this.#port;
     const { inside, all } = this.#ours();
+    this.#inside = inside;
     const targets = new Set<string>(pals.targets());
     const devices = all.filter((device) => device !== our && inside.includes(device) !== targets.has(device));
     const notes = this.#notes.all<Lists | false>(PAL);
     const friends = new Set([...notes.keys(), ...targets]);
     for (const device of all) friends.delete(device);
     const [lists, agreed] = [this.#lists, this.#notes.agreed<Lists>(PAL)];
-    const news: Record<string, Lists> = {};
-    const toSave: Record<string, Lists | undefined> = {};
+    const writes: Writes = { news: {}, agreed: {} };
     // Somebody for whom there is no room does not hold up the others.
     await Promise.allSettled([
       ...devices.map((device) => (inside.includes(device) ? pals.meet(device) : PalsHandle.drop(pals, device))),
-      ...Array.from(friends, async (pal) => {
-        const [noted, before = []] = [notes.get(pal), agreed.get(pal)];
+      ...Array.from(friends, (pal) => {
         const ours = targets.has(pal) ? (lists.get(pal) ?? []) : undefined;
-        if (noted === false) {
-          if (before.length > 0) toSave[PAL + pal] = undefined;
-          return ours && PalsHandle.drop(pals, pal as PeerId);
-        }
-        const next = noted === undefined ? ours! : merged(noted, before, ours ?? before);
-        await this.#label(pal as PeerId, ours, next);
-        if (noted === undefined || !isSame(next, noted)) news[PAL + pal] = next;
-        if (!isSame(next, before)) toSave[PAL + pal] = next;
+        return this.#settleFriend(pal as PeerId, ours, agreed.get(pal) ?? [], writes);
       }),
     ]);
-    await this.#notes.write(news, toSave);
+    await this.#notes.write(writes.news, writes.agreed);
     // Only now, or we would tell the others to add a friend whom we still had to drop.
     this.#changes ??= this.#follow();
     for (const peer of this.#links) this.#show(peer);
+  }
+
+  /**
+   * @param ours the labels here; `undefined` for somebody who is no friend here
+   * @param agreed the labels when this device last agreed with the map
+   */
+  async #settleFriend(pal: PeerId, ours: Lists | undefined, agreed: Lists, writes: Writes): Promise<void> {
+    const noted = this.#notes.get(PAL + pal) as Lists | false | undefined;
+    const cause = noted === undefined ? takeCause(this.#port.pals, pal) : undefined;
+    if (cause !== undefined && cause !== 'lost') writes.news[VIA + pal] = cause;
+    const before = cause === undefined ? agreed : ours!;
+    const scope = this.#scopeOf(pal, cause);
+    const isEnded = (label: string): boolean => scope.some((one) => this.#notes.get(endedKey(one, label)) === true);
+    if (noted === false || isEnded('')) {
+      if (agreed.length > 0) writes.agreed[PAL + pal] = undefined;
+      if (noted !== false) Object.assign(writes.news, parted(pal).news);
+      return ours && PalsHandle.drop(this.#port.pals, pal);
+    }
+    const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
+    const next = all.filter((label) => added.includes(label) || !isEnded(label));
+    // Only those that are here now: one that arrives while this waits for the disk has not been overruled.
+    const overruled = ['', ...next]
+      .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
+      .filter((key) => this.#notes.get(key) === true);
+    await this.#label(pal, ours, next);
+    for (const key of overruled) writes.news[key] = null;
+    for (const label of [...without(before, ours ?? before), ...without(all, next)])
+      writes.news[endedKey(pal, label)] = true;
+    if (noted === undefined || !isSame(next, noted)) writes.news[PAL + pal] = next;
+    if (!isSame(next, agreed)) writes.agreed[PAL + pal] = next;
+  }
+
+  /**
+   * The devices whose tombstones apply to this one. Its own do not while a device of ours runs release 9ff840f, which
+   * cannot clear one, and so could never add that friend or label again.
+   */
+  #scopeOf(pal: PeerId, cause: Cause | undefined): readonly string[] {
+    const isOutdated = (id: PeerId): boolean =>
+      this.#notes.get(DEVICE + id) !== undefined && this.#notes.get(FOLLOWS + id) === undefined;
+    const via = cause ?? (this.#notes.get(VIA + pal) as PeerId | undefined);
+    return [...(this.#inside.some(isOutdated) ? [] : [pal]), ...(via === undefined ? [] : [via])];
   }
 
   /** @param before `undefined` for somebody who is no friend yet */
@@ -126,8 +169,10 @@ export class MyFriends {
       next: ({ type, peer }) => {
         if ((type !== 'meet' && type !== 'part') || this.#ours().all.includes(peer)) return;
         const isFriend = (this.#notes.get(PAL + peer) ?? false) !== false;
+        const cause = takeCause(pals, peer);
         if (isFriend === (type === 'meet')) return;
-        this.#notes.write({ [PAL + peer]: type === 'meet' && (this.#lists.get(peer) ?? []) }).catch(() => undefined);
+        const { news, agreed } = type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
+        this.#notes.write(news, agreed).catch(() => undefined);
       },
       error: () => undefined,
     });
@@ -152,6 +197,20 @@ export class MyFriends {
     this.#shown.set(peer, showing);
     peers.poke(peer, place, DEVICES, payload, (refused) => (showing.isTaken = refused === undefined));
   }
+}
+
+/** A device has become a friend here. Only our user's own word clears tombstones of its labels. */
+function met(pal: PeerId, lists: Lists, cause: Cause | undefined): Writes {
+  const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
+  return {
+    news: { [PAL + pal]: lists, [VIA + pal]: cause ?? null, ...Object.fromEntries(cleared) },
+    agreed: cause === undefined || lists.length === 0 ? {} : { [PAL + pal]: lists },
+  };
+}
+
+/** A device is no friend any more. If its owner has lost it, the devices that inherited from it stay. */
+function parted(pal: PeerId, cause?: Cause): Writes {
+  return { news: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };
 }
 
 /** What the map says, with what our user has changed here since we last agreed. */

@@ -9,6 +9,11 @@ import type { Unseen } from './backup.ts';
 export const NAME = 'name';
 export const GROUP = 'group/';
 export const PAL = 'pal/';
+/** Tombstones, which outvote a concurrent write under {@link PAL}: our user took a label off, or with '' the friend. */
+export const ENDED = 'ended/';
+export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
+/** For a friend's device that was added without our user: the one whose friendship and labels it inherited. */
+export const VIA = 'via/';
 export const DEVICE = 'device/';
 /** For each device that obeys shared trust settings, as release 9ff840f does not: the devices that it knows. */
 export const FOLLOWS = 'follows/';

@@ -15,6 +15,7 @@ import { isBytes } from '../is-bytes.ts';
 import { encodePayload } from '../marks/payload.ts';
 import { PalsHandle } from '../pals/pals-handle.ts';
 import type { RemoteAgents } from '../topic/port.ts';
+import { noteCause } from './inherited-friends.ts';
 import type { Loss } from './lost-by-friends.ts';
 import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
 
@@ -109,8 +110,14 @@ async function changeDevices(
   const targets = new Set(pals.targets());
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
   // First, so that a lost device goes even if there is no room for others.
-  for (const device of lost) if (targets.has(device)) await PalsHandle.drop(pals, device);
-  for (const device of added) if (!targets.has(device)) await pals.meet(device, lists);
+  for (const device of lost.filter((one) => targets.has(one))) {
+    noteCause(pals, device, 'lost');
+    await PalsHandle.drop(pals, device);
+  }
+  for (const device of added.filter((one) => !targets.has(one))) {
+    noteCause(pals, device, friend);
+    await pals.meet(device, lists);
+  }
 }
 
 /**
