@@ -1,8 +1,11 @@
 /** Runs the rumors example as people do: in real processes, with typed input. */
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { parseInvite } from '../../src/pals/invite.ts';
 import { spawnModule } from '../support/child.ts';
 import type { Running } from '../support/child.ts';
 
@@ -112,6 +115,10 @@ describe('errors', () => {
     const [gone, ann, bob] = [terminal('gone'), terminal('bad-ann'), terminal('bad-bob')];
     const unreachable = await inviteOf(gone);
     await quit(gone);
+    // A node of another test could get the free port, and would answer.
+    const { port } = new URL(parseInvite(unreachable, 0).addresses[0]!);
+    const holder = createServer((socket) => socket.destroy()).listen(Number(port), '127.0.0.1');
+    await once(holder.unref(), 'listening');
     const own = await inviteOf(ann);
     bob.write(`/join ${own}`);
     await starts(bob, 'joined ');
@@ -127,6 +134,7 @@ describe('errors', () => {
       ann.write(typed);
       expect(await starts(ann, 'Sorry: ')).toContain(why);
     }
+    holder.close();
     ann.write('once');
     ann.write('once');
     expect(await starts(ann, 'Sorry: ')).toBe('Sorry: that is already the latest rumor');
