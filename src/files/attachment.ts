@@ -42,7 +42,7 @@ const RESERVED = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 /** Hides a file at the start of its name, and is lost at the end. */
 const NOT_AT_ENDS = /[.\s]/;
 
-/** A name to show, and to save a file under: without folders, and without hidden characters. */
+/** A name to show, and to save a file under: without folders, and without control characters. */
 export function safeName(name: string): string {
   const short = endOf(name);
   return short === '' || RESERVED.test(short) ? `file_${endOf(short, 'file_'.length)}` : short;

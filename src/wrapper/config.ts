@@ -9,6 +9,7 @@ import { isName } from '../marks/names.ts';
 /**
  * Which peers: those you added who also added you (`mutuals`), all those you added (`targets`), those you added and
  * those who added you (`pals`), or `anybody`. `{ label }`: those you added with that label, and your own devices.
+ * Everybody who knows your id can add you, also a removed device, so `pals` keeps nobody out.
  */
 export type Whos = 'anybody' | 'pals' | 'targets' | 'mutuals' | { readonly label: string };
 
