@@ -3,7 +3,7 @@
  * keys, drops `undefined`, and copies an object that is referenced twice. A method can tell all of that, so a node that
  * loaded such a state would diverge from those that replay the calls.
  */
-import { assert } from '../../errors.ts';
+import { assert, HearsayError } from '../../errors.ts';
 import { isBytes } from '../../is-bytes.ts';
 import { decodePayload, encodePayload } from '../../marks/payload.ts';
 
@@ -19,6 +19,7 @@ export function encodeState(state: unknown): Uint8Array {
     if (typeof value !== 'object' || value === null) return value;
     if (numbers.has(value)) return [Tag.again, numbers.get(value)];
     numbers.set(value, numbers.size);
+    expectExact(value);
     if (isBytes(value)) return [Tag.bytes, value];
     if (Array.isArray(value)) return [Tag.array, ...Array.from(value, pack)];
     const prototype: unknown = Object.getPrototypeOf(value);
@@ -28,6 +29,15 @@ export function encodeState(state: unknown): Uint8Array {
     return [prototype === null ? Tag.bare : Tag.object, ...members];
   };
   return encodePayload(pack(state), Infinity);
+}
+
+/** A `Buffer` would come back as a `Uint8Array`, and a hole in an array as `undefined`. */
+function expectExact(value: object): void {
+  const name = isBytes(value) ? 'Uint8Array' : Array.isArray(value) ? 'Array' : undefined;
+  const hasHoles = Array.isArray(value) && Object.keys(value).length !== value.length;
+  if (name === undefined || (value.constructor.name === name && !hasHoles)) return;
+  const given = hasHoles ? 'an array with holes or named fields' : value.constructor.name;
+  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'snapshot', rule: `to hold a plain ${name}`, value: given });
 }
 
 /** Each call returns a copy of its own. */

@@ -32,6 +32,8 @@ test('a dictionary without a prototype stays one, and the key __proto__ stays a 
   ]);
 });
 
-test.each([new Set([1]), new Date(0), new (class Tip {})(), () => 1])('%p is refused', (value) => {
+const INEXACT = [new Set([1]), new Date(0), new (class Tip {})(), () => 1, Buffer.of(1), new Array(2)];
+
+test.each(INEXACT.map((value) => ({ value })))('$value is refused', ({ value }) => {
   expect(() => encodeState({ value })).toThrow(expect.objectContaining({ code: 'HEARSAY_BAD_DATA' }));
 });
