@@ -2,10 +2,10 @@
 import { ID_BYTES, isRumorId, readHex, writeHex } from '../ids.ts';
 import type { PeerId, RumorId } from '../ids.ts';
 import { choicesIn, VERSIONS_KEY, versionsOf } from '../marks/choices.ts';
-import { CONFIG_PATH, HELD_PATH, isReserved } from '../marks/paths.ts';
+import { CALLS_PATH, CONFIG_PATH, HELD_PATH, isReserved, SEGMENTS_PATH } from '../marks/paths.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
 import { packSeen, unpackSeen } from '../store/seen/packing.ts';
-import type { Changes, Remembered, SavedAgent, Store } from '../store/store.ts';
+import type { Changes, Remembered, Saved, SavedAgent, Store } from '../store/store.ts';
 import { isMarked, mayBeApp } from './app-names.ts';
 
 export interface BackedUpApp {
@@ -81,10 +81,29 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
   }));
   return {
     agent: name,
-    saves: saved
-      .filter(([key]) => config === undefined || (key !== CONFIG_PATH && key !== VERSIONS_KEY))
-      .map(([key, value]) => ({ key, value })),
+    saves: [
+      ...(await unpackedCalls(store, name, new Map(saved))),
+      ...saved
+        .filter(([key]) => config === undefined || (key !== CONFIG_PATH && key !== VERSIONS_KEY))
+        .map(([key, value]) => ({ key, value })),
+    ],
     timers: timers.map(([wire, atMs]) => ({ wire, atMs })),
     remember,
   };
+}
+
+/** The backup's segments of calls replace those that an object has here, so the calls in those become single values. */
+async function unpackedCalls(store: Store, name: string, theirs: ReadonlyMap<string, Uint8Array>): Promise<Saved[]> {
+  const segmentsIn = (saved: ReadonlyMap<string, Uint8Array>): (readonly [string, Uint8Array])[] =>
+    [...saved].filter(([key]) => key.startsWith(SEGMENTS_PATH));
+  const callsIn = ([, bytes]: readonly [string, Uint8Array]) => dataIn(bytes) as readonly { readonly id: string }[];
+  if (segmentsIn(theirs).length === 0) return [];
+  const ours = segmentsIn((await store.readAgent(name))?.saved ?? new Map());
+  if (ours.length === 0) return [];
+  const known = new Set(segmentsIn(theirs).flatMap((segment) => callsIn(segment).map(({ id }) => id)));
+  const calls = ours.flatMap(callsIn).filter(({ id }) => !known.has(id));
+  return [
+    ...ours.filter(([key]) => !theirs.has(key)).map(([key]) => ({ key, value: undefined })),
+    ...calls.map((call) => ({ key: CALLS_PATH + call.id, value: encodePayload(call, Infinity) })),
+  ];
 }

@@ -123,3 +123,24 @@ test('an app that last ran under release 9ff840f is in the backup, which that re
   await using restored = await old.createNode({ ...newRemains('old'), transports: others, backup });
   expect((await restored.group('notes')).history).toHaveLength(1);
 });
+
+test('a restore into a directory whose object has a snapshot keeps the calls of both, each once', async () => {
+  const friends = new Friends();
+  const run = async (node: HearsayNode, prefix = '', count = 0): Promise<string[]> => {
+    const list = { all: [] as string[], add: (text: string) => void list.all.push(text) };
+    const snapshot = { save: () => list.all, load: (all: unknown) => void (list.all = all as string[]) };
+    const shared = withGossip(list, { methods: { add: String }, reset: () => (list.all = []), snapshot });
+    const app = await node.run('list', shared);
+    await Promise.all(Array.from({ length: count }, (_, i) => app.call.add(prefix + i)));
+    await app.close();
+    return list.all;
+  };
+  const [laptop, phone] = [await friends.node('Ann'), await friends.node('phone')];
+  const texts = [...(await run(laptop, 'laptop', 300)), ...(await run(phone, 'phone', 300))].sort();
+  // A start takes the snapshot.
+  for (const node of [laptop, phone]) await run(node);
+  const backup = await laptop.me.backup();
+  await phone.close();
+  const restored = await friends.node('phone', { backup }, phone.remains);
+  expect([(await run(restored)).sort(), (await run(restored)).sort()]).toEqual([texts, texts]);
+});

@@ -7,11 +7,10 @@
  */
 import { forget, save } from '../../agent.ts';
 import type { Bowl, Effect } from '../../agent.ts';
+import { CALLS_PATH as CALLS, SEGMENTS_PATH as SEGMENTS } from '../../marks/paths.ts';
 import { byOrder } from './call.ts';
 import type { Call, Place } from './call.ts';
 
-const CALLS = '/object/call/';
-const SEGMENTS = '/object/segment/';
 const SNAPSHOT = '/object/snapshot';
 
 /** The state of the object after all packed calls. */
@@ -65,7 +64,9 @@ export class CallLog {
   /** All calls, in order. */
   all(): readonly Call[] {
     const segments = Array.from({ length: this.#snapshot?.segments ?? 0 }, (_, number) => this.#segment(number));
-    return [...segments.flat(), ...this.unpacked()].sort(byOrder);
+    // After a restore into a used directory, a call can be both packed and not.
+    const sorted = [...segments.flat(), ...this.unpacked()].sort(byOrder);
+    return sorted.filter(({ id }, at) => id !== sorted[at - 1]?.id);
   }
 
   append(call: Call): Effect {
