@@ -40,7 +40,7 @@ interface Part {
   readonly given: unknown;
   /** Finds the same place in an output. */
   readonly at: (output: unknown) => unknown;
-  /** What the schema's output has at this place. */
+  /** The value at this path in the schema's output. */
   readonly made: unknown;
   /** True unless `made` holds all of `given`. */
   readonly isInDoubt: boolean;
@@ -191,7 +191,7 @@ function membersOf(part: Part): readonly Part[] {
   }));
 }
 
-/** What stays whole is not copied. An item that is left out before others becomes `null`, so they keep their places. */
+/** Unchanged values are not copied. An item that is left out before others becomes `null`, so indexes stay. */
 function toSend({ given, sent, members }: Part): unknown {
   if (sent !== given || members === undefined) return sent;
   const values = members.map(toSend);

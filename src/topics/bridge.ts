@@ -103,7 +103,7 @@ export class StandingBridge implements Bridge {
   readonly #subscription = new Subscription();
   readonly #closing = new ReplaySubject<void>(1);
   readonly #sources: readonly BridgeEnd[];
-  /** What still has to cross, by source. Set when the bridge begins to close. */
+  /** The messages that have yet to cross, by source. Set when the bridge begins to close. */
   #backlogs: ReadonlyMap<BridgeEnd, Backlog | undefined> | undefined;
   #closed: Promise<void> | undefined;
 
