@@ -30,6 +30,9 @@ const OPTIONS = {
 };
 type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'];
 
+/** A run reports its progress on stderr after this many histories. */
+const PROGRESS_EVERY = 250;
+
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function seedsIn(ranges: string): readonly number[] {
@@ -75,15 +78,20 @@ class Summary {
 
   print(values: Values): void {
     if (values.json === true) return print(JSON.stringify(this));
-    const { histories, failed } = this;
+    const { failed } = this;
     if (values.counts === true)
       for (const name of Object.keys(this.counts).sort()) print(`${name} ${this.counts[name]}`);
     for (const name of new Set(failed.map(({ checker }) => checker))) {
       const seeds = failed.flatMap(({ seed, checker }) => (checker === name ? seed : [])).sort((a, b) => a - b);
       print(`${name} failed ${seeds.length} times: ${seeds.slice(0, 20).join(',')}`);
     }
+    print(this.verdict());
+  }
+
+  verdict(): string {
+    const { histories, failed } = this;
     const each = `${Math.round(this.steps / histories)} steps and ${Math.round(this.cpuMs / histories)} ms of CPU each`;
-    print(`${histories - failed.length} of ${histories} histories hold, with ${each}.`);
+    return `${histories - failed.length} of ${histories} histories hold, with ${each}.`;
   }
 }
 
@@ -139,6 +147,7 @@ async function run(root: string, values: Values, name: string | undefined): Prom
       const result = await runSeed(seed).catch((error: Error) => brokenOff(seed, error));
       summary.add(result);
       if (values.json !== true) printResult(result);
+      if (summary.histories % PROGRESS_EVERY === 0) process.stderr.write(`So far, ${summary.verdict()}\n`);
     }
   };
   await Promise.all(Array.from({ length: processes }, work));

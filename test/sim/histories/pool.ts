@@ -30,6 +30,8 @@ const KEEPER_LIMITS = /^src\/(keep\/keeper-agent|groups\/kept-files)\.ts$/;
 
 /** A history takes a second, and a shrink a minute. */
 const PATIENCE_MS = 15 * 60_000;
+/** A process is replaced after this many jobs, so that a long run does not depend on what earlier histories retain. */
+const JOBS_PER_PROCESS = 400;
 
 function simulated(root: string, changes: readonly Change[]): Plugin {
   const machine = (name: string) => ({ path: join(root, 'test/sim/histories/machine', `${name}.ts`) });
@@ -57,6 +59,7 @@ function simulated(root: string, changes: readonly Change[]): Plugin {
 export class Pool {
   readonly #folder: string;
   readonly #idle: ChildProcess[] = [];
+  readonly #jobs = new WeakMap<ChildProcess, number>();
 
   /** @param root of the repository @param changes make a mutant */
   static async open(root: string, changes: readonly Change[] = []): Promise<Pool> {
@@ -102,7 +105,10 @@ export class Pool {
       };
       child.once('exit', died).once('message', (answer: Result | { error: string }) => {
         clearTimeout(timer);
-        this.#idle.push(child.off('exit', died));
+        child.off('exit', died);
+        this.#jobs.set(child, (this.#jobs.get(child) ?? 0) + 1);
+        if (this.#jobs.get(child)! < JOBS_PER_PROCESS) this.#idle.push(child);
+        else child.disconnect();
         if ('error' in answer) reject(new Error(`The simulator failed with seed ${job.seed}: ${answer.error}`));
         else resolve(answer);
       });
