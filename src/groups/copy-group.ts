@@ -6,6 +6,7 @@ import type { GroupShell } from './group-shell.ts';
 import { idOf } from './history.ts';
 import type { Waiting } from './history.ts';
 import type { News } from './news.ts';
+import { protocolOf } from './protocol.ts';
 import { shortHash } from './seal.ts';
 import { entryOf } from './wire.ts';
 
@@ -29,7 +30,7 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
       if (changed !== undefined) return [];
       // Another device, or a restored backup, may have the message and not its take-back.
       if (last?.changes?.isTakenBack === true)
-        return to.rules > 1 ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
+        return protocolOf(to).hasEdits ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
     },
   );

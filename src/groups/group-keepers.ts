@@ -54,6 +54,9 @@ export interface GroupKeepersPort {
   merged(): void;
 }
 
+/** `neighbours` have other shared data open than before, or members have `told` of a keeper in the map. */
+type ReviewReason = 'neighbours' | 'told';
+
 /** Replicas that all others wait for. */
 const FIRST = ['roll', 'more'];
 /** Where a member saves its place in each chain. `null`: it has to read everything again. */
@@ -89,6 +92,8 @@ export class GroupKeepers {
   #told = '[]';
   /** Where friends of others are, as we last said it. */
   readonly #found = new Map<PeerId, string>();
+  /** The reasons for a {@link review} that has yet to run. */
+  readonly #due = new Set<ReviewReason>();
 
   /** @param saved what the group has on disk */
   constructor(port: GroupKeepersPort, saved: ReadonlyMap<string, unknown>) {
@@ -230,6 +235,17 @@ export class GroupKeepers {
   /** @param friends the peers that our user added */
   befriend(friends: readonly PeerId[]): void {
     this.#friends = friends;
+    this.review();
+  }
+
+  reviewSoon(reason: ReviewReason): void {
+    this.#due.add(reason);
+  }
+
+  /** Call it after each event. A change at the neighbours matters only once our app shares something. */
+  reviewIfDue(): void {
+    if (!this.#due.has('told') && !(this.#due.has('neighbours') && this.#port.shared.size > 0)) return;
+    this.#due.clear();
     this.review();
   }
 

@@ -3,11 +3,13 @@ import type { PeerId } from '../ids.ts';
 import type { Credentials } from './credentials.ts';
 import type { Membership } from './membership.ts';
 import type { Outcome } from './outcome.ts';
+import type { GroupProtocol } from './protocol.ts';
 import { SharedMap } from './shared-map.ts';
 import type { MapEntry, MapPort } from './shared-map.ts';
 
 export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'> {
   readonly credentials: Credentials;
+  readonly protocol: GroupProtocol;
   readonly members: Membership;
   /** When this device was restored from a backup, if ever. */
   restored(): number | undefined;
@@ -55,10 +57,9 @@ export class GroupMap {
 
   /** Writes values that all members get. `null` deletes one. */
   put(values: Readonly<Record<string, unknown>>): void {
-    const { our, credentials, members, restored, wrote } = this.#port;
+    const { our, protocol, members, restored, wrote } = this.#port;
     const outcome = this.#port.outcome();
-    // Members with the first rules do not know the map.
-    if ((credentials.rules ?? 1) === 1) outcome.refused ??= 'old-rules';
+    if (!protocol.hasMap) outcome.refused ??= 'old-rules';
     else if (!members.isIn(our)) outcome.refused ??= 'not-a-member';
     else if (this.replica.put(values, restored())) wrote();
     else outcome.refused ??= 'map-full';

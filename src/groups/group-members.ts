@@ -37,7 +37,6 @@ export interface GroupMembersPort {
   lastMessageOf(device: PeerId): number;
   /** The members changed. @param inside the neighbours who were members @returns the messages that stopped counting */
   changed(inside: readonly PeerId[]): readonly Entry[];
-  keyChanged(): void;
   /** This device has signed its profile or a confirmation. */
   introduced(): void;
 }
@@ -51,6 +50,8 @@ export class GroupMembers {
   #letterKey: Uint8Array | undefined;
   /** Whether this device was a member, and not suspended, after the last merge. */
   isIn: boolean;
+  /** Counts the changes of the members and the secrets. After each, more of what others broadcast may be readable. */
+  keyChanges = 0;
 
   /** Call it after the saved statements are in `port.members`. */
   constructor(port: GroupMembersPort) {
@@ -177,7 +178,7 @@ export class GroupMembers {
     const { ring, keepers } = this.#port;
     const { secrets } = this.#members;
     ring.use(secrets);
-    this.#port.keyChanged();
+    this.keyChanges += 1;
     this.#save('secrets', ring.secrets(secrets));
     keepers.review();
   }

@@ -2,16 +2,15 @@
 import { concat } from '../concat.ts';
 import { contextOf } from '../groups/credentials.ts';
 import type { Credentials } from '../groups/credentials.ts';
-import { FirstMembers } from '../groups/first-members.ts';
-import { LaterMembers } from '../groups/later-members.ts';
+import { protocolOf } from '../groups/group-code.ts';
 import type { Membership } from '../groups/membership.ts';
 import { signed } from '../groups/seal.ts';
 import type { PeerId } from '../ids.ts';
 import type { Identity } from '../transport/identity.ts';
 
 /** The members of a group, as one of them sees them. @param roll what members have signed */
-export function membersOf({ creator, rules = 1 }: Credentials, our: PeerId, roll: readonly Uint8Array[]): Membership {
-  const members = rules === 1 ? new FirstMembers(our, creator) : new LaterMembers(our, creator);
+export function membersOf(group: Credentials, our: PeerId, roll: readonly Uint8Array[]): Membership {
+  const members = protocolOf(group).membership(our, group.creator);
   members.merge(roll);
   return members;
 }

@@ -67,8 +67,8 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that only members get messages',
-    file: 'group-core.ts',
-    code: 'name === ROLL || this.#members.mayRead(peer)',
+    file: 'neighbours.ts',
+    code: 'name === ROLL || members.mayRead(peer)',
     changed: 'true',
     also: { file: 'first-members.ts', code: 'return this.isRemoved(peer);', changed: 'return false;' },
   },

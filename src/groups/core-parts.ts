@@ -1,0 +1,214 @@
+/**
+ * Builds the parts of a group's core from its saved values, and connects them. `Neighbours`, `Author` and `SharedData`
+ * get this object as their port, and each declares how little of it it uses.
+ */
+import { concat } from '../concat.ts';
+import type { PeerId } from '../ids.ts';
+import { APP_HOLES } from './app-entries.ts';
+import { Author } from './author.ts';
+import { Broadcasts } from './broadcasts.ts';
+import { contextsOf } from './credentials.ts';
+import type { Credentials } from './credentials.ts';
+import { CurrentEvent } from './current-event.ts';
+import { FORK, Forks } from './forks.ts';
+import { GroupKeepers } from './group-keepers.ts';
+import { GroupMap, MAP } from './group-map.ts';
+import type { GroupMapPort } from './group-map.ts';
+import { GroupMembers } from './group-members.ts';
+import { KeptMessages } from './kept-messages.ts';
+import type { Keep } from './kept-messages.ts';
+import { MessageLog } from './log.ts';
+import type { Entry } from './log.ts';
+import type { Membership, Profile } from './membership.ts';
+import { Neighbours } from './neighbours.ts';
+import { Now } from './now.ts';
+import type { NowPort } from './now.ts';
+import type { Outcome } from './outcome.ts';
+import type { OwnDevice } from './own-device.ts';
+import type { Packets } from './packets.ts';
+import { firstProtocolOf, protocolOf } from './protocol.ts';
+import type { GroupProtocol } from './protocol.ts';
+import { logReplica, rollReplicas, secretsReplica } from './replicas.ts';
+import { RETRACTIONS } from './retractions.ts';
+import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
+import { isGenuine, Keyring, signed } from './seal.ts';
+import { SharedData } from './shared-data.ts';
+import type { Replica, Sync } from './sync.ts';
+import { TOLD, ToldKeepers } from './told-keepers.ts';
+import { entriesIn } from './wire.ts';
+
+/** Room for everything around a sealed message in a rumor. */
+const AROUND_BYTES = 64;
+
+/** The members that the ports of several parts have in common. */
+interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync' | 'sign'> {
+  now(): number;
+  outcome(): Outcome;
+  isGenuine(bytes: Uint8Array): boolean;
+}
+
+export class CoreParts {
+  readonly our: PeerId;
+  readonly saved: OwnDevice['saved'];
+  readonly protocol: GroupProtocol;
+  readonly maxRumorBytes: number;
+  /** Signs with the key of the device, for this group. */
+  readonly sign: (body: unknown) => Uint8Array;
+  readonly event: CurrentEvent;
+  readonly members: Membership;
+  readonly log: MessageLog;
+  readonly ring: Keyring;
+  readonly kept: KeptMessages;
+  readonly shared: SharedData = new SharedData(this);
+  readonly neighbours: Neighbours;
+  readonly sync: Sync;
+  readonly packets: Packets;
+  readonly keepers: GroupKeepers;
+  /** The log as a replica. A device without room for messages offers it to nobody. */
+  readonly messages: Replica;
+  readonly forks: Forks;
+  readonly broadcasts: Broadcasts;
+  readonly map: GroupMap;
+  readonly author: Author;
+  readonly ephemeral: Now;
+  readonly membership: GroupMembers;
+  /** The prefixes of everything that members sign: this version's, and that from before a move. */
+  readonly #contexts: readonly Uint8Array[];
+
+  constructor(
+    { our, saved, limits, sign }: OwnDevice,
+    nowMs: number,
+    credentials: Credentials,
+    profile: Profile,
+    keep: Keep,
+    newSecret: () => Uint8Array,
+  ) {
+    const contexts = (this.#contexts = contextsOf(credentials));
+    const protocol = (this.protocol = protocolOf(credentials));
+    const { version } = protocol;
+    this.our = our;
+    this.saved = saved;
+    this.maxRumorBytes = limits.maxPayloadBytes - AROUND_BYTES;
+    this.sign = (body) => signed(our, (message) => sign(concat([contexts[0]!, message])), body);
+    const event = (this.event = new CurrentEvent(nowMs));
+    const outcome = (): Outcome => event.outcome;
+    const members = (this.members = protocol.membership(our, credentials.creator));
+    const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));
+    const stored = { ...limits, saved, contexts, retracted: () => sync.changed([RETRACTIONS]) };
+    const kept = (this.kept = new KeptMessages(our, log, members, version, keep, outcome, stored));
+    const ring = (this.ring = new Keyring(credentials.secret, version));
+    this.neighbours = new Neighbours(this);
+    const sync: Sync = (this.sync = this.neighbours.sync);
+    this.packets = this.neighbours.packets;
+    const common: Common = {
+      ...{ our, saved, members, log, ring, sync, sign: this.sign, outcome },
+      now: () => event.nowMs,
+      isGenuine: (bytes) => isGenuine(contexts, bytes),
+    };
+    const told = new ToldKeepers(() => (protocol.hasMap && credentials.purpose === undefined ? this.map : undefined));
+    this.keepers = new GroupKeepers(
+      { ...common, told, shared: this.shared.names, merged: () => sync.changed() },
+      saved,
+    );
+    const take = (entry: Entry): boolean => kept.take(entry, event.nowMs);
+    this.messages = logReplica(log, contexts, version, (entry) => {
+      const isNew = take(entry);
+      if (isNew) this.forks.returned(entry);
+      return isNew;
+    });
+    this.forks = this.#makeForks(common);
+    const ephemeral = (bytes: Uint8Array): boolean => this.ephemeral.heard(bytes, event.nowMs);
+    this.broadcasts = new Broadcasts({ contexts, rules: version, ring, members, take, ephemeral });
+    const entries = restore(saved, version, members, ring, log, kept.blocks);
+    this.map = this.#makeMap(common, credentials, entries);
+    this.#addReplicas(take);
+    this.author = new Author(this, firstProtocolOf(credentials).ordersByTime, profile.past);
+    this.ephemeral = this.#makeEphemeral(common);
+    // From now on, neighbours only have to learn of changes.
+    sync.changed();
+    this.membership = this.#makeMembership(common, profile, newSecret);
+  }
+
+  /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
+  #addReplicas(take: (entry: Entry) => boolean): void {
+    const { protocol, members, ring, kept, sync, keepers } = this;
+    const { roll, more } = rollReplicas(members, this.#contexts, (signed) => this.membership.merge(signed));
+    const secrets = secretsReplica(members, ring, () => this.membership.useSecrets());
+    const hasRoom = kept.keep.isFull !== true;
+    sync.add('roll', roll);
+    sync.add('secrets', secrets);
+    if (hasRoom) sync.add('log', this.messages);
+    sync.add('more', more);
+    if (protocol.detectsForks) sync.add(FORK, this.forks);
+    if (protocol.hasApps) sync.add(APP_HOLES, kept.apps.replica(take));
+    keepers.add('roll', roll);
+    keepers.add('more', more);
+    if (hasRoom) keepers.add('log', this.messages);
+    for (const each of [sync, keepers]) {
+      if (protocol.hasMap) each.add(MAP, this.map.replica);
+      if (protocol.hasEdits) each.add(RETRACTIONS, kept.retractions);
+    }
+  }
+
+  #makeForks(common: Common): Forks {
+    return new Forks({
+      ...common,
+      read: (list) => (this.membership.isIn ? entriesIn(list, this.#contexts, this.protocol.version) : []),
+      forked: () => {
+        this.author.restored();
+        const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
+        this.event.tell({ type: 'event', event: { name: 'restored', reason } });
+      },
+      say: (said) => this.author.say(said),
+      ask: () => this.sync.missed([FORK], this.event.nowMs),
+    });
+  }
+
+  #makeMap(common: Common, credentials: Credentials, saved: readonly Uint8Array[]): GroupMap {
+    const port: GroupMapPort = {
+      ...common,
+      credentials,
+      protocol: this.protocol,
+      restored: () => this.saved.get(NEXT_NUMBER) as number | undefined,
+      wrote: () => {
+        this.membership.rotateIfStale();
+        this.sync.changed([MAP]);
+        this.keepers.run((keeping) => keeping.hurry(this.event.nowMs, MAP));
+      },
+      changed: (keys) => {
+        if (keys.some((key) => key.startsWith(TOLD))) this.keepers.reviewSoon('told');
+      },
+    };
+    return new GroupMap(port, saved);
+  }
+
+  #makeEphemeral(common: Common): Now {
+    const port: NowPort = {
+      ...common,
+      maxRumorBytes: this.maxRumorBytes,
+      give: (to, message) => this.packets.add(to, message, false),
+      learn: (statements) => {
+        if (this.membership.merge(statements)) this.sync.changed();
+      },
+    };
+    return new Now(port, this.saved.get(LAST_PASSING) as number | undefined, this.event.nowMs);
+  }
+
+  #makeMembership(common: Common, profile: Profile, newSecret: () => Uint8Array): GroupMembers {
+    return new GroupMembers({
+      ...common,
+      profile,
+      keepers: this.keepers,
+      newSecret,
+      lastMessageOf: (device) => this.log.high(device),
+      changed: (inside) => {
+        this.neighbours.membersChanged(inside);
+        this.map.replica.recount();
+        const dropped = this.kept.recount();
+        this.author.dropped(dropped);
+        return dropped;
+      },
+      introduced: () => this.ephemeral.signs.hasNews(),
+    });
+  }
+}

@@ -1,0 +1,34 @@
+/** The event that a group's core is running: its time, and the effects that the core's parts have collected so far. */
+import type { News } from './news.ts';
+import type { Outcome } from './outcome.ts';
+
+export class CurrentEvent {
+  /** The wall clock when the event began. */
+  nowMs: number;
+  /** Set by {@link begin}, and left in place until the next event begins. */
+  outcome!: Outcome;
+
+  constructor(nowMs: number) {
+    this.nowMs = nowMs;
+  }
+
+  begin(nowMs: number): void {
+    this.nowMs = nowMs;
+    this.outcome = { refused: undefined, saves: [], news: [], published: [], told: [], wishes: [] };
+  }
+
+  /** @param value `undefined` deletes the key */
+  save(key: string, value: unknown): void {
+    this.outcome.saves.push([key, value]);
+  }
+
+  /** Refuses the whole event. The first reason counts. */
+  refuse(reason: string): void {
+    this.outcome.refused ??= reason;
+  }
+
+  /** Tells the app, once the event is on disk. */
+  tell(news: News): void {
+    this.outcome.news.push(news);
+  }
+}

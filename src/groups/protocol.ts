@@ -1,0 +1,89 @@
+/**
+ * The versions of the group protocol, behind one interface. A group's credentials choose the version, and other files
+ * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts.
+ */
+import type { PeerId } from '../ids.ts';
+import type { Credentials } from './credentials.ts';
+import { FirstMembers } from './first-members.ts';
+import { LaterMembers } from './later-members.ts';
+import type { Membership } from './membership.ts';
+
+export interface GroupProtocol {
+  /** The number in credentials and invites. It also selects the wire format and the key derivation. */
+  readonly version: number;
+  /** Makes an empty membership log with this version's rules. */
+  membership(our: PeerId, creator: PeerId): Membership;
+  /** The replicas that anti-entropy transfers ahead of all others, in this order. */
+  readonly firstReplicas: readonly string[];
+  /** The purpose that an invite link names, if it also makes its user a pal. */
+  readonly invitePurpose: 'group' | undefined;
+  /** True if `renew` moves the group to a newer version. */
+  readonly isSuperseded: boolean;
+  /** True if a message sorts by its wall-clock time. Otherwise it has a Lamport timestamp beside that time. */
+  readonly ordersByTime: boolean;
+  /** Messages can be edited and taken back, and members replicate the tombstones. */
+  readonly hasEdits: boolean;
+  /** A message that was copied from another group can name its original. */
+  readonly hasOrigins: boolean;
+  /** Members send delivery receipts. */
+  readonly hasReceipts: boolean;
+  /** Members replicate a key-value map. */
+  readonly hasMap: boolean;
+  /** The log can hold the entries of apps. */
+  readonly hasApps: boolean;
+  /** Neighbours compare the tips of their hash chains, and a device repairs a fork of its own. */
+  readonly detectsForks: boolean;
+  /** A device can claim a member who joined separately as a device of the same person. */
+  readonly claimsDevices: boolean;
+  /** A device may remove the other devices of its person, whoever let them in. */
+  readonly removesSiblings: boolean;
+  /** A grant can be revoked before anybody has seen it, and the key can rotate without a removal. */
+  readonly revokesGrants: boolean;
+}
+
+const V1: GroupProtocol = {
+  version: 1,
+  membership: (our, creator) => new FirstMembers(our, creator),
+  firstReplicas: ['roll', 'secrets'],
+  invitePurpose: undefined,
+  isSuperseded: true,
+  ordersByTime: true,
+  hasEdits: false,
+  hasOrigins: false,
+  hasReceipts: false,
+  hasMap: false,
+  hasApps: false,
+  detectsForks: false,
+  claimsDevices: false,
+  removesSiblings: false,
+  revokesGrants: false,
+};
+
+const V2: GroupProtocol = {
+  version: 2,
+  membership: (our, creator) => new LaterMembers(our, creator),
+  // Statements from before the group moved come ahead of those that build on them.
+  firstReplicas: ['more', 'roll', 'secrets'],
+  invitePurpose: 'group',
+  isSuperseded: false,
+  ordersByTime: false,
+  hasEdits: true,
+  hasOrigins: true,
+  hasReceipts: true,
+  hasMap: true,
+  hasApps: true,
+  detectsForks: true,
+  claimsDevices: true,
+  removesSiblings: true,
+  revokesGrants: true,
+};
+
+/** The version that a group speaks now. */
+export function protocolOf({ rules = 1 }: Pick<Credentials, 'rules'>): GroupProtocol {
+  return rules === 1 ? V1 : V2;
+}
+
+/** The version under which a group was created. It differs from {@link protocolOf} once the group has moved. */
+export function firstProtocolOf({ rules, began = rules }: Credentials): GroupProtocol {
+  return protocolOf({ rules: began });
+}
