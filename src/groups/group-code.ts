@@ -5,3 +5,4 @@
 export { GroupHandle } from './group-handle.ts';
 export { runGroup } from './group-shell.ts';
 export { protocolOf } from './protocol.ts';
+export { isRecord } from './summaries.ts';

@@ -12,6 +12,7 @@ import type { Credentials } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import type { Directory } from '../groups/directory.ts';
 import { GroupHandle } from '../groups/group-handle.ts';
+import type { DeviceGroup } from '../groups/group-internals.ts';
 import { runGroup } from '../groups/group-shell.ts';
 import type { KnownPerson, News } from '../groups/news.ts';
 import type { OwnDevices, RunningGroups, RunningPort } from '../groups/running-groups.ts';
@@ -57,7 +58,7 @@ export class MyDevices implements OwnDevices {
   readonly #port: MyDevicesPort;
   readonly #changed: () => void;
   readonly #group: SavedGroup;
-  readonly #handle: GroupHandle;
+  readonly #handle: DeviceGroup;
   readonly #notes: Notes;
   readonly #friends: MyFriends;
   #known: readonly KnownPerson[] = [];
@@ -95,7 +96,7 @@ export class MyDevices implements OwnDevices {
   private constructor(
     port: MyDevicesPort,
     group: SavedGroup,
-    handle: GroupHandle,
+    handle: DeviceGroup,
     changed: () => void,
     isNew: boolean,
   ) {

@@ -14,7 +14,7 @@ import { DEFAULT_KEEP } from '../groups/group-options.ts';
 import { INVITED } from '../groups/group-map.ts';
 import type { GroupShell } from '../groups/group-shell.ts';
 import type { Membership } from '../groups/membership.ts';
-import type { AnyHandle } from '../groups/open-groups.ts';
+import type { DeviceGroup } from '../groups/group-internals.ts';
 import type { RunningGroups } from '../groups/running-groups.ts';
 import type { PeerId } from '../ids.ts';
 import { GROUP, leftKey, STATE, stateKey } from './notes.ts';
@@ -51,7 +51,7 @@ export interface NotedGroup extends Credentials {
 export interface Opened {
   readonly name: string;
   readonly id: string;
-  readonly handle: AnyHandle | undefined;
+  readonly handle: DeviceGroup | undefined;
 }
 
 /** How long to wait for the members of a group before merging a private one into it, in ms: as long as a newcomer. */
@@ -71,8 +71,8 @@ export class MyGroups {
   readonly #mine: Mine;
   /** Ids of groups that were open since our devices last changed. If the app closes one, it stays closed. */
   readonly #wereOpen = new Set<string>();
-  readonly #followed = new WeakSet<AnyHandle>();
-  readonly #lastReports = new WeakMap<AnyHandle, string>();
+  readonly #followed = new WeakSet<DeviceGroup>();
+  readonly #lastReports = new WeakMap<DeviceGroup, string>();
   /** Ids of the groups that were here when we last looked. */
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
@@ -124,14 +124,14 @@ export class MyGroups {
   }
 
   /** Lets devices into a group. Whoever calls this has the user's word, so they may have been removed before. */
-  async letInto(group: AnyHandle, devices: readonly PeerId[]): Promise<void> {
+  async letInto(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
     // If a device is still missing, the next `settle` lets it in, or reports why it cannot.
     await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
   }
 
   /** Removes those of these devices that are in a group, with the devices that only they vouch for. */
-  async removeFrom(group: AnyHandle, id: string, lost: readonly PeerId[]): Promise<void> {
+  async removeFrom(group: DeviceGroup, id: string, lost: readonly PeerId[]): Promise<void> {
     const unseen = this.#notes.unseenBy(lost, id);
     await group.command((core) => {
       const devices = withStrays(core.members, this.#mine.members, lost, unseen);
@@ -236,7 +236,7 @@ export class MyGroups {
   }
 
   /** A member has invited our user, perhaps anew. That is the one thing that brings removed devices back. */
-  async #readmit(group: AnyHandle): Promise<void> {
+  async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
     if (saved === undefined) return;
     const id = idOfGroup(saved);
@@ -313,7 +313,7 @@ export class MyGroups {
     return this.#isOnlyOurs(shell) && !shell.map.has(INVITED);
   }
 
-  async #open(id: string, name: string): Promise<AnyHandle> {
+  async #open(id: string, name: string): Promise<DeviceGroup> {
     const handle = await this.#port.running.openForFriends(name);
     this.#wereOpen.add(id);
     if (this.#followed.has(handle)) return handle;
@@ -328,7 +328,7 @@ export class MyGroups {
   }
 
   /** @returns `false` if something waits for another device */
-  async #settleGroup(group: AnyHandle, id: string, patience: number): Promise<boolean> {
+  async #settleGroup(group: DeviceGroup, id: string, patience: number): Promise<boolean> {
     const { our } = this.#port;
     // Another group has taken the name meanwhile, and the notes of this id say nothing about that one.
     if (!this.#here.has(id)) return false;
@@ -354,11 +354,11 @@ export class MyGroups {
   }
 
   /** Makes our devices in a group the same as here. One device is enough for that, so they take turns. */
-  async #settleMembers(group: AnyHandle, id: string, patience: number = Infinity): Promise<boolean> {
+  async #settleMembers(group: DeviceGroup, id: string, patience: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell!;
     const wanted = this.#mine.inside.filter((device) => !this.#hasLeft(id, device));
-    const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.shell!.rules);
+    const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
     // A lost device goes at once.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
@@ -368,7 +368,7 @@ export class MyGroups {
     if (turn > patience) return false;
     const claimed = group.command((core) => {
       // The log may have grown while this waited for the disk.
-      const now = differencesIn(core.members, our, wanted, [], group.shell!.rules);
+      const now = differencesIn(core.members, our, wanted, [], group.protocol);
       for (const device of [...now.missing, ...now.apart])
         if (core.members.mayAdd()) core.membership.claim(device, name);
     });
@@ -379,7 +379,7 @@ export class MyGroups {
   }
 
   /** Nobody waits for `settle`, so a refusal becomes an event of the group. */
-  async #reported(group: AnyHandle, name: keyof typeof FAILURES, change: Promise<void>): Promise<void> {
+  async #reported(group: DeviceGroup, name: keyof typeof FAILURES, change: Promise<void>): Promise<void> {
     try {
       await change;
     } catch (error) {
@@ -388,7 +388,7 @@ export class MyGroups {
     }
   }
 
-  #report(group: AnyHandle, name: keyof typeof FAILURES, why: string): void {
+  #report(group: DeviceGroup, name: keyof typeof FAILURES, why: string): void {
     const reason = `${FAILURES[name]}: ${why}`;
     if (this.#lastReports.get(group) !== reason) group.warn({ name, reason });
     this.#lastReports.set(group, reason);

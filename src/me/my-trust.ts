@@ -5,7 +5,7 @@
  */
 import type { AgentEvent } from '../agent.ts';
 import type { Clock } from '../clock.ts';
-import { isRecord } from '../groups/summaries.ts';
+import { isRecord } from '../groups/group-code.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { choicesIn, opennessOfConfig, VERSIONS_KEY } from '../marks/choices.ts';

@@ -1,5 +1,5 @@
 /** The map of our devices, with what we have just written. docs/protocol/new-groups.md says what is there. */
-import type { GroupHandle } from '../groups/group-handle.ts';
+import type { DeviceGroup } from '../groups/group-internals.ts';
 import { shortHash } from '../groups/seal.ts';
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
@@ -29,12 +29,12 @@ const AGREED = 'agreed/';
 export const leftKey = (group: string, device: PeerId): string => `left/${group}/${device}`;
 
 export class Notes {
-  readonly #group: GroupHandle;
+  readonly #group: DeviceGroup;
   #map: ReadonlyMap<string, unknown> = new Map();
   /** What we wrote, and is not in the map yet. */
   readonly #unsaid = new Map<string, unknown>();
 
-  constructor(group: GroupHandle) {
+  constructor(group: DeviceGroup) {
     this.#group = group;
   }
 

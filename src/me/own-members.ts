@@ -1,6 +1,7 @@
 /** Compares our user's devices in one group with those of `node.me`. */
 import { claimantOf } from '../groups/grants.ts';
 import type { Membership } from '../groups/membership.ts';
+import type { GroupProtocol } from '../groups/protocol.ts';
 import type { PeerId } from '../ids.ts';
 
 export interface Differences {
@@ -15,14 +16,13 @@ export interface Differences {
 /**
  * @param wanted our devices that should be in the group
  * @param out devices and backup keys that were ours
- * @param rules the version of the group protocol
  */
 export function differencesIn(
   group: Membership,
   our: PeerId,
   wanted: readonly PeerId[],
   out: readonly PeerId[],
-  rules: number,
+  { claimsDevices }: GroupProtocol,
 ): Differences {
   if (!group.mayRead(our)) return { missing: [], apart: [], lost: [] };
   const open = group.grants.filter(({ isOpen }) => isOpen);
@@ -32,7 +32,7 @@ export function differencesIn(
   const isClaimed = (device: PeerId): boolean =>
     open.some((grant) => grant.device === device && claimantOf(grant) === claimantOf(ours));
   const isApart = (device: PeerId): boolean =>
-    rules > 1 && group.mayRead(device) && firstOf(device) > firstOf(our) && !isClaimed(device);
+    claimsDevices && group.mayRead(device) && firstOf(device) > firstOf(our) && !isClaimed(device);
   return {
     missing: wanted.filter((device) => !group.members.has(device)),
     apart: wanted.filter(isApart),

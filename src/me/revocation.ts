@@ -1,7 +1,6 @@
 /** Ends the access of a lost device or a backup: among our devices, and in every group. Reports where it could not. */
 import { HearsayError } from '../errors.ts';
-import type { GroupHandle } from '../groups/group-handle.ts';
-import type { AnyHandle } from '../groups/open-groups.ts';
+import type { DeviceGroup } from '../groups/group-internals.ts';
 import type { PeerId } from '../ids.ts';
 import type { Unseen } from './backup.ts';
 import type { SavedBackup, StillThere } from './me.ts';
@@ -13,7 +12,7 @@ import { withStrays } from './own-members.ts';
 export interface RevocationPort {
   readonly our: PeerId;
   /** The group of our devices, and its id. */
-  readonly handle: GroupHandle;
+  readonly handle: DeviceGroup;
   readonly id: string;
   readonly notes: Notes;
   readonly groups: MyGroups;
@@ -114,13 +113,13 @@ export class Revocation {
   async #revokeIn(opened: Opened, grants: Unseen | undefined, key: PeerId | undefined): Promise<StillThere[]> {
     const { name, id, handle } = opened;
     if (handle === undefined) return [stillThere(name, 'failed', [])];
-    const { members, rules } = handle.shell!;
+    const { members } = handle.shell!;
     const grant = grants?.[id];
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
     // A backup that was restored shows all its grants, and one with a note lists them.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
-    if (rules === 1) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
+    if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
     // A group that is newer than the backup has its first secret in the map, which the backup's key can open.
     return handle
       .command(({ membership }) =>
@@ -170,7 +169,7 @@ export class Revocation {
     }
   }
 
-  #report({ name, people }: AnyHandle, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {
+  #report({ name, people }: DeviceGroup, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {
     const mine = this.#port.handle.shell!.members.members;
     const friends = people.filter((person) => !person.me && person.devices.some((device) => !mine.has(device)));
     return { ...stillThere(name, reason, devices), friends: friends.map((person) => person.name) };
@@ -180,7 +179,7 @@ export class Revocation {
    * Waits for what a lost device did last.
    * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless it is urgent
    */
-  async #catchUp(groups: readonly AnyHandle[], lost: PeerId, isUrgent: boolean): Promise<void> {
+  async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
     const unheard = await Promise.all(groups.map((group) => group.departures.unheard([lost], isUrgent)));
     const silent = groups.flatMap((group, i) => (unheard[i]!.length === 0 ? [] : { group, people: unheard[i]! }));
     if (isUrgent) for (const { group, people } of silent) group.departures.warnUnheard(lost, people);
@@ -198,9 +197,9 @@ function stillThere(group: string, reason: StillThere['reason'], devices: readon
   return { group, friends: [], devices, reason };
 }
 
-function reasonOf(error: unknown, { shell }: AnyHandle): StillThere['reason'] {
+function reasonOf(error: unknown, { protocol }: DeviceGroup): StillThere['reason'] {
   const { value } = error as HearsayError;
   if (value === 'no-removals-left') return 'limit';
-  if (value === 'not-yours' && shell!.rules === 1) return 'old-rules';
+  if (value === 'not-yours' && !protocol.removesSiblings) return 'old-rules';
   return value === 'not-yours' || value === 'not-a-member' ? 'not-in-group' : 'failed';
 }

@@ -3,10 +3,9 @@ import { filter, firstValueFrom, merge, Subject } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import { Buffer } from '#platform';
 import { HearsayError } from '../errors.ts';
-import { insideOf } from '../face.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { GroupFile } from '../files/port.ts';
-import type { GroupHandle } from '../groups/group-handle.ts';
+import { shownGroupOf } from '../groups/group-internals.ts';
 import type { Group } from '../groups/group.ts';
 import type { FileSource } from '../files/file-store.ts';
 import type { PeerId } from '../ids.ts';
@@ -211,7 +210,7 @@ export class NodeSource implements Source {
   }
 
   async #mayRemove(name: string, peer: string): Promise<boolean> {
-    const group = insideOf(await this.#group(name)) as GroupHandle;
+    const group = shownGroupOf(await this.#group(name));
     const { devices = [] } = group.people.find(({ id }) => id === peer) ?? {};
     let isAllowed = false;
     await group.command((core) => void (isAllowed = core.mayRemove(devices)));

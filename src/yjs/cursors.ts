@@ -8,7 +8,7 @@
 import { applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } from 'y-protocols/awareness';
 import type { Awareness } from 'y-protocols/awareness';
 import { HearsayError } from '../errors.ts';
-import type { GroupHandle } from '../groups/group-handle.ts';
+import type { DocumentGroup } from '../groups/group-internals.ts';
 import type { GroupEvent, Person } from '../groups/group.ts';
 import type { Companion } from '../groups/handle-port.ts';
 import type { Passing } from '../groups/wire.ts';
@@ -30,7 +30,7 @@ const ASK = null;
 const lastClocks = new WeakMap<object, number>();
 
 export class Cursors {
-  readonly #group: GroupHandle;
+  readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #kind: string;
   readonly #awareness: Awareness;
@@ -53,7 +53,7 @@ export class Cursors {
   #maxBytes = MAX_BYTES;
 
   /** @param name of the document, as the group shares it */
-  constructor(group: GroupHandle, name: string, awareness: Awareness) {
+  constructor(group: DocumentGroup, name: string, awareness: Awareness) {
     this.#group = group;
     this.#name = name;
     this.#kind = kindOf(`see/${name}`);

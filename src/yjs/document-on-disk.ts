@@ -2,7 +2,7 @@
 import type { HearsayError } from '../errors.ts';
 import { readChain, readItem, writeItem } from '../groups/chain.ts';
 import type { Item } from '../groups/chain.ts';
-import type { GroupHandle } from '../groups/group-handle.ts';
+import type { DocumentGroup } from '../groups/group-internals.ts';
 import { shortHash } from '../groups/seal.ts';
 
 export interface DocumentPort {
@@ -27,7 +27,7 @@ const FULL_MS = 10_000;
 const OLD_PIECE = /^\d{9}$/;
 
 export class DocumentOnDisk {
-  readonly #group: GroupHandle;
+  readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #port: DocumentPort;
   /** Where the keys of this document begin. Its name has no slash there, so that no other key begins like that. */
@@ -48,7 +48,7 @@ export class DocumentOnDisk {
   #isWarned = false;
   #full: { readonly bytes: number; readonly untilMs: number; readonly error: unknown } | undefined;
 
-  constructor(group: GroupHandle, name: string, port: DocumentPort) {
+  constructor(group: DocumentGroup, name: string, port: DocumentPort) {
     this.#group = group;
     this.#name = name;
     this.#port = port;

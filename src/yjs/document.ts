@@ -5,7 +5,7 @@
 import { unref } from '#platform';
 import type * as Y from 'yjs';
 import { HearsayError } from '../errors.ts';
-import type { GroupHandle } from '../groups/group-handle.ts';
+import type { DocumentGroup } from '../groups/group-internals.ts';
 import type { Companion } from '../groups/handle-port.ts';
 import type { Shared } from '../groups/group.ts';
 import { shortHash } from '../groups/seal.ts';
@@ -51,7 +51,7 @@ export class SharedDocument implements Companion {
   hasEnded = false;
   /** More than one if this module was loaded twice, such as by a hot reload. */
   readonly copiesOfYjs: Set<Yjs> = new Set<Yjs>();
-  readonly #group: GroupHandle;
+  readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #disk: DocumentOnDisk;
   readonly #attached = new Map<Y.Doc, Attached>();
@@ -82,7 +82,7 @@ export class SharedDocument implements Companion {
   };
 
   /** The one document of that name. */
-  static in(group: GroupHandle, name: string): SharedDocument {
+  static in(group: DocumentGroup, name: string): SharedDocument {
     const document = (group.companions.get(name) as SharedDocument | undefined) ?? new SharedDocument(group, name);
     group.companions.set(name, document);
     document.copiesOfYjs.add(ourYjs);
@@ -94,7 +94,7 @@ export class SharedDocument implements Companion {
     return [...((doc as { [SHARED_AS]?: Set<SharedDocument> })[SHARED_AS] ?? [])];
   }
 
-  private constructor(group: GroupHandle, name: string) {
+  private constructor(group: DocumentGroup, name: string) {
     this.#group = group;
     this.#name = name;
     this.#disk = new DocumentOnDisk(group, name, {

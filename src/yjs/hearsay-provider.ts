@@ -2,7 +2,8 @@ import type { Awareness } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 import { expectKey, expectMethods } from '../arguments.ts';
 import { insideOf } from '../face.ts';
-import type { GroupHandle } from '../groups/group-handle.ts';
+import { documentGroupOf } from '../groups/group-internals.ts';
+import type { DocumentGroup } from '../groups/group-internals.ts';
 import type { Group } from '../groups/group.ts';
 import { Cursors } from './cursors.ts';
 import { SharedDocument } from './document.ts';
@@ -31,7 +32,7 @@ export class HearsayProvider extends ProviderEmitter {
    * 5 s for the next part of a large document, and 60 s in all. Rejects if the group is closed.
    */
   readonly whenSynced: Promise<void>;
-  readonly #group: GroupHandle;
+  readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #closed: { unsubscribe(): void };
   #document: SharedDocument;
@@ -56,7 +57,7 @@ export class HearsayProvider extends ProviderEmitter {
     expectGroup(group);
     expectMethods('doc', doc, 'a document of Yjs', 'transact', 'once');
     expectKey('name', name);
-    this.#group = insideOf(group) as GroupHandle;
+    this.#group = documentGroupOf(group);
     this.doc = doc;
     this.roomName = name;
     this.#name = `doc/${name}`;

@@ -1,5 +1,5 @@
 import type * as Y from 'yjs';
-import type { GroupHandle } from '../groups/group-handle.ts';
+import type { DocumentGroup } from '../groups/group-internals.ts';
 import type { Companion } from '../groups/handle-port.ts';
 import { yjsOf } from './copy-of-yjs.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
@@ -15,13 +15,13 @@ export function draftKey({ guid }: Y.Doc, name: string): string {
  * connects again, or the document is opened again.
  */
 export class Draft implements Companion {
-  readonly #group: GroupHandle;
+  readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #key: string;
   readonly #doc: Y.Doc;
   #disk: DocumentOnDisk | undefined;
 
-  constructor(group: GroupHandle, name: string, doc: Y.Doc) {
+  constructor(group: DocumentGroup, name: string, doc: Y.Doc) {
     this.#group = group;
     this.#name = name;
     this.#key = draftKey(doc, name);

@@ -4,9 +4,8 @@
  */
 import { combineLatest, concatMap, defer, firstValueFrom, map, merge, pairwise, skip, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { insideOf } from '../../face.ts';
 import type { Attachment } from '../../files/attachment.ts';
-import type { GroupHandle } from '../../groups/group-handle.ts';
+import { shownGroupOf } from '../../groups/group-internals.ts';
 import type { Group, GroupEvent, Message, Person } from '../../groups/group.ts';
 import { MAX_TELLERS } from '../../groups/receipts.ts';
 import { peerId } from '../../ids.ts';
@@ -98,7 +97,7 @@ export async function changeGroup(group: Group, change: RoomChange): Promise<rea
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
   const hasReceipts =
-    (insideOf(group) as GroupHandle).rules > 1 && people.flatMap(({ devices }) => devices).length <= MAX_TELLERS;
+    shownGroupOf(group).protocol.hasReceipts && people.flatMap(({ devices }) => devices).length <= MAX_TELLERS;
   const last = history.findLast(({ from }) => from.me);
   if (!hasReceipts || last === undefined) return [];
   if (last.isNew) for (const { id, online } of people) if (online) due.set(id, last.id);

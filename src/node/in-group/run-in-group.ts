@@ -60,7 +60,7 @@ function checkedGroup(name: string, agent: Agent, given: unknown): GroupHandle {
   expect(agent.onRumor !== undefined, 'agent', 'to come from `withGossip`, to run in a group', 'a plain agent');
   if (agent.keepsRumors === false) throw notInGroups('keep: false', 'use `group.send` or `group.show` for that');
   if (group.isEnding) throw closedError(group.name, notRunning(name));
-  if (group.rules < 2) throw refusalOf('old-rules', group.name);
+  if (!group.protocol.hasApps) throw refusalOf('old-rules', group.name);
   return group as GroupHandle;
 }
 

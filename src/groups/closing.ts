@@ -1,0 +1,88 @@
+/** The order in which a group's handle shuts down, on `close` and on `leave`. `departures.ts` signs the goodbye. */
+import { flagsOf } from '../arguments.ts';
+import type { Departures } from './departures.ts';
+import { APP_VALUES } from './group-core.ts';
+import type { GroupCore } from './group-core.ts';
+import type { MessageFiles } from './group-files.ts';
+import type { GroupShell } from './group-shell.ts';
+import type { Group } from './group.ts';
+import type { HandlePort } from './handle-port.ts';
+
+/** The part of a group's handle that closing needs. */
+export interface ClosingHost {
+  readonly name: string;
+  readonly isClosed: boolean;
+  readonly shell: GroupShell | undefined;
+  readonly departures: Pick<Departures, 'expectToLeave' | 'sayGoodbye'>;
+  readonly files: Pick<MessageFiles, 'remove'>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  finish(): Promise<unknown> | undefined;
+  end(): Promise<void>;
+}
+
+export class Closing {
+  readonly #group: ClosingHost;
+  readonly #port: Pick<HandlePort, 'closes' | 'left'>;
+  #closing: Promise<void> | undefined;
+  #leaving: Promise<void> | undefined;
+
+  constructor(group: ClosingHost, port: Pick<HandlePort, 'closes' | 'left'>) {
+    this.#group = group;
+    this.#port = port;
+  }
+
+  /** Whether `close` was called. */
+  get isClosing(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  /** Whether `leave` was called, and has not failed. */
+  get isLeaving(): boolean {
+    return this.#leaving !== undefined;
+  }
+
+  /** Each call resolves once the group has closed. */
+  close(): Promise<void> {
+    if (this.#closing === undefined) {
+      // Half a farewell would keep a group that we are no longer in.
+      this.#closing = Promise.resolve(this.#leaving)
+        .catch(() => undefined)
+        .then(() => this.#stop());
+      this.#port.closes(this.#closing);
+    }
+    return this.#closing;
+  }
+
+  async leave(options?: Parameters<Group['leave']>[0]): Promise<void> {
+    const { everywhere, now } = flagsOf(options, { everywhere: false, now: true });
+    this.#group.departures.expectToLeave(everywhere, this.isLeaving);
+    if (this.#leaving === undefined) {
+      this.#leaving = this.#leave(everywhere, now);
+      this.#port.closes(this.#leaving);
+      this.#leaving.catch(() => (this.#leaving = undefined));
+    }
+    return this.#leaving;
+  }
+
+  async #leave(isEverywhere: boolean, isUrgent: boolean): Promise<void> {
+    const group = this.#group;
+    await this.#closing;
+    const isHeard = await group.departures.sayGoodbye(isEverywhere, isUrgent);
+    // Otherwise a document would be saved after the wipe.
+    await group.finish();
+    await group.shell!.eraseApps();
+    await group.files.remove();
+    await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
+    await group.shell!.earlier?.command((core) => core.wipe());
+    await this.#stop();
+    await this.#port.left(group.name, isHeard);
+  }
+
+  async #stop(): Promise<void> {
+    const group = this.#group;
+    if (group.isClosed) return;
+    await group.finish()?.catch(() => undefined);
+    await group.end();
+    await group.shell!.close();
+  }
+}

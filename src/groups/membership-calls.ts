@@ -1,0 +1,82 @@
+/**
+ * The calls by which an app changes the members of a group, or its protocol version: `invite`, `remove` and `renew`.
+ * `departures.ts` carries out a removal.
+ */
+import { flagsOf, optionsOf } from '../arguments.ts';
+import { expect } from '../errors.ts';
+import type { PeerId } from '../ids.ts';
+import type { Departures } from './departures.ts';
+import type { GroupCore } from './group-core.ts';
+import { INVITED } from './group-map.ts';
+import type { Group } from './group.ts';
+import type { HandlePort } from './handle-port.ts';
+import { MOVED } from './moved.ts';
+import type { GroupProtocol } from './protocol.ts';
+import { nobodyError, refusalOf } from './refusals.ts';
+import type { Standing } from './standing.ts';
+
+/** The part of a group's handle that these calls need. */
+export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
+  readonly protocol: GroupProtocol;
+  readonly departures: Pick<Departures, 'remove'>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  admitted(): Promise<void>;
+}
+
+type Port = Pick<HandlePort, 'our' | 'invites' | 'moves'>;
+
+export class MembershipCalls {
+  readonly #group: MembershipCallsHost;
+  readonly #port: Port;
+  readonly #standing: Standing;
+  #moving: Promise<void> | undefined;
+
+  constructor(group: MembershipCallsHost, port: Port, standing: Standing) {
+    this.#group = group;
+    this.#port = port;
+    this.#standing = standing;
+  }
+
+  async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
+    const group = this.#group;
+    const { people, device, befriend = true } = optionsOf(options);
+    expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
+    await group.admitted();
+    if (!this.#standing.isIn) throw refusalOf('not-a-member', group.name);
+    expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
+    const purpose = befriend ? group.protocol.invitePurpose : 'guest';
+    const link = await this.#port.invites.make({ group: group.name, isOwn: device, people, for: purpose });
+    if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
+    return link;
+  }
+
+  /** @param id of a person, or of one of our user's devices */
+  async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
+    const [group, { our, invites }] = [this.#group, this.#port];
+    const { now, unfriend } = flagsOf(options, { now: true, unfriend: false });
+    const isOurs = group.people.some(({ me, devices }) => me && devices.includes(id));
+    const person = group.people.find((one) => one.id === id);
+    expect(typeof unfriend === 'boolean', 'unfriend', 'to be true or false', unfriend);
+    expect(!unfriend || !(isOurs || person?.me === true), 'unfriend', 'to be left out for yourself', unfriend);
+    if (id === our) return group.leave();
+    if (!isOurs && person?.me === true) return group.leave({ everywhere: true, now });
+    if (!isOurs && person === undefined) throw nobodyError(id, group.name);
+    const devices = isOurs ? [id] : person!.devices;
+    await group.departures
+      .remove(devices, !isOurs, now)
+      .then(() => (unfriend ? invites.command({ type: 'unfriend', devices }) : undefined));
+  }
+
+  async renew(): Promise<void> {
+    const group = this.#group;
+    await group.admitted();
+    if (!group.protocol.isSuperseded) return;
+    await group.command((core) => core.say({ data: MOVED }));
+    await this.move();
+  }
+
+  /** Continues under the newest protocol version. If it fails, the next start tries again. */
+  move(): Promise<void> {
+    return (this.#moving ??= this.#port.moves().finally(() => (this.#moving = undefined)));
+  }
+}

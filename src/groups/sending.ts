@@ -1,0 +1,79 @@
+/** The calls by which an app sends, edits and takes back messages: checks each one, and hands it to the core. */
+import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
+import { optionsOf } from '../arguments.ts';
+import { expect, HearsayError } from '../errors.ts';
+import { copyData, encodePayload } from '../marks/payload.ts';
+import type { GroupCore } from './group-core.ts';
+import type { MessageFiles } from './group-files.ts';
+import type { HandlePort } from './handle-port.ts';
+import type { HistoryView } from './history-view.ts';
+import type { Said } from './log.ts';
+import { notOursError } from './refusals.ts';
+
+/** The part of a group's handle that sending needs. */
+export interface SendingHost {
+  readonly name: string;
+  readonly files: Pick<MessageFiles, 'expectSendable' | 'secure'>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  admitted(): Promise<void>;
+}
+
+export class Sending<T> {
+  readonly #group: SendingHost;
+  readonly #port: Pick<HandlePort, 'our' | 'clock'>;
+  readonly #view: HistoryView<T>;
+
+  constructor(group: SendingHost, port: Pick<HandlePort, 'our' | 'clock'>, view: HistoryView<T>) {
+    this.#group = group;
+    this.#port = port;
+    this.#view = view;
+  }
+
+  /** @param schema that of the caller. By default, the one that the history reads with */
+  async send(schema: Schema | undefined, given: unknown, options?: { readonly keep?: boolean }): Promise<void> {
+    const [group, { our, clock }] = [this.#group, this.#port];
+    const { keep = true } = optionsOf(options);
+    expect(typeof keep !== 'string' && (keep as unknown) !== null, 'keep', 'to be true or false', keep);
+    const data = this.#checked(schema, given);
+    await group.files.secure(data, async () => {
+      await group.admitted();
+      if (keep) return group.command((core) => core.say({ data }));
+      let number = 0;
+      await group.command((core) => void (number = core.pass('message', data) ?? 0));
+      this.#view.showEphemeral({ author: our, kind: 'message', number, data }, clock.now());
+    });
+  }
+
+  async edit(schema: Schema | undefined, id: string, given: unknown): Promise<void> {
+    return this.#change(id, this.#checked(schema, given), false);
+  }
+
+  takeBack(id: string): Promise<void> {
+    return this.#change(id, null, true);
+  }
+
+  /** Resolves once the entry is on disk, and so are the files that it brings from other groups. */
+  async say(said: Said): Promise<void> {
+    await this.#group.files.secure(said.data, () => this.#group.command((core) => core.say(said)));
+  }
+
+  async #change(id: string, data: unknown, isTakenBack: boolean): Promise<void> {
+    const target = this.#view.history.targetOf(id);
+    if (target === undefined) throw notOursError(id);
+    await this.say({ data, changes: { ...target, isTakenBack } });
+  }
+
+  /** @returns what to send: a copy, since the app may go on with its object before the message leaves */
+  #checked(schema: Schema | undefined, given: unknown): unknown {
+    const { name, files } = this.#group;
+    const checked = this.#view.history.checkToSend(given, schema);
+    if (!checked.ok)
+      throw new HearsayError('HEARSAY_BAD_DATA', {
+        field: 'data',
+        message: `Expected data to fit the schema of "${name}": ${checked.reason}`,
+      });
+    encodePayload(checked.toSend);
+    files.expectSendable(checked.toSend);
+    return copyData(checked.toSend);
+  }
+}
