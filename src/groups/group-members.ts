@@ -87,7 +87,7 @@ export class GroupMembers {
 
   #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
     if (!this.isIn || !this.#members.mayAdd()) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
-    this.#say(this.#members.letIn(device, isOwn, name, this.#port.now(), isAutomatic));
+    this.say(this.#members.letIn(device, isOwn, name, this.#port.now(), isAutomatic));
   }
 
   /** Why this device cannot remove these, if it cannot. The last removal that it can sign is kept for leaving. */
@@ -125,7 +125,7 @@ export class GroupMembers {
   revoke(grant: string): void {
     if (!this.isIn) return this.#refuse('not-a-member');
     if (this.#members.removalsLeft <= 1) return this.#refuse('no-removals-left');
-    if (this.#say(this.#members.revoke(grant))) this.rotate();
+    if (this.say(this.#members.revoke(grant))) this.rotate();
   }
 
   /**
@@ -224,8 +224,8 @@ export class GroupMembers {
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 
-  /** @returns whether any statement was new */
-  #say(statements: Iterable<object>): boolean {
+  /** Signs statements, and merges each before it takes the next. @returns whether any was new */
+  say(statements: Iterable<object>): boolean {
     let isNews = false;
     for (const statement of statements) isNews = this.merge([this.#port.sign(statement)]) || isNews;
     if (isNews) this.#port.sync.changed();
@@ -241,7 +241,7 @@ export class GroupMembers {
       ring.add(secret);
       return shortHash(secret);
     };
-    this.#say(make(makeSecret));
+    this.say(make(makeSecret));
     if (this.#members.secrets.join() !== before) keepers.writeSecrets();
   }
 
@@ -273,7 +273,7 @@ export class GroupMembers {
       if (this.#letters === undefined) this.#save(LETTERS, (this.#letters = newSecret()));
       return (this.#letterKey ??= letterKeyOf(this.#letters));
     };
-    if (this.#say(this.#members.introduce(profile, now(), key))) this.#port.introduced();
+    if (this.say(this.#members.introduce(profile, now(), key))) this.#port.introduced();
     if (isFromBackup) keepers.askForSecrets();
   }
 

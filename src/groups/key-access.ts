@@ -33,6 +33,8 @@ export class KeyAccess {
   /** Open grants that the current key excludes, although their removal, which may keep nothing, has not arrived. */
   readonly #announced: ReadonlySet<Place>;
   readonly #places: readonly Place[];
+  /** Tags of grants that the key of a link signed and that do not count. Their devices may have been welcomed. */
+  readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
   /** True if somebody who is out may still have every part of the current key. */
   readonly isStale: boolean;
@@ -58,12 +60,14 @@ export class KeyAccess {
       doubtful.filter((place) => namedNow.has(tagOf(place)) && said.removalsOf(place.add).length === 0),
     );
     this.#places = places;
+    this.#voided = voidedIn(census);
     const isAnnounced = (place: Place): boolean => lineOf(place).some((one) => this.#announced.has(one));
     const devicesOf = (some: readonly Place[]): Set<PeerId> => new Set(some.map(({ device }) => device));
     this.#readers = devicesOf(open.filter((place) => !this.#isUndone(place) && !isAnnounced(place)));
     this.suspended = [...devicesOf(open.filter((place) => this.#isUndone(place) && !this.#readers.has(place.device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
-    this.isStale = this.#ended.some((place) => !this.#readers.has(place.device) && !excluded.has(tagOf(place)));
+    const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
+    this.isStale = [...out, ...this.#voided].some((tag) => !excluded.has(tag));
   }
 
   /** Whether that device may get keys, messages and shared data. */
@@ -78,14 +82,16 @@ export class KeyAccess {
    */
   outFor(by: Place | undefined): Uint8Array | undefined {
     const above = new Set(lineOf(by));
-    const out = [...this.#ended, ...[...this.#announced].filter((place) => !above.has(place))];
+    const places = [...this.#ended, ...[...this.#announced].filter((place) => !above.has(place))];
+    const out = [...places.map(tagOf), ...this.#voided];
     const bytes = new Uint8Array(out.length * TAG_BYTES);
-    for (const [i, place] of out.entries()) writeHex(tagOf(place), bytes, i * TAG_BYTES, TAG_BYTES);
+    for (const [i, tag] of out.entries()) writeHex(tag, bytes, i * TAG_BYTES, TAG_BYTES);
     return out.length === 0 ? undefined : bytes;
   }
 
+  /** The key of a link never had a secret, so its end needs no new one. */
   get #ended(): readonly Place[] {
-    return this.#places.filter((place) => place.ends.length > 0 || this.undone.has(place));
+    return this.#places.filter((place) => !isLinkKey(place) && (place.ends.length > 0 || this.undone.has(place)));
   }
 
   /** A removal also ends the grants that its target signed, unless it keeps them. */
@@ -104,6 +110,18 @@ function overtaken(place: Place, { places, counted }: Census): readonly (readonl
   const ended = places.filter(({ device, ends }) => device === place.device && ends.length > 0);
   const [last] = ended.flatMap(({ ends }) => ends).sort((a, b) => b.statement.upTo - a.statement.upTo);
   return ended.length > add.knew ? [[place, last!]] : [];
+}
+
+export function isLinkKey({ isKey, home }: Place): boolean {
+  return isKey && home === undefined;
+}
+
+/** The tags are the last bytes of the ids, so they announce no removal: the inviter may yet confirm such a grant. */
+function voidedIn({ places, counted, stored }: Census): readonly string[] {
+  const keys = new Set(places.filter(isLinkKey).map(({ add }) => add));
+  return [...(keys.size === 0 ? [] : stored.values())]
+    .filter(({ id, statement }) => statement.type === 'add' && keys.has(statement.place) && !counted.has(id))
+    .map(({ id }) => id.slice(-2 * TAG_BYTES));
 }
 
 /** A grant, the grant of its signer, and so on up to the creator. */

@@ -2,7 +2,7 @@
 import type { PeerId } from '../ids.ts';
 import type { Earlier } from './earlier-members.ts';
 import type { Grant } from './grants.ts';
-import { KeyAccess, lineOf } from './key-access.ts';
+import { isLinkKey, KeyAccess, lineOf } from './key-access.ts';
 import type { Member } from './membership.ts';
 import { hasRoom, personAt, takeCensus } from './rules.ts';
 import type { Census, Place } from './rules.ts';
@@ -362,11 +362,10 @@ export class Members {
     };
     const devices = this.#census.places
       .filter(({ ends }) => ends.length > 0)
-      .filter((place) =>
-        personAt(place) === ours
-          ? our.since < place.since
-          : personAt(place).under !== undefined && personAt(personAt(place).under!) === ours,
-      )
+      .filter((place) => {
+        const inviter = lineOf(personAt(place).under).find((one) => !isLinkKey(one));
+        return personAt(place) === ours ? our.since < place.since : inviter !== undefined && personAt(inviter) === ours;
+      })
       .filter((place) => !place.ends.some((end) => isBefore(end, place)))
       .map(({ device }) => device);
     return [...new Set(devices)].filter((device) => !this.isIn(device)).slice(0, room);
