@@ -10,6 +10,9 @@
  *     8  Rumor and Offer: 16 bytes of id, then the body. All others: a number, f64, then the rest
  *
  * A Rumor entry is a new rumor. An Offer entry gives a known one a longer reach.
+ *
+ * A checkpoint (checkpoint.ts) is the body of an Offer for the id 0, with {@link IS_CHECKPOINT} in place of a reach. No
+ * rumor has that id, so every release skips the entry. It is always the first of its part.
  */
 import { HALF_ID_BYTES } from '../ids.ts';
 import { giveBack, lend, share } from '../lent-bytes.ts';
@@ -28,6 +31,9 @@ const VOID = 8;
 /** The rumor never leaves this node. */
 export const STAYS = 0x80;
 const REACH = 0x0f;
+const IS_CHECKPOINT = 0x40;
+/** The first two bytes of a part that begins with a checkpoint, little-endian. */
+export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
 /** Size of a Number and of a Cursor, without the rest. */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;
@@ -85,6 +91,12 @@ export class Entries {
   /** A known rumor has a longer reach. */
   extended(id: Uint8Array, reach: number): void {
     this.#head(OFFER, reach, 0, 0, id, 0, 0);
+  }
+
+  /** Call it only while this {@link isEmpty}. */
+  checkpoint(body: Uint8Array): void {
+    const at = this.#head(OFFER, IS_CHECKPOINT, 0, body.length, new Uint8Array(HALF_ID_BYTES), 0, body.length);
+    this.#bytes.set(body, at + HEAD_BYTES);
   }
 
   /** The next rumor has this number. */
@@ -156,6 +168,12 @@ export class Entries {
 /** Turns a rumor that is not on disk yet into nothing. @param record as {@link Entries.rumor} gave it */
 export function withdraw(record: Uint8Array): void {
   record[0] = VOID;
+}
+
+/** @param part begins with {@link CHECKPOINT_HEAD} */
+export function checkpointIn(part: Uint8Array): Uint8Array {
+  const length = new DataView(part.buffer, part.byteOffset, part.length).getUint32(LENGTH_AT, true);
+  return part.subarray(HEAD_BYTES, HEAD_BYTES + length);
 }
 
 /** Called by {@link readEntries}, once for each entry. */

@@ -14,6 +14,8 @@
  * throw.
  */
 import { isBytes } from '../is-bytes.ts';
+import { checkpointBytes } from './checkpoint.ts';
+import type { Span } from './checkpoint.ts';
 import { readEntries } from './entries.ts';
 import { Judge } from './judge.ts';
 import { RumorLog } from './log.ts';
@@ -91,7 +93,6 @@ const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
 /** A discreet node forgets after this time which peers told it of a rumor, or after twice this time at most. */
 const DISCREET_MS = 120_000;
-const HOUR_SECONDS = 3_600;
 /**
  * Known peers (our choice: four times the links of a node). Past it we forget the pal that has been away longest, and
  * owe it nothing more.
@@ -146,9 +147,8 @@ export class Exchange<Rumor extends Readable> {
       isOwed: (slot) => this.#peers.isOwed(slot, this.#nowMs),
       dropped: (slot) => this.#dropped(slot),
       load: (number, position, bytes) => port.load(number, position, bytes),
-      sourceOnDisk: (source) => (this.isDiscreet ? this.#peers.kindOf(source) : source),
-      // The hour does not show in which order nodes had a rumor.
-      secondOnDisk: (second) => (this.isDiscreet ? second - (second % HOUR_SECONDS) : second),
+      isDiscreet: () => this.isDiscreet,
+      kindOf: (source) => this.#peers.kindOf(source),
     });
     this.#rumors = this.#log.rumors;
     this.#offerFromBytes = config.offerFromBytes;
@@ -164,6 +164,19 @@ export class Exchange<Rumor extends Readable> {
   }
 
   /**
+   * Reads a part that begins with a checkpoint, in place of {@link restore} for it and for all parts before it.
+   * @param part belongs to the exchange from then on
+   * @param place `offset` is the bytes of the parts before it
+   * @param spans of all parts, in order
+   * @returns `false` if the checkpoint does not fit. Then nothing has changed
+   */
+  resume(part: Uint8Array, place: Span & { readonly offset: number }, spans: readonly Span[]): boolean {
+    const fits = this.#log.resume(part, place.offset, spans);
+    if (fits) this.restore(part, place.position);
+    return fits;
+  }
+
+  /**
    * Reads a part of the journal. Call it for all parts, oldest first, before anything else.
    * @param position where the part lies
    */
@@ -172,6 +185,7 @@ export class Exchange<Rumor extends Readable> {
     let next: number | undefined;
     let second = 0;
     let isPublic = false;
+    this.#log.restoring(part);
     readEntries(part, {
       rumor: (record, at, reach, source, stays) => {
         const number = this.#log.restore(record, position + at, next, second, reach, source, stays);
@@ -193,7 +207,7 @@ export class Exchange<Rumor extends Readable> {
   /** All of the journal is read. @param handed the saved {@link handed} */
   restored(handed: number): void {
     this.#log.restored(handed);
-    this.#peers.restored();
+    this.#peers.restored(this.#log.restoredColumns);
     this.#telling.restored();
     this.#handed = handed;
   }
@@ -403,6 +417,24 @@ export class Exchange<Rumor extends Readable> {
   /** The disk took nothing. A node whose disk is full is as good as away: it neither acknowledges nor relays. */
   failed(): void {
     this.#log.failed();
+  }
+
+  /**
+   * Begins the next part with a checkpoint, unless something waits for the disk.
+   * @param leastRumors it has to spare a start the replay of this many
+   * @param maxBytes it may be this large
+   * @returns whether it did
+   */
+  checkpoint(leastRumors: number, maxBytes: number): boolean {
+    const log = this.#log;
+    if (log.sinceCheckpoint < leastRumors || this.hasNews || checkpointBytes(this.#rumors.capacity) > maxBytes)
+      return false;
+    log.checkpoint(this.#peers.columns);
+    // A start takes the first cursor of a pal for the place where it began to listen.
+    for (const { id, column, since, isOwed } of this.#peers.all()) if (isOwed) log.entries.cursor(id, column, since);
+    this.newFile();
+    this.#saveCursors();
+    return true;
   }
 
   /** The journal begins a new file, which needs every cursor again. */

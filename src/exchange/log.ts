@@ -4,7 +4,10 @@
 import { assert } from '../errors.ts';
 import { keepNewest } from '../keep-newest.ts';
 import { giveBack } from '../lent-bytes.ts';
-import { Entries, STAYS, withdraw } from './entries.ts';
+import { decodeCheckpoint, encodeCheckpoint, isWithin } from './checkpoint.ts';
+import type { Span } from './checkpoint.ts';
+import { checkpointIn, Entries, STAYS, withdraw } from './entries.ts';
+import { FRIEND } from './peers.ts';
 import { Hold, RumorTable } from './rumors.ts';
 import type { HashKey } from './rumors.ts';
 import { HEAD_BYTES, ID_AT } from './wire.ts';
@@ -24,10 +27,10 @@ export interface LogPort {
   dropped(slot: number): void;
   /** Reads a record from the journal. Answer with {@link RumorLog.loaded}, at once or later. */
   load(number: number, position: number, bytes: number): void;
-  /** The `source` to write for a rumor. Differs from the one in RAM if the disk may not name peers. */
-  sourceOnDisk(source: number): number;
-  /** The second to write for a rumor. Differs from the one in RAM if the disk may not tell. */
-  secondOnDisk(second: number): number;
+  /** Whether the disk may tell neither who brought a rumor nor when. */
+  isDiscreet(): boolean;
+  /** The `source` that names no peer. */
+  kindOf(source: number): number;
 }
 
 /** One write to the journal. */
@@ -42,6 +45,7 @@ interface Write {
 
 /** Old rumors that are kept for pals take at most this share of the log. */
 const KEPT_SHARE = 1 / 4;
+const HOUR_SECONDS = 3_600;
 /** Records from the journal that stay in RAM, since several peers may ask for the same one. */
 const MAX_LOADED = 16;
 /** Our choice: as much as may wait in an agent's queue. Past it the disk is full, or too slow. */
@@ -54,6 +58,14 @@ export class RumorLog<Rumor> {
   written = 0;
   /** The newest rumor from a time when not everybody could hear us. No stranger is offered it, or an older one. */
   privateTo = 0;
+  /** The number of rumors in the journal behind the newest checkpoint. A start replays them. */
+  sinceCheckpoint = 0;
+  /** No rumor from the journal has a higher source, but for `FRIEND` and `STRANGER`. */
+  restoredColumns = 0;
+  /** The bytes of all parts that were read from the journal or skipped there, and of those written since. */
+  #offset = 0;
+  /** The newest number at the last discreet write. RAM may know more of older rumors than the disk may. */
+  #discreetTo = 0;
   #isPublic = false;
   readonly #config: LogConfig;
   readonly #port: LogPort;
@@ -107,7 +119,7 @@ export class RumorLog<Rumor> {
     const number = this.#nextNumber();
     assert(number > this.written, 'a new rumor has a number that none on disk has');
     const second = Math.floor(nowMs / 1_000);
-    const noted = this.#port.secondOnDisk(second);
+    const noted = this.#secondOnDisk(second);
     if (this.#isNumberDue || noted !== this.#second) this.entries.number(number, noted, this.#isPublic);
     if (!this.#isPublic) this.privateTo = number;
     this.#isNumberDue = false;
@@ -122,7 +134,7 @@ export class RumorLog<Rumor> {
   /** Writes a rumor again, because its part of the journal is about to be deleted. @param record from {@link read} */
   restate(slot: number, record: Uint8Array): void {
     const { numbers, seconds } = this.rumors;
-    this.entries.number(numbers[slot]!, this.#port.secondOnDisk(seconds[slot]!), numbers[slot]! > this.privateTo);
+    this.entries.number(numbers[slot]!, this.#secondOnDisk(seconds[slot]!), numbers[slot]! > this.privateTo);
     this.#isNumberDue = true;
     this.#record(slot, record, ID_AT, record.subarray(HEAD_BYTES));
   }
@@ -161,7 +173,10 @@ export class RumorLog<Rumor> {
       positions[slot] = positions[slot]! + position - from;
       if (number < this.#oldestInRam) this.#freeBytes(slot);
     }
-    for (const part of this.#write.parts) giveBack(part.buffer);
+    for (const part of this.#write.parts) {
+      this.#offset += part.length;
+      giveBack(part.buffer);
+    }
     assert(last >= this.written && last <= this.rumors.last, 'the journal takes rumors in the order of their numbers');
     this.written = last;
     this.#write = undefined;
@@ -196,6 +211,51 @@ export class RumorLog<Rumor> {
     keepNewest(this.#loaded, MAX_LOADED);
   }
 
+  /**
+   * Begins the next part with a checkpoint.
+   * @param columns no rumor has a higher source, but for `FRIEND` and `STRANGER`
+   */
+  checkpoint(columns: number): void {
+    assert(this.entries.isEmpty && !this.isWriting, 'a checkpoint holds only rumors that are on disk');
+    const table = this.rumors.image();
+    const { numbers, source, seconds } = table;
+    const discreetTo = this.#port.isDiscreet() ? table.last : this.#discreetTo;
+    for (let slot = 0; discreetTo > 0 && slot < numbers.length; slot += 1) {
+      if (numbers[slot] === 0 || numbers[slot]! > discreetTo) continue;
+      source[slot] = this.#port.kindOf(source[slot]!);
+      seconds[slot] = hourOf(seconds[slot]!);
+    }
+    this.entries.checkpoint(encodeCheckpoint({ table, privateTo: this.privateTo, columns, offset: this.#offset }));
+    this.sinceCheckpoint = 0;
+  }
+
+  /**
+   * Takes the table from the checkpoint at the start of a part, without the rumors that the journal no longer has.
+   * @param offset the bytes of the parts before this one
+   * @param spans of all parts
+   * @returns `false` if the checkpoint does not fit this log. Then nothing has changed
+   */
+  resume(part: Uint8Array, offset: number, spans: readonly Span[]): boolean {
+    const checkpoint = decodeCheckpoint(checkpointIn(part), this.#config.maxRumors);
+    if (checkpoint === undefined) return false;
+    const { rumors } = this;
+    rumors.adopt(checkpoint.table);
+    this.privateTo = checkpoint.privateTo;
+    this.restoredColumns = checkpoint.columns;
+    this.#offset = offset;
+    if (offset === checkpoint.offset) return true;
+    for (let slot = 0; slot < rumors.capacity; slot += 1)
+      if (!isWithin(spans, rumors.positions[slot]!)) rumors.drop(slot);
+    // The next checkpoint spares later starts this search.
+    this.sinceCheckpoint = Infinity;
+    return true;
+  }
+
+  /** Call it for each part that is read from the journal. */
+  restoring(part: Uint8Array): void {
+    this.#offset += part.length;
+  }
+
   /** A rumor from the journal. @param position where it lies there @returns its number */
   restore(
     record: Uint8Array,
@@ -214,6 +274,8 @@ export class RumorLog<Rumor> {
     }
     const slot = rumors.put(place, record, ID_AT, reach, source, second, record.length);
     rumors.positions[slot] = position;
+    if (source < FRIEND) this.restoredColumns = Math.max(this.restoredColumns, source);
+    this.sinceCheckpoint += 1;
     if (stays) rumors.refuse(slot);
     return place;
   }
@@ -261,13 +323,21 @@ export class RumorLog<Rumor> {
   #record(slot: number, id: Uint8Array, idAt: number, body: Uint8Array): void {
     const { rumors } = this;
     const hops = rumors.hold[slot] === Hold.stays ? STAYS : rumors.reach[slot]!;
-    const record = this.entries.rumor(id, idAt, body, hops, this.#port.sourceOnDisk(rumors.source[slot]!));
+    const isDiscreet = this.#port.isDiscreet();
+    if (isDiscreet) this.#discreetTo = rumors.last;
+    const source = isDiscreet ? this.#port.kindOf(rumors.source[slot]!) : rumors.source[slot]!;
+    const record = this.entries.rumor(id, idAt, body, hops, source);
     const before = rumors.records[slot];
     if (before === undefined) this.#bytesInRam += record.length;
     else giveBack(before.buffer);
     rumors.records[slot] = record;
     rumors.positions[slot] = this.entries.position - record.length;
     this.#fresh.push(rumors.numbers[slot]!);
+    this.sinceCheckpoint += 1;
+  }
+
+  #secondOnDisk(second: number): number {
+    return this.#port.isDiscreet() ? hourOf(second) : second;
   }
 
   #drop(slot: number): void {
@@ -300,4 +370,9 @@ export class RumorLog<Rumor> {
     }
     assert(this.#bytesInRam >= 0, 'the bytes of a rumor are freed once');
   }
+}
+
+/** The hour does not show in which order nodes had a rumor. */
+function hourOf(second: number): number {
+  return second - (second % HOUR_SECONDS);
 }

@@ -27,6 +27,11 @@ export class TopicPeers {
     return this.#byId.size;
   }
 
+  /** Every peer's column is lower. */
+  get columns(): number {
+    return this.#byColumn.length;
+  }
+
   all(): Iterable<Peer> {
     return this.#byId.values();
   }
@@ -61,9 +66,13 @@ export class TopicPeers {
     peer.restoredTo = number;
   }
 
-  /** Forgets peers that the journal does not name. Their columns are free, so rumors must not point to them. */
-  restored(): void {
-    this.#forgetSources((source) => source < FRIEND && this.bringer(source) === undefined);
+  /**
+   * Forgets peers that the journal does not name. Their columns are free, so rumors must not point to them.
+   * @param columns rumors point to lower ones only
+   */
+  restored(columns: number): void {
+    for (let column = 0; column < columns; column += 1)
+      if (this.#byColumn[column] === undefined) this.#forgetSource(column + 1);
   }
 
   /** Another peer may get its column. */
@@ -71,7 +80,7 @@ export class TopicPeers {
     this.#byId.delete(id);
     this.#byColumn[column] = undefined;
     this.#rumors.clearColumn(column);
-    this.#forgetSources((source) => source === column + 1);
+    this.#forgetSource(column + 1);
   }
 
   longestAway(): Peer | undefined {
@@ -146,10 +155,9 @@ export class TopicPeers {
     return peer;
   }
 
-  #forgetSources(isForgotten: (source: number) => boolean): void {
-    const { source, numbers } = this.#rumors;
-    numbers.forEach((number, slot) => {
-      if (number > 0 && source[slot] !== 0 && isForgotten(source[slot]!)) source[slot] = STRANGER;
-    });
+  #forgetSource(forgotten: number): void {
+    const { source } = this.#rumors;
+    for (let slot = source.indexOf(forgotten); slot >= 0; slot = source.indexOf(forgotten, slot))
+      source[slot] = STRANGER;
   }
 }

@@ -33,6 +33,22 @@ export const Hold = {
   stays: 2,
 } as const;
 
+/** The part of a {@link RumorTable} that outlives a process. The table documents the members. */
+export interface TableImage {
+  readonly last: number;
+  readonly lastRefused: number;
+  readonly key: HashKey;
+  readonly numbers: Float64Array;
+  readonly positions: Float64Array;
+  readonly ids: Int32Array;
+  readonly table: Int32Array;
+  readonly seconds: Uint32Array;
+  readonly sizes: Int32Array;
+  readonly source: Uint16Array;
+  readonly reach: Uint8Array;
+  readonly hold: Uint8Array;
+}
+
 export class RumorTable<Rumor> {
   /** The newest number; 0: there is none. */
   last = 0;
@@ -59,10 +75,10 @@ export class RumorTable<Rumor> {
   /** Rumors that the app has yet to get. */
   unread: (Rumor | undefined)[] = [];
   readonly #maxCapacity: number;
-  readonly #key: HashKey;
-  #ids = new Int32Array(0);
+  #key: HashKey;
+  #ids: Int32Array = new Int32Array(0);
   /** Slot + 1 by hash; 0 is free. At most half full. */
-  #table = new Int32Array(0);
+  #table: Int32Array = new Int32Array(0);
   #shift = 0;
   /**
    * A row for each rumor, a byte for each peer. Lower half: the reach that we told the peer, or it told us, plus 1; 0:
@@ -128,7 +144,32 @@ export class RumorTable<Rumor> {
   restored(last: number): void {
     this.last = Math.max(this.last, last);
     const oldest = this.last - this.capacity + 1;
-    this.#kept = [...this.numbers].filter((number) => number > 0 && number < oldest).sort((a, b) => a - b);
+    // A native sort takes less time than a loop over all slots that V8 has yet to compile.
+    const sorted = this.numbers.toSorted();
+    this.#kept = [];
+    for (let at = sorted.lastIndexOf(0) + 1; (sorted[at] ?? oldest) < oldest; at += 1) this.#kept.push(sorted[at]!);
+  }
+
+  /** A copy, as a replay would build it: no rumor waits, refused ones have no reach, and free slots are blank. */
+  image(): TableImage {
+    const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
+    const live = { numbers, positions, ids: this.#ids, table: this.#table, seconds, sizes, source, reach, hold };
+    const copy = Object.fromEntries(Object.entries(live).map(([name, array]) => [name, array.slice()])) as typeof live;
+    for (let slot = 0; slot < this.capacity; slot += 1) {
+      if (hold[slot] === Hold.waits) copy.hold[slot] = Hold.none;
+      if (hold[slot] === Hold.stays) copy.reach[slot] = 0;
+      if (numbers[slot] !== 0) continue;
+      copy.ids.fill(0, slot * WORDS, (slot + 1) * WORDS);
+      for (const name of ['positions', 'seconds', 'sizes', 'source', 'reach', 'hold'] as const) copy[name][slot] = 0;
+    }
+    return { last, lastRefused, key: this.#key, ...copy };
+  }
+
+  /** Makes the image's arrays those of this table, which has to be empty. */
+  adopt({ key, ids, table, ...fields }: TableImage): void {
+    Object.assign(this, fields);
+    [this.#key, this.#ids, this.#table] = [key, ids, table];
+    this.#allocate(fields.numbers.length, this.#width);
   }
 
   /** The rumor in that number's slot stays. The number is skipped. */
@@ -195,7 +236,7 @@ export class RumorTable<Rumor> {
 
   /** The first 16 bytes of a rumor's id. */
   idOf(slot: number): Uint8Array {
-    return new Uint8Array(this.#ids.buffer, slot * HALF_ID_BYTES, HALF_ID_BYTES);
+    return new Uint8Array(this.#ids.buffer, this.#ids.byteOffset + slot * HALF_ID_BYTES, HALF_ID_BYTES);
   }
 
   /** The reach that the peer knows of, plus 1; 0: it does not have the rumor. */
@@ -287,6 +328,17 @@ export class RumorTable<Rumor> {
     table[hole] = 0;
   }
 
+  /** Makes the arrays that no image has. */
+  #allocate(capacity: number, width: number): void {
+    this.records = new Array<Uint8Array<ArrayBuffer> | undefined>(capacity).fill(undefined);
+    this.unread = new Array<Rumor | undefined>(capacity).fill(undefined);
+    this.#known = new Uint8Array(capacity * width);
+    this.#brought = new Uint8Array((capacity * width) / 8);
+    this.#shift = Math.clz32(capacity);
+    this.capacity = capacity;
+    this.#width = width;
+  }
+
   #resize(capacity: number, width: number): void {
     const before = { ...this, ids: this.#ids, known: this.#known, brought: this.#brought, width: this.#width };
     this.numbers = new Float64Array(capacity);
@@ -296,15 +348,9 @@ export class RumorTable<Rumor> {
     this.seconds = new Uint32Array(capacity);
     this.sizes = new Int32Array(capacity);
     this.positions = new Float64Array(capacity);
-    this.records = new Array<Uint8Array<ArrayBuffer> | undefined>(capacity).fill(undefined);
-    this.unread = new Array<Rumor | undefined>(capacity).fill(undefined);
     this.#ids = new Int32Array(capacity * WORDS);
-    this.#known = new Uint8Array(capacity * width);
-    this.#brought = new Uint8Array((capacity * width) / 8);
     this.#table = new Int32Array(2 * capacity);
-    this.#shift = Math.clz32(capacity);
-    this.capacity = capacity;
-    this.#width = width;
+    this.#allocate(capacity, width);
     before.numbers.forEach((number, from) => {
       if (number === 0) return;
       const to = number & (capacity - 1);

@@ -28,16 +28,8 @@ import { IdRing } from './seen/id-ring.ts';
 import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/packing.ts';
 import { SeenSet } from './seen/seen-set.ts';
 import { Sources } from './seen/sources.ts';
-import type { Changes, Done, Remembered, SavedAgent, SeenEntry, Store } from './store.ts';
+import type { Changes, Done, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
 
-/** A part of an agent's log of rumors, in the journal. */
-interface Part {
-  readonly position: number;
-  readonly length: number;
-}
-
-/** Parts that are read in one turn of the event loop. Our choice: about a millisecond. */
-const PARTS_AT_ONCE = 256;
 /** How long agents may take to start without being read again. Our choice: ten times as long as a slow start. */
 const FOUND_MS = 30_000;
 const NO_IDS = new Uint8Array(0);
@@ -59,7 +51,7 @@ export class LevelStore implements Store {
   readonly #journal: Journal;
   #behind!: WriteBehind;
   /** The parts that {@link load} found, until their agent starts. If it starts again, the journal is searched. */
-  readonly #found = new Map<string, Part[]>();
+  readonly #found = new Map<string, RumorPart[]>();
   readonly #hasRead = new Set<string>();
   /** Where the first record of the journal begins that has rumors. */
   #rumorsFrom = Infinity;
@@ -286,18 +278,12 @@ export class LevelStore implements Store {
     }
   }
 
-  async readRumors(agent: string, each: (part: Uint8Array, position: number) => void): Promise<void> {
+  async findRumors(agent: string): Promise<readonly RumorPart[]> {
     await this.flush();
-    const parts = this.#hasRead.has(agent) ? await this.#findRumors(agent) : this.#found.get(agent);
+    const parts = this.#hasRead.has(agent) ? await this.#scanRumors(agent) : this.#found.get(agent);
     this.#found.delete(agent);
     this.#hasRead.add(agent);
-    for (const [i, { position, length }] of (parts ?? []).entries()) {
-      const bytes = await new Promise<Uint8Array | undefined>((resolve) =>
-        this.#journal.read(position, length, resolve),
-      );
-      if (bytes !== undefined) each(bytes, position);
-      if (i % PARTS_AT_ONCE === PARTS_AT_ONCE - 1) await new Promise<void>(nextTurn);
-    }
+    return parts ?? [];
   }
 
   readRumor(position: number, bytes: number, done: (record: Uint8Array | undefined) => void): void {
@@ -389,25 +375,26 @@ export class LevelStore implements Store {
    * @returns how many bytes are damaged
    */
   async #loadJournal(checkpoint: number, from: number, needed: number): Promise<number> {
-    const reader = (position: number): RecordReader => ({
+    const changes = (position: number): Omit<RecordReader, 'rumors'> => ({
       operation: (operation) => {
-        if (position < from) return;
         const own = ownOperation(operation);
         this.#loadValue(own.key, own.type === 'put' ? own.value : undefined);
         this.#behind.add([own], NO_IDS, position);
       },
       ids: (records) => {
-        if (position < from) return;
         this.#remember(records);
         this.#behind.add([], records, position);
       },
-      rumors: (agent, part, offset) => {
+    });
+    const reader = (position: number): RecordReader => {
+      const rumors: RecordReader['rumors'] = (agent, part, offset) => {
         const parts = this.#found.get(agent) ?? [];
-        parts.push({ position: position + offset, length: part.length });
+        addPart(parts, part, position + offset);
         this.#found.set(agent, parts);
         this.#rumorsFrom = Math.min(this.#rumorsFrom, position);
-      },
-    });
+      };
+      return position < from ? { rumors } : { rumors, ...changes(position) };
+    };
     const damaged = await this.#journal.open(checkpoint, reader, needed);
     this.#behind.add([], NO_IDS, this.#journal.end);
     return damaged;
@@ -420,13 +407,11 @@ export class LevelStore implements Store {
     if (needed >= oldestEnd) await this.dropRumors(needed);
   }
 
-  async #findRumors(agent: string): Promise<readonly Part[]> {
-    const found: Part[] = [];
+  async #scanRumors(agent: string): Promise<readonly RumorPart[]> {
+    const found: RumorPart[] = [];
     const reader = (position: number): RecordReader => ({
-      operation: () => undefined,
-      ids: () => undefined,
       rumors: (name, part, offset) => {
-        if (name === agent) found.push({ position: position + offset, length: part.length });
+        if (name === agent) addPart(found, part, position + offset);
       },
     });
     await this.#journal.scan(reader).catch((error: unknown) => Promise.reject(storeError(error)));
@@ -441,6 +426,12 @@ export class LevelStore implements Store {
       throw this.#closing === undefined ? storeError(error) : closed();
     }
   }
+}
+
+function addPart(parts: RumorPart[], part: Uint8Array, position: number): void {
+  const last = parts.at(-1);
+  const offset = last === undefined ? 0 : last.offset + last.length;
+  parts.push({ position, length: part.length, offset, head: part[0]! | (part[1]! << 8) });
 }
 
 async function readPosition(db: Database, key: Uint8Array): Promise<number> {

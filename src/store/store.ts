@@ -57,6 +57,16 @@ export interface SavedAgent {
   readonly handed: number;
 }
 
+/** A part of an agent's log of rumors, in the journal. */
+export interface RumorPart {
+  readonly position: number;
+  readonly length: number;
+  /** The bytes of the agent's earlier parts that the journal has. */
+  readonly offset: number;
+  /** Its first two bytes, little-endian. */
+  readonly head: number;
+}
+
 /**
  * @param error `HEARSAY_STORE_FAILED` or `HEARSAY_CLOSED`; `undefined` if everything is on disk
  * @param rumorsAt the position of the `rumors`
@@ -91,11 +101,10 @@ export interface Store {
    */
   replay(agent: string): AsyncIterable<SeenEntry>;
   /**
-   * Reads an agent's log of rumors, oldest part first. Call it before the agent starts.
-   * @param each gets a part and its position
+   * Lists the parts of an agent's log of rumors, oldest first. Call it before the agent starts.
    * @throws HearsayError `HEARSAY_STORE_FAILED` if the journal cannot be searched
    */
-  readRumors(agent: string, each: (part: Uint8Array, position: number) => void): Promise<void>;
+  findRumors(agent: string): Promise<readonly RumorPart[]>;
   /** Reads bytes of a log of rumors. `done` gets `undefined` if they were dropped. */
   readRumor(position: number, bytes: number, done: (record: Uint8Array | undefined) => void): void;
   /**

@@ -24,6 +24,7 @@ import { ExchangePort } from './exchange-port.ts';
 import type { AgentRumorsPort } from './exchange-port.ts';
 import { CutPeers } from './cut-peers.ts';
 import { Flush } from './flush.ts';
+import { readLog } from './read-log.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
 
@@ -40,6 +41,15 @@ const RETRY_MS = 1_000;
  * pals (our choice).
  */
 const KEPT_SHARE = 1 / 16;
+/**
+ * An agent that starts or stops writes a checkpoint if this many rumors came since the last one (our choice: a start
+ * replays fewer in a few ms, and a checkpoint takes up to 832 KiB of the journal).
+ */
+const CHECKPOINT_AT_REST = 512;
+/** The same while it runs, which bounds the replay after a crash (our choice: 26 bytes for each rumor). */
+const CHECKPOINT_EVERY: number = 2 * MAX_RUMORS;
+/** A checkpoint of more than this share of `limits.maxPayloadWindowBytes` would push rumors out (our choice). */
+const CHECKPOINT_SHARE = 1 / 32;
 
 /**
  * Copies rumors from the part of the journal before `position`: `copying` until none of `numbers` is left, `writing`
@@ -93,7 +103,7 @@ export class AgentRumors {
   /** Reads the agent's log. Before anything else. */
   async load(name: string, state: SavedAgent | undefined): Promise<void> {
     if (!this.#port.keepsRumors) return;
-    await this.#port.store.readRumors(name, (part, position) => this.#exchange.restore(part, position));
+    await readLog(this.#port.store, name, this.#exchange);
     this.#savedHanded = state?.handed ?? 0;
     this.#exchange.restored(this.#savedHanded);
     this.#exchangePort.replayUntil = this.#exchange.last;
@@ -102,6 +112,7 @@ export class AgentRumors {
   /** The agent is up: it can be handed rumors. */
   started(): void {
     this.#isReady = true;
+    this.#checkpoint(CHECKPOINT_AT_REST);
     this.#port.soon();
   }
 
@@ -127,6 +138,7 @@ export class AgentRumors {
     this.#isReady = false;
     // A write that fails now would be repeated for ever, and the process would not end.
     this.#alarm.stop();
+    if (this.#checkpoint(CHECKPOINT_AT_REST)) this.write();
     for (const { done } of this.#barriers.splice(0)) done();
     for (const { done } of this.#flushes) done();
   }
@@ -360,6 +372,7 @@ export class AgentRumors {
     this.#isWriting = false;
     if (error === undefined && rumorsAt !== undefined) {
       this.#exchange.wrote(rumorsAt);
+      this.#checkpoint(CHECKPOINT_EVERY);
       // Browsers take a while to write, and more may have come meanwhile.
       if (this.#exchange.hasNews) this.#port.soon();
       if (this.#rescue?.state === 'writing') {
@@ -374,6 +387,12 @@ export class AgentRumors {
       if (this.#rescue?.state === 'writing') this.#rescue.state = 'copying';
       this.#alarm.set(this.#port.clock.now() + RETRY_MS);
     }
+  }
+
+  /** @returns whether a checkpoint waits for the next {@link write} */
+  #checkpoint(leastRumors: number): boolean {
+    const { keepsRumors, limits } = this.#port;
+    return keepsRumors && this.#exchange.checkpoint(leastRumors, limits.maxPayloadWindowBytes * CHECKPOINT_SHARE);
   }
 
   /** Writes to peers, then hands rumors to the agent. */

@@ -28,7 +28,8 @@ export function writeChecksum(key: Uint8Array, roomy: Uint8Array): void {
 export function withoutChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
   const length = stored.length - CHECKSUM_BYTES;
   if (length < 0) return undefined;
-  const value = stored.subarray(0, length);
+  // Not a Buffer, as LevelDB gives: V8 would compile the decoder a second time for it.
+  const value = new Uint8Array(stored.buffer, stored.byteOffset, length);
   return new DataView(stored.buffer, stored.byteOffset, stored.byteLength).getUint32(length) === checksum(key, value)
     ? value
     : undefined;

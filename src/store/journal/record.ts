@@ -148,8 +148,9 @@ export function coverOf({ length }: Gap, secret: number): Uint8Array {
 
 /** Called for each entry of a record. Bytes are not copied. */
 export interface RecordReader {
-  operation(operation: Operation): void;
-  ids(records: Uint8Array): void;
+  /** Without it and `ids`, those entries are skipped at no cost. */
+  operation?(operation: Operation): void;
+  ids?(records: Uint8Array): void;
   /** @param offset where the part begins in the record */
   rumors(agent: string, part: Uint8Array, offset: number): void;
 }
@@ -158,13 +159,16 @@ function readRecord(view: DataView, bytes: Uint8Array, at: number, end: number, 
   for (let from = at + HEAD_BYTES; from < end;) {
     const kind = view.getUint8(from);
     const valueAt = from + ENTRY_BYTES + view.getUint16(from + 2);
-    const name = bytes.subarray(from + ENTRY_BYTES, valueAt);
     const next = valueAt + view.getUint32(from + 4);
-    const value = bytes.subarray(valueAt, next);
-    if (kind === PUT) reader.operation({ type: 'put', key: name, value });
-    else if (kind === DELETE) reader.operation({ type: 'del', key: name });
-    else if (kind === IDS) reader.ids(value);
-    else if (kind === RUMORS) reader.rumors(Buffer.from(name).toString('utf16le'), value, valueAt - at);
+    const nameAt = from + ENTRY_BYTES;
+    if (kind === PUT)
+      reader.operation?.({ type: 'put', key: bytes.subarray(nameAt, valueAt), value: bytes.subarray(valueAt, next) });
+    else if (kind === DELETE) reader.operation?.({ type: 'del', key: bytes.subarray(nameAt, valueAt) });
+    else if (kind === IDS) reader.ids?.(bytes.subarray(valueAt, next));
+    else if (kind === RUMORS) {
+      const agent = Buffer.from(bytes.subarray(nameAt, valueAt)).toString('utf16le');
+      reader.rumors(agent, bytes.subarray(valueAt, next), valueAt - at);
+    }
     from = next;
   }
 }

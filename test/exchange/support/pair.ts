@@ -2,6 +2,8 @@
 import { Exchange } from '../../../src/exchange/exchange.ts';
 import type { ExchangeConfig, Port, Readable } from '../../../src/exchange/exchange.ts';
 import type { Peer } from '../../../src/exchange/peer.ts';
+import { restoreFrom } from './disk.ts';
+import type { DiskPart } from './disk.ts';
 
 interface Heard extends Readable {
   readonly text: string;
@@ -23,10 +25,10 @@ export class TestPeer implements Port<Heard> {
   nowMs = 0;
   isFull = false;
   #handed = 0;
-  #disk: { readonly position: number; readonly part: Uint8Array }[] = [];
+  disk: DiskPart[] = [];
   #size = 0;
   readonly #links = new Map<string, { readonly peer: Peer; readonly other: TestPeer }>();
-  readonly #config: Partial<ExchangeConfig>;
+  #config: Partial<ExchangeConfig>;
 
   constructor(name: string, config: Partial<ExchangeConfig> = {}) {
     this.name = name;
@@ -68,17 +70,19 @@ export class TestPeer implements Port<Heard> {
     this.exchange.publish(idOf(text), bodyOf(text), hops, 'us', isHidden, this.nowMs);
   }
 
-  /** Ends the process, and starts another one on the same disk. */
-  restart(): void {
+  /** Ends the process, and starts another one on the same disk. @returns the number of parts that it read */
+  restart({ usesCheckpoint = true, config = this.#config } = {}): number {
     for (const { other } of [...this.#links.values()]) this.cut(other);
+    this.#config = config;
     this.exchange = this.#make();
-    for (const { part, position } of this.#disk) this.exchange.restore(part, position);
+    const count = restoreFrom(this.exchange, this.disk, usesCheckpoint);
     this.exchange.restored(this.#handed);
+    return count;
   }
 
   /** The journal drops everything but its newest parts. */
   keepParts(count: number): void {
-    this.#disk = this.#disk.slice(this.#disk.length - count);
+    this.disk = this.disk.slice(this.disk.length - count);
   }
 
   /** One turn. @returns when the next one is due, ms */
@@ -88,7 +92,7 @@ export class TestPeer implements Port<Heard> {
     if (parts.length > 0 && !this.isFull) {
       const position = this.#size;
       for (const part of parts) {
-        this.#disk.push({ position: this.#size, part: part.slice() });
+        this.disk.push({ position: this.#size, part: part.slice() });
         this.#size += part.length;
       }
       this.exchange.wrote(position);
@@ -131,7 +135,7 @@ export class TestPeer implements Port<Heard> {
   }
 
   load(number: number, position: number, bytes: number): void {
-    const found = this.#disk.findLast((each) => each.position <= position);
+    const found = this.disk.findLast((each) => each.position <= position);
     this.exchange.loaded(number, found?.part.slice(position - found.position, position - found.position + bytes));
   }
 

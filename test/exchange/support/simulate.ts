@@ -8,6 +8,7 @@ import type { Peer } from '../../../src/exchange/peer.ts';
 import { FrameReader, RUMOR, WANT } from '../../../src/exchange/wire.ts';
 import { seededRandom } from '../../../src/random.ts';
 import { Heap } from '../../../src/sim/heap.ts';
+import { restoreFrom } from './disk.ts';
 
 export interface Scenario {
   readonly seed: string;
@@ -35,6 +36,8 @@ export interface Scenario {
   readonly delayed?: number;
   /** The longest time that the journal takes to write or read, as in a browser. Without it, it takes none. */
   readonly diskMs?: number;
+  /** Share of writes that a checkpoint follows. */
+  readonly checkpoints?: number;
   /** One node is away while everything is published; then all its links come back. */
   readonly isAway?: boolean;
   readonly config?: Partial<ExchangeConfig>;
@@ -225,7 +228,7 @@ class TestNode implements Port<TestRumor> {
       [below(2 ** 31) | 1, below(2 ** 31) | 1],
       this,
     );
-    for (const { part, position } of this.#disk) this.exchange.restore(part, position);
+    restoreFrom(this.exchange, this.#disk);
     this.exchange.restored(this.#saved.handed);
     this.soon(0);
   }
@@ -307,6 +310,8 @@ class TestNode implements Port<TestRumor> {
     }
     for (const id of this.#writing.splice(0)) this.#world.origins.set(id, this);
     this.exchange.wrote(position);
+    const { checkpoints } = this.#world.scenario;
+    if (checkpoints !== undefined && this.#world.chance(checkpoints)) this.exchange.checkpoint(1, Infinity);
     return true;
   }
 
