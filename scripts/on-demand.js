@@ -1,6 +1,7 @@
 // Tells bundlers that the node is loaded before any of its on-demand parts. esbuild does not work that out. It makes a
 // chunk for each combination of parts that share a file, so a page would request 40 small chunks, and 10 KB more with
 // gzip. Once every part imports the node, the node's files belong to the same combination and form one chunk.
+// In the same way, a part that uses a group's core imports all the code of groups.
 // The sources cannot hold these imports, because the folders below `src/node` must not depend on it.
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,11 +9,13 @@ import { build } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const NODE = 'src/node/node.ts';
+const GROUPS = 'src/groups/group-code.ts';
+const GROUP_CORE = 'src/groups/group-core.ts';
 
 /**
  * @param {'.ts' | '.js'} extension of the files that get the lines
- * @returns for each source file that a page loads on demand, a line to append. The line imports no name from a module
- *   without side effects, so the program does the same with it.
+ * @returns for each source file that a page loads on demand, lines to append. They import no name from modules
+ *   without side effects, so the program does the same with them.
  */
 export async function importsOfNode(extension) {
   const { metafile } = await build({
@@ -28,7 +31,16 @@ export async function importsOfNode(extension) {
   const parts = Object.values(metafile.inputs)
     .flatMap(({ imports }) => imports)
     .filter(({ kind, external, path }) => kind === 'dynamic-import' && !external && path !== NODE);
-  const lineOf = (path) =>
-    `import {} from './${posix.relative(posix.dirname(path), NODE.replace('.ts', extension))}';\n`;
-  return new Map(parts.map(({ path }) => [path, lineOf(path)]));
+  const usesGroups = (part) => {
+    const reached = new Set([part]);
+    for (const file of reached)
+      for (const { kind, external, path } of metafile.inputs[file].imports)
+        if (kind === 'import-statement' && !external) reached.add(path);
+    return part !== GROUPS && reached.has(GROUP_CORE);
+  };
+  const linesOf = (part) =>
+    [NODE, ...(usesGroups(part) ? [GROUPS] : [])]
+      .map((file) => `import {} from './${posix.relative(posix.dirname(part), file.replace('.ts', extension))}';\n`)
+      .join('');
+  return new Map(parts.map(({ path }) => [path, linesOf(path)]));
 }

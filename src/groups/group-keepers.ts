@@ -8,7 +8,7 @@ import type { Post, Put } from '../keep/wire.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
 import { mix32 } from '../random.ts';
 import type { Keeper } from './group.ts';
-import { Keeping } from './keeping.ts';
+import type { Keeping } from './keeping.ts';
 import { KeyMail } from './key-mail.ts';
 import type { News } from './news.ts';
 import type { Membership } from './membership.ts';
@@ -78,7 +78,10 @@ const TOO_LARGE =
 
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
-  readonly #keeping: Keeping;
+  #keeping: Keeping | undefined;
+  readonly #replicas = new Map<string, Replica>();
+  /** Our places in the keepers' chains, as the disk had them at the start. */
+  readonly #places: ReadonlyMap<string, Progress | undefined>;
   #log: Replica | undefined;
   #friends: readonly PeerId[] = [];
   /** Whether we ask anybody to keep for the group. */
@@ -99,12 +102,9 @@ export class GroupKeepers {
   constructor(port: GroupKeepersPort, saved: ReadonlyMap<string, unknown>) {
     this.#port = port;
     const { ring } = port;
-    const wish = (one: KeeperWish): void => void port.outcome().wishes.push(one);
-    const save = (key: string, place: Progress | null | undefined): void =>
-      void port.outcome().saves.push([PLACES + key, place]);
     const keys = [...saved.keys()].filter((key) => key.startsWith(PLACES));
-    const places = keys.map(
-      (key) => [key.slice(PLACES.length), (saved.get(key) as Progress | null) ?? undefined] as const,
+    this.#places = new Map(
+      keys.map((key) => [key.slice(PLACES.length), (saved.get(key) as Progress | null) ?? undefined]),
     );
     this.#mail = new KeyMail(
       {
@@ -113,13 +113,28 @@ export class GroupKeepers {
         ring,
         now: () => port.now(),
         save: (key, value) => void port.outcome().saves.push([key, value]),
-        post: (keeper, post) => wish({ type: 'post', keeper, post }),
+        post: (keeper, post) => void port.outcome().wishes.push({ type: 'post', keeper, post }),
         tooLarge: () => port.outcome().news.push({ type: 'event', event: { name: 'too-large', reason: TOO_LARGE } }),
       },
       saved,
       keys.length > 0,
     );
-    this.#keeping = new Keeping(
+  }
+
+  /** Whether this group has a use for keepers now, and {@link attach} has not been called. */
+  get needsCode(): boolean {
+    return this.#keeping === undefined && (this.isAsking || this.#port.shared.size > 0);
+  }
+
+  /** No keeper is asked before this call and a {@link review}. @param Code loaded on demand in a page */
+  attach(Code: typeof Keeping): void {
+    if (this.#keeping !== undefined) return;
+    const port = this.#port;
+    const { ring } = port;
+    const wish = (one: KeeperWish): void => void port.outcome().wishes.push(one);
+    const save = (key: string, place: Progress | null | undefined): void =>
+      void port.outcome().saves.push([PLACES + key, place]);
+    this.#keeping = new Code(
       {
         our: port.our,
         isInside: (keeper) => this.#isInside(keeper),
@@ -147,8 +162,9 @@ export class GroupKeepers {
         },
       },
       FIRST,
-      new Map(places),
+      this.#places,
     );
+    for (const [name, replica] of this.#replicas) this.#keeping.add(name, replica);
   }
 
   /** Whether some keeper has everything that we have, and we have read what is there. */
@@ -158,10 +174,12 @@ export class GroupKeepers {
 
   add(name: string, replica: Replica): void {
     if (name === 'log') this.#log = replica;
-    this.#keeping.add(name, replica);
+    this.#replicas.set(name, replica);
+    this.#keeping?.add(name, replica);
   }
 
   remove(name: string): void {
+    this.#replicas.delete(name);
     this.run((keeping) => keeping.remove(name, this.#port.now()));
   }
 
@@ -178,6 +196,8 @@ export class GroupKeepers {
 
   /** One event. */
   run(act: (keeping: Keeping) => void): void {
+    // Members may keep shared data for us, so we are not caught up before we could ask them.
+    if (this.#keeping === undefined) return void (this.isReading = this.#port.shared.size > 0);
     act(this.#keeping);
     this.isReading = this.#keeping.isReading;
     const ids = [...this.#keeping.keepers.keys()];
@@ -194,7 +214,10 @@ export class GroupKeepers {
 
   /** A keeper does not have everything before it has our letters: without them, nobody finds the new shelf. */
   get #keepers(): readonly Keeper[] {
-    return [...this.#keeping.keepers].map(([id, hasAll]) => ({ id, hasAll: hasAll && !this.#mail.isWaiting(id) }));
+    return [...(this.#keeping?.keepers ?? [])].map(([id, hasAll]) => ({
+      id,
+      hasAll: hasAll && !this.#mail.isWaiting(id),
+    }));
   }
 
   /** Call it after this device has made a secret. Members who are away find the next shelf by its letters. */

@@ -1,4 +1,5 @@
 /** A group that runs: connects its core with its topic, with keepers, with the disk and with the app. Shell. */
+import { isCodeLocal } from '#platform';
 import { defer, merge, of, Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Clock } from '../clock.ts';
@@ -20,6 +21,7 @@ import { APP_VALUES, GroupCore } from './group-core.ts';
 import type { Keep } from './kept-messages.ts';
 import type { Membership, Profile } from './membership.ts';
 import type { Keeper } from './group.ts';
+import { keeperCode$, loadKeeperCode } from './keeper-loader.ts';
 import { KeeperTalk } from './keeper-talk.ts';
 import type { News } from './news.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
@@ -32,6 +34,8 @@ export const FILE = 'file';
 export const APP_AGENTS = 'agents/';
 /** Authors whose messages come within this time, in ms, learn at once that we have them (our choice). */
 const THANK_MS = 300;
+/** The pause after the keepers' code failed to load, in ms (our choice). */
+const LOAD_AGAIN_MS = 60_000;
 /** Calls back once an event is on disk, or says why it is not. */
 type Answer = (refused?: string, error?: Error) => void;
 
@@ -71,6 +75,7 @@ export async function runGroup(
       return port.name;
     },
   };
+  if (isCodeLocal) await loadKeeperCode();
   const group = new GroupShell(port, saved, profile, keep);
   group.topic = await port.open(group.name, (values) => group.begin(values));
   group.findKeepers();
@@ -94,6 +99,8 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   readonly #news = new Subject<News>();
   readonly #keepers: KeeperTalk;
   #noFriends: () => void = () => undefined;
+  /** When we last began to load the keepers' code. */
+  #loadedAtMs = -Infinity;
   /** Authors whose last messages came, and who do not know it yet. */
   readonly #toThank = new Set<PeerId>();
 
@@ -117,6 +124,8 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   begin(values: Values): this {
     this.#values = values;
     this.#core = this.#makeCore(this.#keep);
+    // Members may have left shared data with this device.
+    if (values.saved.size > 0) this.#loadKeepers();
     return this;
   }
 
@@ -124,8 +133,21 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   findKeepers(): void {
     const { keepers } = this.#port;
     const ends = [keepers.onFriends(() => this.#befriend()), keepers.onLetters((...letter) => this.#opens(...letter))];
-    this.#noFriends = () => ends.forEach((end) => end());
-    this.#befriend();
+    const code = keeperCode$.subscribe((loaded) => {
+      if (loaded !== undefined) this.#core.keepers.attach(loaded.Keeping);
+      this.#befriend();
+    });
+    this.#noFriends = () => [...ends, () => code.unsubscribe()].forEach((end) => end());
+  }
+
+  #loadKeepers(): void {
+    const nowMs = this.#port.clock.now();
+    if (Math.abs(nowMs - this.#loadedAtMs) < LOAD_AGAIN_MS) return;
+    this.#loadedAtMs = nowMs;
+    loadKeeperCode().catch(({ message }: Error) => {
+      const reason = `this page cannot use keepers, because their code did not load: ${message}`;
+      this.#news.next({ type: 'event', event: { name: 'keeper', reason } });
+    });
   }
 
   /** A letter waited at a keeper. */
@@ -339,7 +361,10 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   #makeCore(keep: Keep): GroupCore {
     const { our, limits, clock, newSecret, sign } = this.#port;
     const { saved } = this.#values;
-    return new GroupCore({ our, saved, limits, sign }, clock.now(), this.#credentials, this.#profile, keep, newSecret);
+    const device = { our, saved, limits, sign };
+    const core = new GroupCore(device, clock.now(), this.#credentials, this.#profile, keep, newSecret);
+    if (keeperCode$.value !== undefined) core.keepers.attach(keeperCode$.value.Keeping);
+    return core;
   }
 
   /** @param isFull if there was no room for the messages of others: it makes some, or it would ask for them for ever */
@@ -407,6 +432,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
         if (isGift) this.#do((core) => core.delivered(to));
       });
     for (const wish of wishes) this.#keepers.perform(wish);
+    if (this.#core.keepers.needsCode) this.#loadKeepers();
   }
 
   #thank(author: PeerId): void {

@@ -16,6 +16,7 @@ import { bodyOf as messageBody, saidIn } from './log.ts';
 import type { Entry, Said } from './log.ts';
 import type { SignedStatement, Statement } from './roll.ts';
 import { authorOf, bodyOf, isGenuine, LINK_BYTES, linkTo, shortHash } from './seal.ts';
+import { isRecord } from './summaries.ts';
 import type { SyncMessage } from './sync.ts';
 
 const peer = z.custom<PeerId>(isPeerId);
@@ -55,7 +56,7 @@ const unknown = z.pipe(
 
 const message = z.discriminatedUnion('type', [
   z.object({ type: z.literal('hello'), hash, status: z.unknown(), tips: z.optional(z.unknown()) }),
-  z.object({ type: z.literal('have'), summaries: z.record(z.string(), z.unknown()) }),
+  z.object({ type: z.literal('have'), summaries: z.custom<Readonly<Record<string, unknown>>>(isRecord) }),
   z.object({ type: z.literal('want'), name: z.string(), summary: z.unknown() }),
   z.object({
     type: z.literal('give'),

@@ -56,10 +56,12 @@ const hello = z.object({
   held: z.nullable(natural),
 }) satisfies z.ZodMiniType<Hello, unknown>;
 const redeem = z.object({ token });
+/** Not `z.record`, which no other schema of a page needs: 0.7 KB with gzip. */
+const invites = z.custom<Record<string, SavedInvite>>((value) => typeof value === 'object' && value !== null);
 const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.enum(['meet', 'part']), peer, lists }),
   z.strictObject({ type: z.enum(['block', 'unblock', 'unfriend']), devices: z.array(peer) }),
-  z.strictObject({ type: z.literal('invite'), invites: z.record(z.string(), z.custom<SavedInvite>()) }),
+  z.strictObject({ type: z.literal('invite'), invites }),
   z.strictObject({ type: z.literal('end'), which: z.custom<Which>(), isLeft: z.boolean() }),
   z.strictObject({ type: z.enum(['redeem', 'redeem-as-guest']), peer, token }),
 ]) satisfies z.ZodMiniType<Command, unknown>;

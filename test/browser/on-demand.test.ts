@@ -101,6 +101,47 @@ const inBrowser = (): void => {
     await tab.close();
   });
 
+  test.each([
+    { host: 'has', outcome: 'kept' },
+    { host: 'lacks', outcome: expect.stringMatching(/did not load.*keeper-code/) },
+  ])('a new group asks for the code for keepers once it has one, and the host $host it', async ({ host, outcome }) => {
+    server.close();
+    const served = Object.entries(scripts).filter(([path]) => host === 'has' || !path.includes('keeper-code'));
+    server = await serve(Object.fromEntries(served));
+    const start = (): Promise<library.HearsayNode> =>
+      createNode({ identity: createIdentity(), store: new MemoryLevel(), listen: 'ws://127.0.0.1:0' });
+    await using ann = await start();
+    await using cat = await start();
+    const atAnn = await ann.group('trip');
+    const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
+    await tab.run(
+      async (link, dir) => {
+        // The prefetch never begins.
+        const real = setTimeout;
+        Object.assign(globalThis, { setTimeout: (run: () => void, ms: number) => ms === 2_000 || real(run, ms) });
+        Object.assign(globalThis, { node: await hearsay.createNode({ dir }), setTimeout: real });
+        await (await node.accept(link)).send('hello');
+      },
+      await atAnn.invite(),
+      `keepers-${host}`,
+    );
+    expect(server.requested.join()).not.toMatch(/keeper-code/);
+    const seen = await tab.run(
+      async (link) => {
+        const trip = await node.group('trip');
+        const seen = new Promise((resolve) => {
+          trip.keepers$.subscribe((keepers) => keepers.some(({ hasAll }) => hasAll) && resolve('kept'));
+          trip.events$.subscribe(({ name, reason }) => name === 'keeper' && resolve(reason));
+        });
+        await node.pals.redeem(link);
+        return seen;
+      },
+      await cat.pals.invite(),
+    );
+    expect(seen).toEqual(outcome);
+    await tab.close();
+  });
+
   test('a page verifies live messages of a group with WebCrypto, which rejects the probes', async () => {
     await using ann = await createNode({
       identity: createIdentity(),

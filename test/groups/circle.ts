@@ -6,6 +6,7 @@ import { concat } from '../../src/concat.ts';
 import { contextOf } from '../../src/groups/credentials.ts';
 import type { Credentials } from '../../src/groups/credentials.ts';
 import { GroupCore } from '../../src/groups/group-core.ts';
+import { Keeping } from '../../src/groups/keeping.ts';
 import type { Outcome } from '../../src/groups/outcome.ts';
 import type { Keep } from '../../src/groups/kept-messages.ts';
 import type { KeeperWish } from '../../src/groups/group-keepers.ts';
@@ -142,6 +143,7 @@ export class Member {
       KEEP,
       () => this.circle.newSecret(),
     );
+    this.core.keepers.attach(Keeping);
   }
 
   get credentials(): Credentials {

@@ -2,7 +2,7 @@
 import { primitives } from '../../crypto/index.ts';
 import { GroupCore } from '../../groups/group-core.ts';
 import type { KeeperWish } from '../../groups/group-keepers.ts';
-import type { Keeping } from '../../groups/keeping.ts';
+import { Keeping } from '../../groups/keeping.ts';
 import type { Outcome } from '../../groups/outcome.ts';
 import type { PeerId } from '../../ids.ts';
 import { tipOf } from '../../keep/tip.ts';
@@ -78,6 +78,7 @@ export class Resident {
         { messages: 10_000, bytes: 2 ** 24 },
         this.#newSecret,
       );
+      this.core.keepers.attach(Keeping);
     };
     this.#begin();
   }

@@ -1,0 +1,3 @@
+/** The code-splitting entry for a group's use of keepers. `keeper-loader.ts` decides when it loads. */
+export { Keeping } from './keeping.ts';
+export { KeptFiles } from './kept-files.ts';
