@@ -5,6 +5,7 @@ import type { Grant } from './grants.ts';
 import type { Membership, Profile } from './membership.ts';
 import { Roll } from './roll.ts';
 import type { Place, Statement } from './roll.ts';
+import { shortHash } from './seal.ts';
 import { statementOf } from './wire.ts';
 
 export class FirstMembers extends Roll implements Membership {
@@ -40,6 +41,10 @@ export class FirstMembers extends Roll implements Membership {
   get goodbyes(): readonly Uint8Array[] {
     const ours = this.statements.filter(({ by }) => by === this.#our);
     return ours.flatMap(({ statement: s, signed }) => (s.type === 'remove' && s.device === this.#our ? [signed] : []));
+  }
+
+  idOf(signed: Uint8Array): string {
+    return shortHash(signed);
   }
 
   mayRead(device: PeerId): boolean {

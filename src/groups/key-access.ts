@@ -1,5 +1,5 @@
 /**
- * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2).
+ * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2 and v3).
  *
  * A key can arrive ahead of the removal that caused it, in a letter from a keeper. So each `secret` statement lists the
  * grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member, so nodes that
@@ -9,7 +9,7 @@ import { readHex, writeHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { personAt } from './rules.ts';
 import type { Census, Place } from './rules.ts';
-import { CREATION, Statements } from './statements.ts';
+import { CREATION } from './statements.ts';
 import type { NewSecret, Removal, Said } from './statements.ts';
 
 /** Bytes of a grant's id that `out` holds. A member who wants to match another grant needs 2^64 signatures. */
@@ -20,6 +20,16 @@ export interface Secrets {
   readonly counted: readonly Said<NewSecret>[];
   /** The ones that make the key now. */
   readonly current: readonly Said<NewSecret>[];
+}
+
+/** The rules that differ between the versions of the group protocol. */
+export interface KeyRules {
+  /** The stored removals of a grant by people with authority over it, whether they count or not. */
+  removalsOf(grant: string): readonly Said<Removal>[];
+  /** Whether the author of a current secret may have known that this grant is gone, although it names no removal. */
+  isWithheld?(place: Place): boolean;
+  /** Ids of grants that do not count, although their devices may have been welcomed. */
+  readonly refused?: readonly string[];
 }
 
 export class KeyAccess {
@@ -40,28 +50,28 @@ export class KeyAccess {
   readonly isStale: boolean;
 
   /** @param witnessed ids of grants that this device has seen ended */
-  constructor(creator: PeerId, census: Census, secrets: Secrets, witnessed: ReadonlySet<string>) {
+  constructor(rules: KeyRules, census: Census, secrets: Secrets, witnessed: ReadonlySet<string>) {
     const { places } = census;
     const open = places.filter(({ ends }) => ends.length === 0);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.current)];
     // A removed member can sign removals at will. They matter only if this device or a key's author saw them count.
     const doubtful = open.filter((place) => named.has(tagOf(place)) || witnessed.has(place.add));
-    const said = new Statements(creator, doubtful.length === 0 ? [] : census.stored.values());
     const isByOtherPerson = (place: Place, { statement }: Said): boolean =>
       !places.some((one) => one.add === statement.place && personAt(one) === personAt(place));
     this.undone = new Map([
       ...open.flatMap((place) => overtaken(place, census)),
       ...doubtful.flatMap((place) => {
-        const removal = said.removalsOf(place.add).find((one) => isByOtherPerson(place, one));
+        const removal = rules.removalsOf(place.add).find((one) => isByOtherPerson(place, one));
         return removal === undefined ? [] : [[place, removal] as const];
       }),
     ]);
     this.#announced = new Set(
-      doubtful.filter((place) => namedNow.has(tagOf(place)) && said.removalsOf(place.add).length === 0),
+      doubtful.filter((place) => namedNow.has(tagOf(place)) && rules.removalsOf(place.add).length === 0),
     );
     this.#places = places;
-    this.#voided = voidedIn(census);
-    const isAnnounced = (place: Place): boolean => lineOf(place).some((one) => this.#announced.has(one));
+    this.#voided = [...new Set([...voidedIn(census), ...(rules.refused ?? [])])].map(voidTagOf);
+    const isAnnounced = (place: Place): boolean =>
+      lineOf(place).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
     const devicesOf = (some: readonly Place[]): Set<PeerId> => new Set(some.map(({ device }) => device));
     this.#readers = devicesOf(open.filter((place) => !this.#isUndone(place) && !isAnnounced(place)));
     this.suspended = [...devicesOf(open.filter((place) => this.#isUndone(place) && !this.#readers.has(place.device)))];
@@ -116,12 +126,16 @@ export function isLinkKey({ isKey, home }: Place): boolean {
   return isKey && home === undefined;
 }
 
-/** The tags are the last bytes of the ids, so they announce no removal: the inviter may yet confirm such a grant. */
+/** The last bytes of the id, which announce no removal: such a grant may yet come to count. */
+function voidTagOf(id: string): string {
+  return id.slice(-2 * TAG_BYTES);
+}
+
 function voidedIn({ places, counted, stored }: Census): readonly string[] {
   const keys = new Set(places.filter(isLinkKey).map(({ add }) => add));
   return [...(keys.size === 0 ? [] : stored.values())]
     .filter(({ id, statement }) => statement.type === 'add' && keys.has(statement.place) && !counted.has(id))
-    .map(({ id }) => id.slice(-2 * TAG_BYTES));
+    .map(({ id }) => id);
 }
 
 /** A grant, the grant of its signer, and so on up to the creator. */

@@ -1,10 +1,11 @@
 /**
  * What a group asks about its members, and what it says about them. Each group keeps the rules that it began with,
- * since all members have to count alike. `first-members.ts` has those of earlier groups, `later-members.ts` the new
- * ones.
+ * since all members have to count alike. `first-members.ts` has those of earlier groups, `later-members.ts` those of
+ * v2, and `v3/` those of v3.
  */
 import type { PeerId } from '../ids.ts';
 import type { Grant } from './grants.ts';
+import type { Inviters } from './statements.ts';
 
 /** Who we are. */
 export interface Profile {
@@ -37,7 +38,47 @@ export interface Member {
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
+export type Role = 'owner' | 'admin' | 'member' | 'reader';
+
+/** A member's offer to be the owner from now on, which this device has not accepted. */
+export interface Proposal {
+  /** The id of its `succession` statement. */
+  readonly id: string;
+  /** A device of the proposed owner. */
+  readonly owner: PeerId;
+  /** The device that signed it. */
+  readonly by: PeerId;
+  /** True if a former owner has signed it beside the handover that this device follows. */
+  readonly isRival: boolean;
+}
+
+/** Roles and ownership, in the versions of the group protocol that have them. */
+export interface Roles {
+  /** `member` for a device that is out. */
+  roleOf(device: PeerId): Role;
+  readonly inviters: Inviters;
+  /** Whether this device's role allows it to admit other people. */
+  readonly mayInvite: boolean;
+  readonly proposals: readonly Proposal[];
+  /** Whether the device wrote this message as a reader. It is stored, since the next one names its hash. */
+  isVoid(device: PeerId, number: number): boolean;
+  /** Why this device cannot give the person with these devices that role, if it cannot. */
+  refusalToSet(devices: readonly PeerId[], role: Role): string | undefined;
+
+  // What this device says, as in `Membership`.
+
+  /** @param lastOf the number of the last message that this node has of a device */
+  setRole(devices: readonly PeerId[], role: Role, lastOf: (device: PeerId) => number): Iterable<object>;
+  setInviters(inviters: Inviters): Iterable<object>;
+  /** Proposes our user as the owner. This device follows its own proposal. */
+  propose(): Iterable<object>;
+  /** Accepts a proposal. It applies once {@link Membership.introduce} has recorded it. */
+  follow(id: string): void;
+}
+
 export interface Membership {
+  /** `undefined` before group protocol v3. */
+  readonly roles?: Roles;
   readonly members: ReadonlyMap<PeerId, Member>;
   /** The hashes of the secrets that members need besides the first one. In order, and the same for all. */
   readonly secrets: readonly string[];
@@ -63,8 +104,8 @@ export interface Membership {
   nameOf(person: PeerId): string;
   /** The key for letters to that device, if we know one. */
   letterKey(device: PeerId): Uint8Array | undefined;
-  /** Whether this device may let one more in. */
-  mayAdd(): boolean;
+  /** Whether there is room for one more grant by this device. @param isOwn for another device of our user */
+  mayAdd(isOwn?: boolean): boolean;
   mayRemove(device: PeerId): boolean;
   /** How many more removals this device can sign, its own included. */
   readonly removalsLeft: number;
@@ -85,6 +126,8 @@ export interface Membership {
 
   /** The signed statements that we store, by id. @param isLater those that members of the first version cannot read */
   signed(isLater: boolean): ReadonlyMap<string, Uint8Array>;
+  /** The id of a signed statement. */
+  idOf(signed: Uint8Array): string;
   has(id: string): boolean;
   /** Whether we have that statement, or had it and could not use it. */
   knows(id: string): boolean;

@@ -94,6 +94,11 @@ export function personAt(place: Place): Place {
   return place.home ?? place;
 }
 
+/** The last message of a device that a removal keeps. */
+export function lastOf({ upTo, last }: Removal, device: PeerId): number {
+  return last === undefined ? upTo : (last.get(device) ?? 0);
+}
+
 /** Whether that device may let one more in. */
 export function hasRoom(places: readonly Place[], by: Place | undefined): boolean {
   const open = places.filter(({ ends }) => ends.length === 0);

@@ -24,18 +24,30 @@ export interface Add extends Origin {
   readonly isKey?: boolean | undefined;
   /** Set if a node signed it without its user's word: how many ended grants of the device it knew. */
   readonly knew?: number | undefined;
+  /** In v3: the succession that the author follows. */
+  readonly reign?: string;
 }
 
 /** Ends places of a device. Members remove themselves to leave. */
 export interface Removal extends Origin {
   readonly type: 'remove';
-  readonly device: PeerId;
+  /** Only in v2. A removal of v3 has one grant in `ends`, and names no device. */
+  readonly device?: PeerId | undefined;
   readonly ends: readonly string[];
   /** The device's statements that still count. */
   readonly keeps: readonly string[];
   /** The device's last message that still counts. */
   readonly upTo: number;
+  /** Set in an `expel` of v3, which ends all grants of a person. It takes the place of `upTo`. */
+  readonly last?: Positions;
+  /** In a goodbye of v3: how many other grants of its device the author knew to have ended. */
+  readonly knew?: number | undefined;
+  /** In v3: it ends the grant of a backup that nobody has seen, so its author never forgets it. */
+  readonly isRevocation?: boolean | undefined;
 }
+
+/** The last message of each device. A device that is not listed has 0. */
+export type Positions = ReadonlyMap<PeerId, number>;
 
 /** A device agrees to belong to the person who let it in. */
 export interface Agreement extends Origin {
@@ -47,6 +59,8 @@ export interface Profile extends Origin {
   readonly type: 'profile';
   readonly name: string;
   readonly key: Uint8Array;
+  /** In v3: the succession that the device follows. */
+  readonly reign?: string;
 }
 
 /** A new part of the group's key, in place of others. */
@@ -56,6 +70,54 @@ export interface NewSecret extends Origin {
   readonly replaces: readonly string[];
   /** The first 8 bytes of the id of each grant that the author knew to have ended. See `key-access.ts`. */
   readonly out?: Uint8Array | undefined;
+  /** In v3: the count of the newest {@link Forget} that the author knew at each place. */
+  readonly forgot?: ReadonlyMap<string, number> | undefined;
+}
+
+// The types from here to `Forget` exist only in v3. docs/protocol/membership.md describes their fields.
+
+/** Makes a person a reader. */
+export interface Restriction extends Origin {
+  readonly type: 'restrict';
+  readonly grant: string;
+  readonly keeps: readonly string[];
+  readonly last: Positions;
+}
+
+/** Ends restrictions. */
+export interface Release extends Origin {
+  readonly type: 'release';
+  readonly ends: readonly string[];
+  readonly last: Positions;
+}
+
+/** Who may invite: all members but readers, or only the owner and the admins. */
+export type Inviters = 'members' | 'admins';
+
+interface Roles extends Origin {
+  readonly reign: string;
+  readonly admins: readonly string[];
+  readonly inviters: Inviters;
+  readonly keeps: readonly string[];
+  readonly voids: readonly string[];
+}
+
+/** The owner names the admins. */
+export interface Charter extends Roles {
+  readonly type: 'charter';
+  readonly replaces: readonly string[];
+}
+
+/** Names a new owner: a handover if the owner signs it, and otherwise a proposal. */
+export interface Succession extends Roles {
+  readonly type: 'succession';
+  readonly owner: string;
+}
+
+/** Drops the author's earlier statements that are no longer needed. */
+export interface Forget extends Origin {
+  readonly type: 'forget';
+  readonly keeps: readonly string[];
 }
 
 /** Of a later version. We only store it and pass it on. */
@@ -63,10 +125,11 @@ interface Unknown extends Origin {
   readonly type: 'unknown';
 }
 
-export type Statement = Add | Removal | Agreement | Profile | NewSecret | Unknown;
+type OfV2 = Add | Removal | Agreement | Profile | NewSecret | Unknown;
+export type Statement = OfV2 | Restriction | Release | Charter | Succession | Forget;
 
 export interface Said<S extends Statement = Statement> {
-  /** 32 hex digits of the hash of `signed`. */
+  /** The SHA-256 of `signed` in hex. Before v3, its first half. */
   readonly id: string;
   readonly by: PeerId;
   readonly statement: S;
@@ -80,7 +143,7 @@ export const MAX_REPLACED = 512;
 /**
  * Statements of each type that a place can have: of the last three, the newest, and room for what a removal keeps.
  */
-export const QUOTAS: Readonly<Record<Statement['type'], number>> = {
+export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   add: MAX_SAID,
   remove: MAX_SAID,
   agree: 1,

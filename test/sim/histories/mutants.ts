@@ -21,7 +21,7 @@ const NO_NOTE_OF_LEAVE = change(
 );
 const REMOVES_ONLY_WHAT_SHOWS = [
   change('groups/departures.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
-  change('groups/members.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
+  change('groups/roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
 ];
 const CACHES_HANDLES = change(
   'me/my-groups.ts',
@@ -34,14 +34,14 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
     changes: [
       change('groups/key-mail.ts', '...newestOf(members.removalPapers), '),
-      change('groups/later-members.ts', 'this.isIn(device) && this.#all.access.mayRead(device)', 'this.isIn(device)'),
+      change('groups/roster-view.ts', 'this.isIn(device) && this.all.access.mayRead(device)', 'this.isIn(device)'),
     ],
     checker: 'removed-read-nothing',
     seed: 654,
   },
   'leaver-reads-on': {
     fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
-    changes: [NO_NOTE_OF_LEAVE, change('groups/later-members.ts', 'return this.#all.access.isStale;', 'return false;')],
+    changes: [NO_NOTE_OF_LEAVE, change('groups/roster-view.ts', 'return this.all.access.isStale;', 'return false;')],
     checker: 'new-key',
     ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],
     seed: 3,
