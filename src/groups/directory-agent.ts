@@ -1,9 +1,10 @@
 /**
  * The agent `groups`: which groups we are in, and the door for friends with an invite. Every node runs it.
  * A friend subscribes once to `/group/<token>`, and learns which group it is. Then it subscribes to
- * `/welcome/<token>/<name>`, and gets what it takes to be a member.
+ * `/welcome/<token>/<name>`, and gets what it takes to be a member. `links/admission.ts` answers those with a link that
+ * any member can honour.
  */
-import { fact, forget, leave, refuse, save, watch } from '../agent.ts';
+import { fact, forget, leave, poke, refuse, save, watch } from '../agent.ts';
 import type { Agent, Bowl, Effect } from '../agent.ts';
 import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
@@ -21,6 +22,10 @@ export const GROUPS = 'groups';
 export const ANSWERS_PATH = '/answers';
 const GROUP_PATH = '/group';
 const WELCOME_PATH = '/welcome';
+export const LINK_PATH = '/link';
+/** The mark of the poke that precedes a question at {@link LINK_PATH}. */
+const SHOW = 'link';
+const ATTEMPTS = 'attempts';
 const ASK_WIRE = '/ask';
 
 /** Where a friend says which group an invite is for. That uses nothing up. */
@@ -47,6 +52,8 @@ export interface SavedGroup extends Credentials {
   readonly invite?: string;
   /** The member who let us in without becoming our friend. */
   readonly guestOf?: Contact;
+  /** The maker of the link, if another member honoured it. */
+  readonly invitedBy?: Contact;
   /**
    * A group that we wrote in alone, and that this one takes the place of. It goes once everything is here. An earlier
    * version noted in `isCopied` that it is.
@@ -89,6 +96,9 @@ export interface Welcome extends Credentials {
   readonly person: PeerId;
 }
 
+/** The key and the name with which this device last tried each link, by the hash of its token. */
+export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly atMs: number }>>;
+
 /** The answer of a friend whom we asked. */
 export interface Answer {
   readonly peer: PeerId;
@@ -98,8 +108,9 @@ export interface Answer {
 }
 
 export type DirectoryCommand =
-  /** Subscribes to a path of a friend until the first answer. */
-  | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string }
+  /** Subscribes to a path of a friend until the first answer. `shown` goes ahead, in a poke. */
+  | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
+  | { readonly type: 'attempts'; readonly attempts: Attempts }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
   /** Frees the name of a group that was left, and saves it as a farewell. */
@@ -117,6 +128,11 @@ export interface DirectoryPort {
   invite(token: string): SavedInvite | undefined;
   /** Lets the device into the group. Rejects with the reason if there is no room. */
   letIn(group: string, invite: SavedInvite, device: PeerId, name: string): Promise<Welcome>;
+  /** Loads the member's side of links that any member can honour. */
+  admission(): Promise<{
+    take(from: PeerId, shown: unknown): Promise<void>;
+    answer(from: PeerId, path: string): Promise<Effect>;
+  }>;
 }
 
 /** Where the keys of groups begin. */
@@ -151,9 +167,17 @@ function farewellsIn(saved: ReadonlyMap<string, unknown>): readonly SavedFarewel
 
 export function directoryAgent(port: DirectoryPort): Agent {
   return {
-    open: { paths: [GROUP_PATH, WELCOME_PATH] },
-    onPoke: ({ data }, bowl) => (bowl.src === bowl.our ? obey(data as DirectoryCommand, bowl) : refuse('not-open')),
+    open: { pokes: [SHOW], paths: [GROUP_PATH, WELCOME_PATH, LINK_PATH] },
+    onPoke: ({ data }, bowl) => {
+      const { src, our } = bowl;
+      if (src === our) return obey(data as DirectoryCommand, bowl);
+      return port
+        .admission()
+        .then((admission) => admission.take(src, data))
+        .catch(refusalFor);
+    },
     onPeek: (path, { saved }) => {
+      if (path === '/attempts') return saved.get(ATTEMPTS) ?? {};
       if (path === '/farewells') return farewellsIn(saved);
       return path === '/groups' ? groupsIn(saved) : earlierInvites(saved);
     },
@@ -169,6 +193,11 @@ export function directoryAgent(port: DirectoryPort): Agent {
     },
     onWatch: async (path, { saved, src, now }) => {
       if (path === ANSWERS_PATH) return undefined;
+      if (path.startsWith(LINK_PATH))
+        return port
+          .admission()
+          .then((admission) => admission.answer(src, path))
+          .catch(refusalFor);
       const [, asked, token = '', encoded = '', rules = 1] = path.split('/');
       const name = decodeName(encoded) ?? src.slice(0, 8);
       const invite = port.invite(token);
@@ -183,18 +212,23 @@ export function directoryAgent(port: DirectoryPort): Agent {
       if (!invite.by.includes(src)) return refuse('bad-invite');
       // A link that is older than the group can lead an old node here.
       if ((group.rules ?? 1) > Number(rules)) return refuse('update-hearsay');
-      try {
-        return fact([], 'welcome', await port.letIn(to, invite, src, name));
-      } catch (error) {
-        // A group that is closed, or too busy, gives no reason.
-        return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');
-      }
+      return port.letIn(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };
 }
 
+/** A group that is closed, or too busy, gives no reason. */
+function refusalFor(error: unknown): Effect {
+  return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');
+}
+
 function obey(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[] {
-  if (command.type === 'ask') return [watch(ASK_WIRE + command.path, command.peer, GROUPS, command.path)];
+  if (command.type === 'ask') {
+    const { peer, path, shown } = command;
+    const asking = watch(ASK_WIRE + path, peer, GROUPS, path);
+    return shown === undefined ? [asking] : [poke(LINK_PATH, peer, GROUPS, SHOW, shown), asking];
+  }
+  if (command.type === 'attempts') return [save(ATTEMPTS, command.attempts)];
   if (command.type === 'group') {
     if (command.group === undefined) return [forget(GROUP + command.name)];
     const past = saved.get(PAST + idOfGroup(command.group)) as Past | undefined;

@@ -9,6 +9,7 @@ import type { Invites } from '../pals/invites.ts';
 import { ANSWERS_PATH, directoryAgent, GROUPS } from './directory-agent.ts';
 import type {
   Answer,
+  Attempts,
   DirectoryCommand,
   DirectoryPort,
   GroupChange,
@@ -28,10 +29,10 @@ export class Directory {
   /** @param folder the id of the node's directory, if it has one */
   async start(
     { invites, run }: { readonly invites: Invites; run(name: string, agent: Agent): Promise<GroupApp> },
-    letIn: DirectoryPort['letIn'],
+    newcomers: Omit<DirectoryPort, 'invite'>,
     folder: string | undefined,
   ): Promise<void> {
-    this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), letIn }));
+    this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
     const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
     if (Object.keys(earlier).length > 0) {
       await invites.add(earlier);
@@ -49,6 +50,10 @@ export class Directory {
   /** Groups that this device has left, and whose members have yet to hear of that. */
   get farewells(): readonly SavedFarewell[] {
     return this.#app.peek('/farewells') as readonly SavedFarewell[];
+  }
+
+  get attempts(): Attempts {
+    return this.#app.peek('/attempts') as Attempts;
   }
 
   /** Frees the name of a group that was left, and keeps the group among the {@link farewells}. */
@@ -79,14 +84,14 @@ export class Directory {
     return this.#app.poke('command', command);
   }
 
-  /** Subscribes to a path of a friend's directory. */
-  ask(peer: PeerId, path: string): Observable<Answer> {
+  /** Subscribes to a path of a friend's directory. @param shown goes ahead, in a poke */
+  ask(peer: PeerId, path: string, shown?: object): Observable<Answer> {
     const answers = this.#app.watch(ANSWERS_PATH).pipe(
       map(({ data }) => data as Answer),
       filter((answer) => answer.peer === peer && answer.path === path),
       throwIfEmpty(() => new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' })),
     );
     // `merge` subscribes to the answers before it asks, so that none is missed.
-    return merge(answers, from(this.command({ type: 'ask', peer, path })).pipe(ignoreElements()));
+    return merge(answers, from(this.command({ type: 'ask', peer, path, shown })).pipe(ignoreElements()));
   }
 }

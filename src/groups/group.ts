@@ -205,30 +205,37 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   show(status: unknown): Promise<void>;
   /**
-   * Makes a link for a friend. It works once, for 7 days, while this node is running. Whoever uses it first gets in,
-   * and can read the history.
+   * Makes a link for a friend. It works once, for 7 days, and by default only while this node is running. Whoever uses
+   * it first gets in, and can read the history.
    * @param options.people how many people can use it, 1 to 32: a link for the whole family. Each takes one place, also
    *   by opening it twice
    * @param options.device adds a device of your own, under your name
    * @param options.befriend By default, everybody who uses the link also becomes your friend, whom your apps under
    *   `withGossip` hear and tell. With `false` they only join the group
-   * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node, `HEARSAY_NOT_A_MEMBER`,
-   *   `HEARSAY_OVERLOADED` if the group is full, `HEARSAY_BAD_CONFIG`
+   * @param options.anyMember The link also works while this node is offline. It names up to four other devices in the
+   *   group, with their addresses, and any of them can admit the newcomer on your behalf. Until it is used or taken
+   *   back, each place counts as a device that you let in. Not with `device`
+   * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node (with `anyMember`: nor any other member),
+   *   `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` if the group is full, `HEARSAY_BAD_CONFIG`, and with `anyMember`
+   *   `HEARSAY_NOT_SUPPORTED` in group protocol v1
    */
   invite(options?: {
     readonly people?: number | undefined;
     readonly device?: boolean | undefined;
     readonly befriend?: boolean | undefined;
+    readonly anyMember?: boolean | undefined;
   }): Promise<string>;
   /**
-   * How many people can still use a link that this device made. 0 if it expired or was taken back.
+   * How many people can still use a link that this device made. 0 if it expired or was taken back. With `anyMember`, it
+   * counts the uses that this device has heard of.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
    */
   placesLeft(link: string): number;
   /**
    * Takes back a link that this device made, or all its links to this group. Nobody else can use it. Those who have
-   * stay in the group.
-   * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
+   * stay in the group. A link with `anyMember` ends at each member that hears of this, and so does an admission by it
+   * that this device had not heard of.
+   * @throws HearsayError `HEARSAY_BAD_INVITE` for other links, and with `anyMember` as {@link remove} does
    */
   uninvite(link?: string): Promise<void>;
   /**

@@ -4,7 +4,9 @@ import { flagsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { faceOf } from '../face.ts';
 import type { PeerId } from '../ids.ts';
+import { lazily } from '../lazily.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
+import { parseInvite } from '../pals/invite.ts';
 import { credentialsOf } from './credentials.ts';
 import type { Welcome } from './directory-agent.ts';
 import { Directory } from './directory.ts';
@@ -13,6 +15,7 @@ import { expectName, groupOptionsOf, keepOf } from './group-options.ts';
 import type { Group, GroupOptions } from './group.ts';
 import { Inviter } from './inviter.ts';
 import type { InviterPort } from './inviter.ts';
+import type { AnyMemberLinks } from './links/any-member.ts';
 import { Newcomer } from './newcomer.ts';
 import type { AnyHandle } from './open-groups.ts';
 import { offlineText } from './offline-text.ts';
@@ -20,6 +23,8 @@ import { noGroupError } from './refusals.ts';
 import { RunningGroups } from './running-groups.ts';
 import type { RunningPort } from './running-groups.ts';
 import { SchemaFaces } from './schema-faces.ts';
+
+const loadLinks = /* @__PURE__ */ lazily(() => import('./links/any-member.ts'));
 
 export type GroupsPort = InviterPort & RunningPort;
 
@@ -87,16 +92,44 @@ export class Groups {
   /** Resolves one turn after the latest caller got that handle. */
   readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
   readonly #faces = new WeakMap<AnyHandle, SchemaFaces>();
+  #links: AnyMemberLinks | undefined;
 
   constructor(port: GroupsPort) {
     this.#port = port;
-    this.running = new RunningGroups(port, this.directory);
+    this.running = new RunningGroups(port, this.directory, async (...given) =>
+      (await this.#loadLinks()).own.make(...given),
+    );
     this.#newcomer = new Newcomer(port, this.directory, this.running);
+    // The key of a link has a grant, and is no member.
+    const hasLinks = ({ shell }: AnyHandle): boolean =>
+      shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
+    const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
+    port.invites.beforeTakeBack = (which) =>
+      isNoted() || this.running.handles.some(hasLinks)
+        ? this.#loadLinks().then(({ own }) => own.takeBack(which))
+        : undefined;
+    // If the code cannot be loaded, the next change tries again.
+    const follow = (handle: AnyHandle): unknown =>
+      this.#loadLinks().then(
+        ({ own }) => own.follow(handle),
+        () => undefined,
+      );
+    this.running.opened$.subscribe((handle) => {
+      if (isNoted()) follow(handle);
+      handle.people$.subscribe(() => hasLinks(handle) && follow(handle));
+    });
+  }
+
+  /** The code for links that any member can honour. */
+  async #loadLinks(): Promise<AnyMemberLinks> {
+    const { AnyMemberLinks } = await loadLinks();
+    return (this.#links ??= new AnyMemberLinks({ node: this.#port, directory: this.directory, running: this.running }));
   }
 
   /** @param folder the id of the node's directory, if it has one */
   async start(folder?: string): Promise<void> {
-    await this.directory.start(this.#port, (...newcomer) => this.#letIn(...newcomer), folder);
+    const admission = async () => (await this.#loadLinks()).admission;
+    await this.directory.start(this.#port, { letIn: (...newcomer) => this.#letIn(...newcomer), admission }, folder);
     // A page whose host is away starts all the same. The next `leave`, `accept` or start tries again.
     this.running.resumeFarewells().catch(() => undefined);
   }
@@ -170,7 +203,12 @@ export class Groups {
       });
     if (as !== undefined) expectName('as', as);
     const keep = this.#keep(options);
-    const inviter = new Inviter(link, this.#port, this.directory);
+    // An expired link still opens the group of a member.
+    const invite = parseInvite(link, 0);
+    const inviter =
+      invite.group === undefined
+        ? new Inviter(link, invite, this.#port, this.directory)
+        : (await this.#loadLinks()).holderOf(link, invite);
     const { hash } = inviter;
     // Whoever is in already needs neither the friend nor a link that is still valid.
     const joined = this.directory.nameOf(({ invite }) => invite === hash);

@@ -14,6 +14,13 @@ export interface Companion {
   restored(): void;
 }
 
+/** The options of `group.invite`, for a link that any member can honour. */
+export interface LinkOptions {
+  readonly people: number | undefined;
+  readonly device: boolean | undefined;
+  readonly befriend: boolean;
+}
+
 export interface HandlePort {
   readonly our: PeerId;
   /** What our user wants to be called. */
@@ -22,6 +29,8 @@ export interface HandlePort {
   readonly invites: Invites;
   readonly files: FilesPlace;
   readonly keepers: KeeperLinks;
+  /** Makes a link to the group that any member can honour. The group of a user's devices has no invites. */
+  linkForAnyMember?(options: LinkOptions): Promise<string>;
   /** The group closes. It has closed once the promise resolves; if it rejects, the group stays open. */
   closes(closing: Promise<void>): void;
   /** Our user leaves the group with these devices. */

@@ -1,5 +1,6 @@
 /** The friend whose link we accept: makes us friends, and asks for what it takes to be a member. */
 import { filter, firstValueFrom, map, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
 import type { Clock } from '../clock.ts';
 import { HearsayError } from '../errors.ts';
 import type { ErrorCode } from '../errors.ts';
@@ -16,7 +17,7 @@ import type { PalsHandle } from '../pals/pals-handle.ts';
 import { after } from './after.ts';
 import { RULES } from './credentials.ts';
 import { groupPath, welcomePath } from './directory-agent.ts';
-import type { Answer, Contact, InvitedTo, Welcome } from './directory-agent.ts';
+import type { Answer, InvitedTo, SavedGroup, Welcome } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
 import { SECRET_BYTES } from './seal.ts';
 
@@ -31,13 +32,28 @@ export interface InviterPort {
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
 
+/** The way into a group that a link opens. */
+export interface Entrance {
+  /** Names the invite without its token. */
+  readonly hash: string;
+  /** The id of the group, if the link names it. */
+  readonly groupId?: string;
+  /** The fields by which a newcomer without a friend in the group finds it. Read them after {@link welcome}. */
+  readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
+  /** Which group it is, before the link is used up. `undefined` if only the welcome says so, as in older versions. */
+  group(): Promise<InvitedTo | undefined>;
+  /** Makes us friends, if that comes first. Whoever did not get in can use the link again. */
+  redeem(): Promise<void>;
+  /** Lets us into the group. */
+  welcome(): Promise<Welcome>;
+}
+
 /** How long a newcomer waits for an answer, in ms. Our choice: as long as a poke waits. */
 const ANSWER_MS = 30_000;
 /** How long to wait until an inviter who has let us in adds us as a friend, in ms (our choice). */
 const FRIEND_MS = 5_000;
 
-export class Inviter {
-  /** Names the invite without its token. */
+export class Inviter implements Entrance {
   readonly hash: string;
   readonly #link: string;
   readonly #invite: Invite;
@@ -45,10 +61,10 @@ export class Inviter {
   readonly #port: InviterPort;
   readonly #directory: Directory;
 
-  /** @throws HearsayError `HEARSAY_BAD_INVITE`. Not for an expired one, which opens the group of a member. */
-  constructor(link: string, port: InviterPort, directory: Directory) {
+  /** @param invite the content of the link */
+  constructor(link: string, invite: Invite, port: InviterPort, directory: Directory) {
     this.#link = link;
-    this.#invite = parseInvite(link, 0);
+    this.#invite = invite;
     const { token } = this.#invite;
     this.#token = readHex(token, 0, token.length);
     this.hash = memberHash(token);
@@ -56,15 +72,11 @@ export class Inviter {
     this.#directory = directory;
   }
 
-  /** The fields that a guest saves with the group. Empty for a link that makes friends. */
-  get asHost(): { readonly guestOf?: Contact } {
+  get asHost(): Entrance['asHost'] {
     const { isGuest, inviter: id, addresses } = this.#invite;
     return isGuest === true ? { guestOf: { id, addresses } } : {};
   }
 
-  /**
-   * Which group it is, before the link is used up. `undefined` if the inviter only says so later, as older versions do.
-   */
   async group(): Promise<InvitedTo | undefined> {
     const { inviter, addresses, name } = this.#invite;
     parseInvite(this.#link, this.#port.clock.now());
@@ -76,7 +88,7 @@ export class Inviter {
     return isInvitedTo(said) ? said : undefined;
   }
 
-  /** Uses the link, which makes us friends unless it is for guests. Whoever did not get in can use it again. */
+  /** Uses the link, which makes us friends unless it is for guests. */
   async redeem(): Promise<void> {
     try {
       await this.#port.invites.redeem(this.#link, true);
@@ -86,7 +98,6 @@ export class Inviter {
     }
   }
 
-  /** Lets us into the group. */
   async welcome(): Promise<Welcome> {
     const { refused, said } = await this.#ask(welcomePath(this.#token, this.#port.name));
     if (refused !== undefined) throw refusalError(refused, REFUSALS);
@@ -106,24 +117,29 @@ export class Inviter {
     return firstValueFrom(merge(near, after(clock, FRIEND_MS).pipe(map(() => false))));
   }
 
-  async #ask(path: string): Promise<Answer> {
+  #ask(path: string): Promise<Answer> {
     const { inviter, name } = this.#invite;
-    const late = after(this.#port.clock, ANSWER_MS).pipe(
-      map(() => {
-        throw unreachable(name);
-      }),
-    );
-    return firstValueFrom(merge(this.#directory.ask(inviter, path), late));
+    return answerOf(this.#directory.ask(inviter, path), this.#port.clock, () => unreachable(name));
   }
 }
 
-function isInvitedTo(data: unknown): data is InvitedTo {
+/** The first answer. @param late makes the error for when none comes in time */
+export function answerOf(asked$: Observable<Answer>, clock: Clock, late: () => Error): Promise<Answer> {
+  const late$ = after(clock, ANSWER_MS).pipe(
+    map(() => {
+      throw late();
+    }),
+  );
+  return firstValueFrom(merge(asked$, late$));
+}
+
+export function isInvitedTo(data: unknown): data is InvitedTo {
   if (typeof data !== 'object' || data === null) return false;
   const { name, id } = data as Readonly<Record<string, unknown>>;
   return isName(name) && typeof id === 'string';
 }
 
-function isWelcome(data: unknown): data is Welcome {
+export function isWelcome(data: unknown): data is Welcome {
   if (typeof data !== 'object' || data === null) return false;
   const { name, creator, secret, person, rules = 1 } = data as Readonly<Record<string, unknown>>;
   const isKnown = typeof rules === 'number' && rules <= RULES;

@@ -23,7 +23,7 @@ export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'le
   admitted(): Promise<void>;
 }
 
-type Port = Pick<HandlePort, 'our' | 'invites' | 'moves'>;
+type Port = Pick<HandlePort, 'our' | 'invites' | 'linkForAnyMember' | 'moves'>;
 
 export class MembershipCalls {
   readonly #group: MembershipCallsHost;
@@ -39,13 +39,16 @@ export class MembershipCalls {
 
   async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
     const group = this.#group;
-    const { people, device, befriend = true } = optionsOf(options);
+    const { people, device, befriend = true, anyMember = false } = optionsOf(options);
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
     await group.admitted();
     if (!this.#standing.isIn) throw refusalOf('not-a-member', group.name);
     expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
+    expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
     const purpose = befriend ? group.protocol.invitePurpose : 'guest';
-    const link = await this.#port.invites.make({ group: group.name, isOwn: device, people, for: purpose });
+    const link = await (anyMember
+      ? this.#port.linkForAnyMember!({ people, device, befriend })
+      : this.#port.invites.make({ group: group.name, isOwn: device, people, for: purpose }));
     if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
     return link;
   }

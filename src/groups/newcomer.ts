@@ -5,7 +5,7 @@ import { credentialsOf, idOfGroup } from './credentials.ts';
 import type { Welcome } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
 import type { Keep } from './kept-messages.ts';
-import type { Inviter } from './inviter.ts';
+import type { Entrance } from './inviter.ts';
 import type { AnyHandle } from './open-groups.ts';
 import type { RunningGroups, RunningPort } from './running-groups.ts';
 
@@ -28,7 +28,7 @@ export class Newcomer {
   }
 
   /** @param as our name for the group. By default, it is the inviter's */
-  async join(inviter: Inviter, as: string | undefined, keep: Keep): Promise<AnyHandle> {
+  async join(inviter: Entrance, as: string | undefined, keep: Keep): Promise<AnyHandle> {
     const wasHere = as !== undefined && this.#directory.groups.has(as);
     await this.#expectRoomFor(inviter, as);
     await inviter.redeem();
@@ -49,7 +49,10 @@ export class Newcomer {
   }
 
   /** An inviter who has not heard that this device left signs no new grant. So the goodbye has to arrive first. */
-  async #welcome(inviter: Inviter): Promise<Welcome> {
+  async #welcome(inviter: Entrance): Promise<Welcome> {
+    const { groupId } = inviter;
+    // A farewell would also end the new grant, and with it the only use of a key.
+    if (groupId !== undefined && !(await this.#running.farewellEnded(groupId, FAREWELL_MS))) throw notHeardError();
     const isLeaving = this.#directory.farewells.map(({ group }) => idOfGroup(group));
     const welcome = await inviter.welcome();
     if (!isLeaving.includes(idOfGroup(welcome))) return welcome;
@@ -58,7 +61,7 @@ export class Newcomer {
   }
 
   /** The inviter took this device for a member, and hears its goodbye only now. So we ask for a new grant. */
-  async #return(handle: AnyHandle, inviter: Inviter, isRead: () => boolean): Promise<void> {
+  async #return(handle: AnyHandle, inviter: Entrance, isRead: () => boolean): Promise<void> {
     await handle.departures.isGoodbyeTaken(FAREWELL_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
@@ -77,7 +80,7 @@ export class Newcomer {
   /** @param wasHere whether a group had the name `as` when our user chose it */
   async #enter(
     welcome: Welcome,
-    { hash: invite, asHost }: Inviter,
+    { hash: invite, asHost }: Entrance,
     as: string | undefined,
     keep: Keep,
     wasHere: boolean,
@@ -104,7 +107,7 @@ export class Newcomer {
   }
 
   /** Asks the inviter only if a group of ours may have the name. */
-  async #expectRoomFor(inviter: Inviter, as: string | undefined): Promise<void> {
+  async #expectRoomFor(inviter: Entrance, as: string | undefined): Promise<void> {
     if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
       if (as === undefined) throw error;

@@ -13,6 +13,7 @@ import type { Directory } from './directory.ts';
 import type { Farewells } from './farewells.ts';
 import type { Person } from './group.ts';
 import type { GroupApp } from './group-app.ts';
+import type { LinkOptions } from './handle-port.ts';
 import type { Keep } from './kept-messages.ts';
 import type { GroupShell, GroupShellPort } from './group-shell.ts';
 import { OpenGroups } from './open-groups.ts';
@@ -44,9 +45,12 @@ export interface OwnDevices {
   merges(name: string): Promise<void>;
 }
 
+type MakeLink = (handle: AnyHandle, options: LinkOptions) => Promise<string>;
+
 export class RunningGroups {
   readonly #port: RunningPort;
   readonly #directory: Directory;
+  readonly #makeLink: MakeLink;
   readonly #open = new OpenGroups();
   /** Groups that we opened for a friend, and not for the app. They keep everything until the app says how much. */
   readonly #unclaimed = new WeakSet<AnyHandle>();
@@ -64,7 +68,9 @@ export class RunningGroups {
   /** Emits the handle of each group whose link our user has just accepted. */
   readonly accepted$: Subject<AnyHandle> = new Subject<AnyHandle>();
 
-  constructor(port: RunningPort, directory: Directory) {
+  /** @param makeLink makes a link that any member can honour */
+  constructor(port: RunningPort, directory: Directory, makeLink: MakeLink) {
+    this.#makeLink = makeLink;
     this.#port = port;
     this.#directory = directory;
   }
@@ -251,6 +257,7 @@ export class RunningGroups {
       invites: this.#port.invites,
       files: this.#port.files,
       keepers: this.#port.keepers,
+      linkForAnyMember: (options) => this.#makeLink(handle, options),
       closes: (closing) => this.#open.closes(handle, closing),
       leaves: async (group, devices) => this.own?.leaves(group, devices),
       isAwaited: (group) => this.#directory.groups.get(group)?.isAwaited === true,

@@ -22,6 +22,7 @@ export function invitesOn(
       name,
       now: () => clock.now(),
       addresses: () => peers.reachableAt(),
+      addressesOf: (peer) => peers.addressesOf(peer),
       connect: (addresses, peer) => peers.connect(addresses, peer),
       barrier: (peer) =>
         new Promise((resolve, reject) =>

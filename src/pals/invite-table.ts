@@ -17,6 +17,8 @@ export interface SavedInvite {
   readonly isOwn?: boolean | undefined;
   /** It makes no friends. */
   readonly isGuest?: boolean | undefined;
+  /** The hash of its token, if any member can honour it. Then the group decides, and this entry only mirrors that. */
+  readonly link?: string | undefined;
   readonly expiresMs: number;
   /** How many may use it. */
   readonly people: number;
@@ -100,7 +102,7 @@ export function addInvites(
 
 /** Why the peer cannot use it. */
 export function refusalOf(invite: SavedInvite | undefined, peer: PeerId, nowMs: number): TokenRefusal | undefined {
-  if (invite === undefined) return 'bad-invite';
+  if (invite === undefined || invite.link !== undefined) return 'bad-invite';
   if (invite.by.includes(peer)) return undefined;
   if (invite.by.length >= invite.people) return 'invite-used';
   return invite.expiresMs <= nowMs ? 'invite-expired' : undefined;

@@ -27,8 +27,8 @@ const MAX_INVITE_ADDRESSES = 8;
 /** How long an invite is valid by default. Our choice. */
 export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 
-/** What a link of version 2 can be for. `guest`: a group, without friendship. */
-const PURPOSES = ['group', 'device', 'guest'] as const;
+/** What a link of version 2 can be for. `guest`: a group, without friendship. `any-member`: see `groups/links`. */
+const PURPOSES = ['group', 'device', 'guest', 'any-member'] as const;
 export type Purpose = (typeof PURPOSES)[number];
 const VERSION = 2;
 const SIGNATURE_BYTES = 64;
@@ -47,6 +47,8 @@ export interface Invite {
   readonly name?: string | undefined;
   /** It leads into a group, and makes no friends. */
   readonly isGuest?: true;
+  /** Set if any member of a group can honour the link. `groups/links/link-format.ts` reads it. */
+  readonly group?: unknown;
 }
 
 const body = z.object({
@@ -63,9 +65,10 @@ const body = z.object({
   // It stands in error messages. Without it, the link is as good.
   name: orElse(z.optional(z.string().check(z.refine(isPersonName))), undefined),
   for: z.optional(z.string()),
+  group: z.optional(z.custom()),
 });
 
-export interface InviteOptions extends Pick<Invite, 'token' | 'expiresMs' | 'name'> {
+export interface InviteOptions extends Pick<Invite, 'token' | 'expiresMs' | 'name' | 'group'> {
   readonly identity: Identity;
   /** Best first. The invite has the first eight that can be dialled, so not 0.0.0.0 or port 0. */
   readonly addresses: readonly string[];
@@ -77,7 +80,15 @@ export interface InviteOptions extends Pick<Invite, 'token' | 'expiresMs' | 'nam
  * @throws HearsayError `HEARSAY_NO_ADDRESS` if no address can be dialled, `HEARSAY_BAD_ADDRESS` for one that does not
  *   parse
  */
-export function createInvite({ identity, addresses, token, expiresMs, name, for: purpose }: InviteOptions): string {
+export function createInvite({
+  identity,
+  addresses,
+  token,
+  expiresMs,
+  name,
+  for: purpose,
+  group,
+}: InviteOptions): string {
   const dialable = addresses.map(parseAddress).filter(isDialable).slice(0, MAX_INVITE_ADDRESSES);
   if (dialable.length === 0) {
     const message =
@@ -91,6 +102,7 @@ export function createInvite({ identity, addresses, token, expiresMs, name, for:
     token,
     name,
     for: purpose,
+    group,
   });
   const version = purpose === undefined ? 1 : VERSION;
   const bytes = Buffer.concat([identity.sign(domainOf(version, signed)), signed]);
@@ -107,7 +119,7 @@ function domainOf(version: number, signed: Uint8Array): Uint8Array {
  * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`
  */
 export function parseInvite(link: string, nowMs: number, wanted?: 'device'): Invite {
-  const { inviter, addresses, token, expiresMs, name, for: purpose } = readSigned(link);
+  const { inviter, addresses, token, expiresMs, name, for: purpose, group = null } = readSigned(link);
   if (purpose === 'device' && wanted === undefined)
     throw bad('This link is for another device of yours: createNode({ dir, link }). Nobody else should have it.');
   if (purpose !== 'device' && wanted === 'device')
@@ -122,7 +134,11 @@ export function parseInvite(link: string, nowMs: number, wanted?: 'device'): Inv
       value,
     });
   }
-  const more = { ...(name !== undefined && { name }), ...(purpose === 'guest' && { isGuest: true as const }) };
+  const more = {
+    ...(name !== undefined && { name }),
+    ...(purpose === 'guest' && { isGuest: true as const }),
+    ...(purpose === 'any-member' && { group }),
+  };
   return { inviter: peerIdOf(inviter), addresses, token, expiresMs, ...more };
 }
 

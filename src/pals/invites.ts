@@ -28,6 +28,8 @@ export interface InvitePort {
   now(): number;
   /** Where others can dial this node, best first. May wait for the first address. */
   addresses(): Promise<readonly string[]>;
+  /** Where this node would dial a peer, best first. */
+  addressesOf(peer: PeerId): readonly string[];
   /**
    * Resolves once there is a link to the peer.
    * @throws HearsayError `HEARSAY_UNREACHABLE`, `HEARSAY_HANDSHAKE_FAILED`, `HEARSAY_CLOCK_SKEW`, `HEARSAY_REFUSED`
@@ -55,12 +57,14 @@ export interface InviteOptions {
 
 export class Invites {
   readonly #app: PalsPort;
-  readonly #port: InvitePort;
+  readonly port: InvitePort;
   readonly #limits: NodeLimits;
+  /** Set by the node's groups, which have to end a link that any member can honour before the table forgets it. */
+  beforeTakeBack: ((which: Which) => Promise<void> | undefined) | undefined;
 
   constructor(app: PalsPort, port: InvitePort, limits: NodeLimits) {
     this.#app = app;
-    this.#port = port;
+    this.port = port;
     this.#limits = limits;
   }
 
@@ -82,17 +86,20 @@ export class Invites {
     expectCount('ttlMs', ttlMs, MAX_INVITE_LIFE_MS);
     expectCount('people', people, isOwn ? 1 : MAX_PEOPLE);
     const token = primitives().randomBytes(TOKEN_BYTES);
-    const expiresMs = this.#port.now() + ttlMs;
+    const expiresMs = this.port.now() + ttlMs;
     const link = await this.write({ token, expiresMs, for: options.for });
     const guest = options.for === 'guest' && { isGuest: true };
     await this.add({ [tokenHash(token)]: { expiresMs, people, by: [], group, isOwn, ...guest } });
     return link;
   }
 
-  /** Writes a link that leads to this node. */
-  async write(link: Pick<InviteContent, 'token' | 'expiresMs' | 'for'>): Promise<string> {
-    const { identity } = this.#port;
-    return createInvite({ identity, addresses: await this.#port.addresses(), name: this.#port.name?.(), ...link });
+  /** Writes a link. By default, it leads to this node. */
+  async write(
+    link: Pick<InviteContent, 'token' | 'expiresMs' | 'for' | 'group'> & Partial<Pick<InviteContent, 'addresses'>>,
+  ): Promise<string> {
+    const { identity } = this.port;
+    const { addresses = await this.port.addresses() } = link;
+    return createInvite({ identity, name: this.port.name?.(), ...link, addresses });
   }
 
   /** @param invites by the hashes of their tokens */
@@ -104,12 +111,14 @@ export class Invites {
   placesLeft(link: string): number {
     const token = this.#ours(link);
     const { people, by, expiresMs } = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
-    return expiresMs > this.#port.now() ? Math.max(0, people - by.length) : 0;
+    return expiresMs > this.port.now() ? Math.max(0, people - by.length) : 0;
   }
 
   /** See `node.pals.uninvite`. @param others the invites to take back without a link */
   async takeBack(link: string | undefined, others: Which = {}): Promise<void> {
-    await this.#end(link === undefined ? others : { token: this.#ours(link) }, false);
+    const which = link === undefined ? others : { token: this.#ours(link) };
+    await this.beforeTakeBack?.(which);
+    await this.#end(which, false);
   }
 
   /** The invites to this group lead nowhere from now on. */
@@ -124,7 +133,7 @@ export class Invites {
   /** @returns the token @throws HearsayError `HEARSAY_BAD_INVITE` for the link of another node */
   #ours(link: string): Uint8Array {
     const { inviter, token } = parseInvite(link, 0);
-    if (inviter === this.#port.identity.id) return token;
+    if (inviter === this.port.identity.id) return token;
     throw new HearsayError('HEARSAY_BAD_INVITE', {
       field: 'link',
       message: 'Another device made this link, so only that one knows it.',
@@ -133,20 +142,19 @@ export class Invites {
 
   /** See `node.pals.redeem`. @param isForGroup the caller joins the group, so the link may be for guests */
   async redeem(link: string, isForGroup = false): Promise<PeerId> {
-    const { inviter, addresses, token, isGuest = false } = parseInvite(link, this.#port.now());
-    if (isGuest && !isForGroup)
+    const { inviter, addresses, token, isGuest = false, group } = parseInvite(link, this.port.now());
+    if ((isGuest && !isForGroup) || group !== undefined)
       throw new HearsayError('HEARSAY_BAD_INVITE', {
         field: 'link',
-        message:
-          'This link leads into a group, and makes no friends. Use it with node.accept(link), or "hearsay chat".',
+        message: `This link leads into a group${isGuest ? ', and makes no friends' : ''}. Use it with node.accept(link), or "hearsay chat".`,
       });
-    if (inviter === this.#port.identity.id) {
+    if (inviter === this.port.identity.id) {
       throw new HearsayError('HEARSAY_BAD_INVITE', {
         field: 'link',
         message: 'This is your own invite. Send it to a friend, who can redeem it.',
       });
     }
-    await this.#port.connect(addresses, inviter);
+    await this.port.connect(addresses, inviter);
     const hash = tokenHash(token);
     const answers = this.#app.watch('/redeems').pipe(
       map(({ data }) => data as RedeemAnswer),
@@ -166,7 +174,7 @@ export class Invites {
       near,
       'The inviter accepted the invite, but has not added us yet. You become mutuals as soon as it does.',
     );
-    await this.#port.barrier(inviter);
+    await this.port.barrier(inviter);
     return inviter;
   }
 
@@ -190,7 +198,7 @@ export class Invites {
   }
 }
 
-function expectCount(field: string, value: unknown, max: number): void {
+export function expectCount(field: string, value: unknown, max: number): void {
   const rule = max === 1 ? 'to be 1 for a device of your own' : `to be a whole number from 1 to ${max}`;
   expect(Number.isSafeInteger(value) && (value as number) >= 1 && (value as number) <= max, field, rule, value);
 }

@@ -380,6 +380,11 @@ export class Peers {
     this.#members.clear();
   }
 
+  /** Where this node would dial a peer, best first. */
+  addressesOf(peer: PeerId): readonly string[] {
+    return [...new Set([...this.#addresses.of(peer), ...(this.#told.get(peer) ?? [])])];
+  }
+
   /** The signed address record of a peer. */
   recordOf(peer: PeerId): Uint8Array | undefined {
     return this.#addresses.contact(peer).record;
@@ -441,7 +446,7 @@ export class Peers {
       transports: transports.map((transport) => withDoors(transport, clock)),
       limits,
       now: () => clock.now(),
-      addressesOf: (peer) => [...new Set([...this.#addresses.of(peer), ...(this.#told.get(peer) ?? [])])],
+      addressesOf: (peer) => this.addressesOf(peer),
       vet: (peer, url) => this.#guard.vet(peer, url),
       needOf: (peer) => this.#people.needOf(peer),
       onVisitor: (visitor) => (this.#carrier === undefined ? visitor.refuse() : this.#carrier.visited(visitor)),

@@ -5,6 +5,8 @@ import { HearsayError } from '../../src/index.ts';
 import type { SavedInvite } from '../../src/pals/invite-table.ts';
 import { FRIEND, loneHost, OUR, STRANGER } from '../support/lone-host.ts';
 
+const admission = (): Promise<never> => Promise.reject(new Error('Nobody has such a link here.'));
+
 test('whoever has redeemed an invite to a group may come again if something went wrong, and nobody else gets in', async () => {
   const { host, watchFrom } = await loneHost();
   const letIn: string[] = [];
@@ -17,6 +19,7 @@ test('whoever has redeemed an invite to a group may come again if something went
   ]);
   const agent = directoryAgent({
     invite: (token) => invites.get(token),
+    admission,
     letIn: (name, _isOwn, person, called) => {
       letIn.push(called);
       return Promise.resolve({ name, creator: OUR, secret: new Uint8Array(32), person });
@@ -51,7 +54,7 @@ test('whoever cannot come in hears why if the group says so, and otherwise that 
   ];
   const letIn = (): Promise<never> => Promise.reject(errors.shift()!);
   const invite: SavedInvite = { group: 'trip', expiresMs: Infinity, people: 2, by: [FRIEND] };
-  await host.run(GROUPS, directoryAgent({ invite: () => invite, letIn }));
+  await host.run(GROUPS, directoryAgent({ invite: () => invite, letIn, admission }));
   const group = { creator: OUR, secret: new Uint8Array(32) };
   await host.poke(GROUPS, 'command', { type: 'group', name: 'trip', group } satisfies DirectoryCommand);
   const refusals: unknown[] = [];

@@ -113,6 +113,7 @@ export class TinyNode {
       identity,
       now: () => world.nowMs,
       addresses: async () => this.addresses,
+      addressesOf: () => [],
       connect: (addresses: readonly string[], peer: PeerId) => this.dial(addresses, peer),
       barrier: (peer: PeerId) => {
         this.settledWith.push(peer);

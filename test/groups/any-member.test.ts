@@ -1,0 +1,390 @@
+/** Links that any member can honour: `group.invite({ anyMember: true })`. */
+import { describe, expect, test } from '@jest/globals';
+import { systemClock } from '../../src/clock.ts';
+import type { Clock } from '../../src/clock.ts';
+import { insideOf } from '../../src/face.ts';
+import type { GroupHandle } from '../../src/groups/group-handle.ts';
+import { GRACE_MS, isOpen, keysIn } from '../../src/groups/links/link-keys.ts';
+import type { Membership } from '../../src/groups/membership.ts';
+import type { Group, HearsayNode } from '../../src/index.ts';
+import { INVITE_LIFE_MS, parseInvite } from '../../src/pals/invite.ts';
+import { newRemains, next } from '../support/nodes.ts';
+import { FIRST, SECOND, versionOf } from '../support/version.ts';
+import { crashed, Friends, history, people } from './friends.ts';
+import type { Friend } from './friends.ts';
+
+const ANY = { anyMember: true } as const;
+const handleOf = (group: Group<string>): GroupHandle => insideOf(group) as GroupHandle;
+const membersOf = (group: Group<string>): Membership => handleOf(group).shell!.members;
+const openKeys = (group: Group<string>): number => keysIn(membersOf(group)).filter(isOpen).length;
+const names = (group: Group<string>): string[] => group.people.map(({ name }) => name).sort();
+const named = (group: Group<string>, ...all: string[]): Promise<unknown> =>
+  people(group, () => names(group).join() === all.join());
+
+/** Resolves once the membership log of a group is like that. */
+async function heard(group: Group<string>, fits: () => boolean): Promise<void> {
+  if (!fits()) await next(handleOf(group).news$, fits);
+}
+
+async function mutual(one: HearsayNode, other: HearsayNode): Promise<void> {
+  for (const type of ['meet', 'near']) await next(one.pals.changes$, (it) => it.type === type && it.peer === other.id);
+}
+
+/** A clock that the test can set ahead. */
+function shifted(): Clock & { aheadMs: number } {
+  const clock = { ...systemClock, aheadMs: 0, now: (): number => systemClock.now() + clock.aheadMs };
+  return clock;
+}
+
+/** Ann has let in Bob, has made a link, and is offline. */
+async function annAway(options: Parameters<Group['invite']>[0] = {}) {
+  const friends = new Friends();
+  const [[ann, trip], [bob, atBob]] = await friends.group('Ann', 'Bob');
+  await trip.send('before');
+  await history(atBob, (lines) => lines.length === 1);
+  const link = await trip.invite({ ...ANY, ...options });
+  await ann.close();
+  return { friends, ann, bob, atBob, link };
+}
+
+async function back(friends: Friends, friend: Friend, name: string): Promise<[Friend, Group<string>]> {
+  const node = await friends.again(friend, name);
+  return [node, await node.group<string>('trip')];
+}
+
+describe('while the inviter is offline', () => {
+  test('a member admits the newcomer, whom the inviter befriends later and can remove', async () => {
+    const { friends, ann, bob, atBob, link } = await annAway();
+    const cat = await friends.node('Cat');
+    const atCat = await cat.accept<string>(link);
+    expect(await history(atCat, (lines) => lines.length === 1)).toEqual(['Ann: before']);
+    await atCat.send('hello');
+    expect(await history(atBob, (lines) => lines.length === 2)).toEqual(['Ann: before', 'Cat: hello']);
+    expect([cat.pals.targets(), bob.pals.targets()]).toEqual([[ann.id], [ann.id]]);
+    await expect(atBob.remove(cat.id)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
+    const [again, trip] = await back(friends, ann, 'Ann');
+    await mutual(again, cat);
+    await history(trip, (lines) => lines.length === 2);
+    await trip.remove(cat.id);
+    expect([trip.placesLeft(link), again.pals.placesLeft(link)]).toEqual([0, 0]);
+    await named(atBob, 'Ann', 'Bob');
+  });
+
+  test('a link admits as many people as it says, also at the same time, and its use rotates no key', async () => {
+    const { friends, atBob, link } = await annAway({ people: 3 });
+    const nodes = [await friends.node('Cat'), await friends.node('Dan'), await friends.node('Eve')];
+    await Promise.all(nodes.map((node) => node.accept(link)));
+    await named(atBob, 'Ann', 'Bob', 'Cat', 'Dan', 'Eve');
+    await expect((await friends.node('Fay')).accept(link)).rejects.toMatchObject({ code: 'HEARSAY_INVITE_USED' });
+    await atBob.send('all here');
+    expect(membersOf(atBob).secrets).toEqual([]);
+  });
+
+  test('a guest gains no friend, and finds the inviter after a restart when the other member is gone', async () => {
+    const { friends, ann, bob, link } = await annAway({ befriend: false });
+    const cat = await friends.node('Cat');
+    await (await cat.accept<string>(link)).send('hello');
+    await Promise.all([bob.close(), cat.close()]);
+    const [again, trip] = await back(friends, ann, 'Ann');
+    const [guest] = await back(friends, cat, 'Cat');
+    await history(trip, (lines) => lines.includes('Cat: hello'));
+    await trip.uninvite();
+    expect([again.pals.targets(), guest.pals.targets(), names(trip)]).toEqual([[bob.id], [], ['Ann', 'Bob', 'Cat']]);
+  });
+
+  test('a member that was offline when the link was made honours its first place, with the group closed', async () => {
+    const friends = new Friends();
+    const [[ann, trip], [bob]] = await friends.group('Ann', 'Bob');
+    await bob.close();
+    const link = await trip.invite({ ...ANY, people: 2 });
+    await ann.close();
+    const [cat, dan] = [await friends.node('Cat'), await friends.node('Dan')];
+    await expect(cat.accept(link)).rejects.toThrow('No member of the group answers.');
+    expect([cat.groups, cat.pals.targets()]).toEqual([[], []]);
+    await friends.again(bob, 'Bob');
+    await named(await cat.accept<string>(link), 'Ann', 'Bob', 'Cat');
+    await expect(dan.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: 'unknown-link' });
+    await back(friends, ann, 'Ann');
+    await named(await dan.accept<string>(link), 'Ann', 'Bob', 'Cat', 'Dan');
+  });
+
+  test("the inviter's second device honours the link, and the newcomer's takes no place", async () => {
+    const friends = new Friends();
+    const ann = await friends.node('Ann');
+    const trip = await ann.group<string>('trip');
+    const laptop = await friends.node('laptop', { link: await ann.me.link({ confirm: () => true }) });
+    await people(trip, ([me]) => me?.devices.length === 2);
+    const link = await trip.invite({ ...ANY, people: 2 });
+    await ann.close();
+    const cat = await friends.node('Cat');
+    await cat.accept(link);
+    const phone = await friends.node('phone', { link: await cat.me.link({ confirm: () => true }) });
+    const atLaptop = await laptop.group<string>('trip');
+    await heard(atLaptop, () => membersOf(atLaptop).isIn(phone.id));
+    await phone.accept(link);
+    expect([names(atLaptop), openKeys(atLaptop)]).toEqual([['Ann', 'Cat'], 1]);
+  });
+});
+
+describe('another attempt', () => {
+  test('takes no second place if the newcomer crashed before it saved the welcome', async () => {
+    const { friends, atBob, link } = await annAway({ people: 2 });
+    const remains = await crashed(await friends.node('Cat'));
+    const first = await friends.node('Cat', {}, { ...remains, store: newRemains('lost').store });
+    await first.accept(link);
+    await first.close();
+    const cat = await friends.node('Cat', {}, remains);
+    await history(await cat.accept<string>(link), (lines) => lines.length === 1);
+    expect([openKeys(atBob), cat.pals.targets()]).toEqual([1, [parseInvite(link, 0).inviter]]);
+  });
+
+  test('under another name, at a member who has not heard of the first, is the same use', async () => {
+    const friends = new Friends();
+    const [[ann, trip], [bob, atBob], [dan]] = await friends.group('Ann', 'Bob', 'Dan');
+    const link = await trip.invite({ ...ANY, people: 3 });
+    await Promise.all([ann.close(), dan.close()]);
+    const cat = await friends.node('Cat');
+    // Bob's answer is lost: her node ends as soon as he has admitted her.
+    const closed = next(handleOf(atBob).news$, () => membersOf(atBob).isIn(cat.id)).then(() => cat.close());
+    await expect(cat.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
+    await Promise.all([closed, bob.close()]);
+    const [, atDan] = await back(friends, dan, 'Dan');
+    await (await friends.again(cat, 'Cathy')).accept(link);
+    const [[, again], [, atAnn]] = [await back(friends, bob, 'Bob'), await back(friends, ann, 'Ann')];
+    for (const group of [again, atAnn, atDan]) await named(group, 'Ann', 'Bob', 'Cathy', 'Dan');
+    expect(keysIn(membersOf(again)).flatMap(({ users }) => users)).toEqual([cat.id]);
+  });
+});
+
+describe('a link is worth nothing', () => {
+  test.each<[string, (ann: Friend, trip: Group<string>, link: string) => Promise<void>]>([
+    ['group.uninvite(link)', (_: Friend, trip: Group<string>, link: string) => trip.uninvite(link)],
+    ['group.uninvite()', (_: Friend, trip: Group<string>) => trip.uninvite()],
+    [
+      'pals.uninvite(link), with the group closed',
+      (ann, trip, link) => trip.close().then(() => ann.pals.uninvite(link)),
+    ],
+    ['pals.uninvite()', (ann: Friend) => ann.pals.uninvite()],
+  ])('after %s, and those who came stay', async (_, takeBack) => {
+    const friends = new Friends();
+    const [[ann, trip], [, atBob]] = await friends.group('Ann', 'Bob');
+    const link = await trip.invite({ ...ANY, people: 3 });
+    await (await friends.node('Cat')).accept(link);
+    await named(trip, 'Ann', 'Bob', 'Cat');
+    await takeBack(ann, trip, link);
+    expect(trip.placesLeft(link)).toBe(0);
+    await heard(atBob, () => openKeys(atBob) === 0);
+    await ann.close();
+    await expect((await friends.node('Dan')).accept(link)).rejects.toThrow('taken back');
+    expect(names(atBob)).toEqual(['Ann', 'Bob', 'Cat']);
+  });
+
+  test('once somebody who came by it is removed, while other links go on', async () => {
+    const friends = new Friends();
+    const [[, trip], [, atBob]] = await friends.group('Ann', 'Bob');
+    const [link, other] = [await atBob.invite({ ...ANY, people: 3 }), await atBob.invite(ANY)];
+    const cat = await friends.node('Cat');
+    await cat.accept(link);
+    await named(trip, 'Ann', 'Bob', 'Cat');
+    await trip.remove(cat.id);
+    expect(openKeys(trip)).toBe(1);
+    await named(atBob, 'Ann', 'Bob');
+    const dan = await friends.node('Dan');
+    await expect(dan.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_INVITE_USED' });
+    await dan.accept(other);
+    expect(atBob.placesLeft(link)).toBe(0);
+  });
+
+  test.each(['is removed', 'has left'])('once the inviter %s, and those who came stay', async (how) => {
+    const friends = new Friends();
+    const [[, trip], [bob, atBob]] = await friends.group('Ann', 'Bob');
+    const link = await atBob.invite({ ...ANY, people: 2 });
+    await (await friends.node('Cat')).accept(link);
+    for (const group of [trip, atBob]) await named(group, 'Ann', 'Bob', 'Cat');
+    await (how === 'is removed' ? trip.remove(bob.id) : atBob.leave());
+    await named(trip, 'Ann', 'Cat');
+    await bob.close();
+    await expect((await friends.node('Dan')).accept(link)).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
+  });
+
+  test("once the device that made it is removed by the inviter's restored backup", async () => {
+    const friends = new Friends();
+    const [[, trip], [bob, atBob]] = await friends.group('Ann', 'Bob');
+    const link = await atBob.invite(ANY);
+    const { words, data } = await bob.me.backup();
+    await bob.close();
+    const restored = await friends.node('new', { backup: { words, data } });
+    await heard(trip, () => membersOf(trip).isIn(restored.id));
+    await restored.me.remove(bob.id, { now: true });
+    await heard(trip, () => !membersOf(trip).isIn(bob.id));
+    await expect((await friends.node('Dan')).accept(link)).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
+  });
+
+  test("after 7 days by the member's clock, whatever the newcomer's says", async () => {
+    const [friends, clock, behind] = [new Friends(), shifted(), shifted()];
+    const ann = await friends.node('Ann', { clock });
+    const trip = await ann.group<string>('trip');
+    const link = await trip.invite(ANY);
+    [clock.aheadMs, behind.aheadMs] = [INVITE_LIFE_MS, INVITE_LIFE_MS - 3_600_000];
+    const cat = await friends.node('Cat', { clock: behind });
+    await expect(cat.accept(link)).rejects.toThrow('by the clock of a member');
+    expect([trip.placesLeft(link), names(trip)]).toEqual([0, ['Ann']]);
+  });
+
+  test('as a link of the inviter alone', async () => {
+    const friends = new Friends();
+    const [[ann, trip]] = await friends.group('Ann');
+    const link = await trip.invite(ANY);
+    await expect((await friends.node('Cat')).pals.redeem(link)).rejects.toThrow('Use it with node.accept(link)');
+    await expect(ann.accept(link)).rejects.toThrow('your own invite');
+    expect(trip.placesLeft(link)).toBe(1);
+  });
+});
+
+test('two people who use one place at members who are apart are both out, and the key rotates', async () => {
+  const friends = new Friends();
+  const [[ann, trip], [bob], [dan]] = await friends.group('Ann', 'Bob', 'Dan');
+  const link = await trip.invite(ANY);
+  await Promise.all([ann.close(), dan.close()]);
+  const [cat, eve] = [await friends.node('Cat'), await friends.node('Eve')];
+  await cat.accept(link);
+  await Promise.all([bob.close(), cat.close()]);
+  const [, atDan] = await back(friends, dan, 'Dan');
+  const atEve = await eve.accept<string>(link);
+  await back(friends, bob, 'Bob');
+  await named(atDan, 'Ann', 'Bob', 'Dan');
+  await atDan.send('among us');
+  expect(membersOf(atDan).secrets.length).toBeGreaterThan(0);
+  await people(atEve, (all) => !all.some(({ me }) => me));
+  expect(atEve.history).toEqual([]);
+});
+
+describe('open places', () => {
+  test('count among the 32 of the inviter, and a link that does not fit changes nothing', async () => {
+    const [[, trip]] = await new Friends().group('Ann', 'Bob');
+    await expect(trip.invite({ ...ANY, people: 32 })).rejects.toMatchObject({ code: 'HEARSAY_OVERLOADED' });
+    expect(keysIn(membersOf(trip))).toEqual([]);
+    await trip.invite({ ...ANY, people: 31 });
+    const { removalsLeft } = membersOf(trip);
+    await trip.uninvite();
+    expect([openKeys(trip), membersOf(trip).removalsLeft]).toEqual([0, removalsLeft - 1]);
+  });
+
+  test('that have expired make room for a new link', async () => {
+    const clock = shifted();
+    const trip = await (await new Friends().node('Ann', { clock })).group<string>('trip');
+    await trip.invite({ ...ANY, people: 20 });
+    clock.aheadMs = 2 * INVITE_LIFE_MS;
+    await trip.invite({ ...ANY, people: 20 });
+    expect(openKeys(trip)).toBe(20);
+  });
+
+  test('that have expired end only after a time in which the inviter can hear of their use', async () => {
+    const [friends, clock] = [new Friends(), shifted()];
+    const start = (name: string, from?: Friend): Promise<Friend> => friends.node(name, { clock }, from?.remains);
+    const [ann, bob, dan, cat] = [await start('Ann'), await start('Bob'), await start('Dan'), await start('Cat')];
+    const trip = await ann.group<string>('trip');
+    for (const node of [bob, dan]) await node.accept(await trip.invite());
+    const link = await trip.invite({ ...ANY, people: 2 });
+    await Promise.all([ann.close(), dan.close()]);
+    await cat.accept(link);
+    await Promise.all([bob.close(), cat.close()]);
+    clock.aheadMs = 2 * INVITE_LIFE_MS;
+    const atDan = await (await start('Dan', dan)).group<string>('trip');
+    const again = await start('Ann', ann);
+    const atAnn = await again.group<string>('trip');
+    await atDan.send('in step');
+    await history(atAnn, (lines) => lines.length === 1);
+    await (await start('Bob', bob)).group('trip');
+    await named(atAnn, 'Ann', 'Bob', 'Cat', 'Dan');
+    expect(openKeys(atAnn)).toBe(1);
+    await again.close();
+    clock.aheadMs += GRACE_MS;
+    await (await start('Ann', ann)).group('trip');
+    await heard(atDan, () => openKeys(atDan) === 0);
+    expect(names(atDan)).toEqual(['Ann', 'Bob', 'Cat', 'Dan']);
+  });
+});
+
+test('the inviter confirms the goodbye of somebody who came by a link, who can return by its next place', async () => {
+  const friends = new Friends();
+  const [[ann, trip]] = await friends.group('Ann');
+  const link = await trip.invite({ ...ANY, people: 2 });
+  const cat = await friends.node('Cat');
+  const atCat = await cat.accept(link);
+  await mutual(ann, cat);
+  expect(trip.placesLeft(link)).toBe(1);
+  await atCat.leave();
+  await named(trip, 'Ann');
+  await handleOf(trip).command((core) => core.tick());
+  // One removal confirms the key's goodbye, and one hers.
+  expect(membersOf(trip).removalsLeft).toBe(126);
+  await named(await cat.accept<string>(link), 'Ann', 'Cat');
+});
+
+test('a link holds no secret of the group, and fits a QR code', async () => {
+  const [[, trip]] = await new Friends().group('Ann', 'Bob', 'Cat', 'Dan', 'Eve', 'Fay');
+  const link = await trip.invite({ ...ANY, people: 20 });
+  const bytes = Buffer.from(link.split('&i=')[1]!, 'base64url');
+  const topic = handleOf(trip).shell!.name.slice('group/'.length);
+  expect([bytes.includes(topic), bytes.includes(topic, 'hex'), link.length < 1_500]).toEqual([false, false, true]);
+  expect(
+    Object.keys(parseInvite(link, 0).group as object)
+      .sort()
+      .join(' '),
+  ).toBe('grant id isGuest members places rules');
+});
+
+test.each([{ anyMember: 'yes' }, { ...ANY, device: true }, { ...ANY, people: 0 }, { ...ANY, people: 33 }])(
+  'invite(%j) is refused',
+  async (options) => {
+    const [[, trip]] = await new Friends().group('Ann');
+    await expect(trip.invite(options as never)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG' });
+  },
+);
+
+describe('earlier releases', () => {
+  const old = async (friends: Friends, commit: string): Promise<HearsayNode> =>
+    (await versionOf(commit)).createNode({
+      ...newRemains('Old'),
+      name: 'Old',
+      transports: [friends.network.memory.transport('Old')],
+    });
+
+  test.each([FIRST, SECOND])('%s is told to update by the link, which stays unused', async (commit) => {
+    const friends = new Friends();
+    const [[, trip]] = await friends.group('Ann');
+    const link = await trip.invite(ANY);
+    await using node = await old(friends, commit);
+    await expect(node.accept(link)).rejects.toThrow('Update hearsay');
+    expect(trip.placesLeft(link)).toBe(1);
+  });
+
+  test('a member on 9ff840f cannot honour the link, but counts the newcomer and passes on a withdrawal', async () => {
+    const friends = new Friends();
+    const [[ann, trip], [bob]] = await friends.group('Ann', 'Bob');
+    await using node = await old(friends, SECOND);
+    const atOld = await node.accept<string>(await trip.invite());
+    const link = await trip.invite({ ...ANY, people: 2 });
+    await Promise.all([ann.close(), bob.close()]);
+    const cat = await friends.node('Cat');
+    await expect(cat.accept(link)).rejects.toThrow('need to update hearsay');
+    await back(friends, bob, 'Bob');
+    const [, atAnn] = await back(friends, ann, 'Ann');
+    await (await cat.accept<string>(link)).send('hello');
+    await named(atAnn, 'Ann', 'Bob', 'Cat', 'Old');
+    await atAnn.uninvite(link);
+    await atAnn.send('no more');
+    expect(await history(atOld, (lines) => lines.length === 2)).toEqual(['Cat: hello', 'Ann: no more']);
+    expect(names(atOld)).toEqual(['Ann', 'Bob', 'Cat', 'Old']);
+    await atAnn.remove(cat.id);
+    await named(atOld, 'Ann', 'Bob', 'Old');
+  });
+
+  test('a group on protocol v1 has no such links', async () => {
+    const friends = new Friends();
+    await using node = await old(friends, FIRST);
+    const trip = await (await friends.node('Ann')).accept(await (await node.group('trip')).invite());
+    await expect(trip.invite(ANY)).rejects.toMatchObject({ code: 'HEARSAY_NOT_SUPPORTED' });
+  });
+});
