@@ -23,6 +23,12 @@ export class Alarm {
     });
   }
 
+  /** It does not ring until it is set again. */
+  clear(): void {
+    this.#cancel();
+    if (this.#atMs !== -Infinity) this.#atMs = Infinity;
+  }
+
   /** It never rings again, whatever is set. */
   stop(): void {
     this.#cancel();

@@ -60,9 +60,9 @@ export class FrameReader {
   }
 
   /** Moves to the next record of a known kind. @returns `false` at the end @throws RangeError for a malformed frame */
-  next(): boolean {
+  next(lastKind: number = ACK): boolean {
     do if (!this.#next()) return false;
-    while (this.kind > ACK);
+    while (this.kind > lastKind);
     return true;
   }
 
@@ -136,6 +136,13 @@ export class FrameWriter {
     this.#view.setUint32(this.#end, kind, true);
     this.#view.setUint32(this.#end + LENGTH_AT, count, true);
     this.#end += COUNT_BYTES;
+  }
+
+  /** A record of a kind above {@link ACK}. Its body must fit the frame. */
+  other(kind: number, body: Uint8Array): void {
+    this.count(kind, body.length);
+    this.#bytes.set(body, this.#end);
+    this.#end += body.length;
   }
 
   /** Ends the frame. The next record overwrites it. */

@@ -109,11 +109,12 @@ export class Author {
     const port: ReceiptsPort = {
       our,
       members,
+      log,
       sync,
       tell: (to, message) => packets.add(to, message),
       broadcast: (numbers) => this.pass('got', numbers),
     };
-    if (protocol.hasReceipts) sendReceipts(port, authors, () => log.summary());
+    if (protocol.hasReceipts) sendReceipts(port, authors);
   }
 
   /** Call it after a restore from a backup. Our next message gets a number that no lost one can have. */

@@ -1,8 +1,9 @@
 /** Decrypts and verifies what members broadcast to everybody who is online, for a group's core. */
+import type { PeerId } from '../ids.ts';
 import type { Entry } from './log.ts';
 import type { Membership } from './membership.ts';
 import type { GossipMark } from './outcome.ts';
-import { preverify } from './seal.ts';
+import { authorOf, preverify } from './seal.ts';
 import type { Keyring } from './seal.ts';
 import { entriesIn } from './wire.ts';
 
@@ -14,7 +15,7 @@ export interface BroadcastsPort {
   /** Stores a message with a valid signature. */
   take(entry: Entry): void;
   /** Reads a decrypted ephemeral message. @returns whether it may be relayed */
-  ephemeral(bytes: Uint8Array): boolean;
+  ephemeral(bytes: Uint8Array, from: PeerId | undefined): boolean;
 }
 
 export class Broadcasts {
@@ -27,17 +28,18 @@ export class Broadcasts {
   }
 
   /** Pre-verifies the signature of a broadcast that {@link heard} gets next. Changes no state. */
-  async preverify(mark: GossipMark, sealed: Uint8Array): Promise<void> {
+  async preverify(mark: GossipMark, sealed: Uint8Array, from: PeerId): Promise<void> {
     const bytes = this.#port.ring.open(mark, sealed);
-    if (bytes !== undefined) await preverify(this.#port.contexts[0]!, bytes);
+    if (bytes === undefined || (mark === 'now' && authorOf(bytes) === from)) return;
+    await preverify(this.#port.contexts[0]!, bytes);
   }
 
-  /** @returns whether it may be relayed */
-  heard(mark: GossipMark, sealed: Uint8Array): boolean {
+  /** @param from the neighbour whose link brought it @returns whether it may be relayed */
+  heard(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
     const { contexts, rules } = this.#port;
     const bytes = this.#open(mark, sealed);
     if (bytes === undefined) return false;
-    return mark === 'said' ? this.#take(entriesIn([bytes], contexts, rules)[0]) : this.#port.ephemeral(bytes);
+    return mark === 'said' ? this.#take(entriesIn([bytes], contexts, rules)[0]) : this.#port.ephemeral(bytes, from);
   }
 
   /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */

@@ -117,7 +117,7 @@ export class CoreParts {
       return isNew;
     });
     this.forks = this.#makeForks(common);
-    const ephemeral = (bytes: Uint8Array): boolean => this.ephemeral.heard(bytes, event.nowMs);
+    const ephemeral = (bytes: Uint8Array, from?: PeerId): boolean => this.ephemeral.heard(bytes, event.nowMs, from);
     this.broadcasts = new Broadcasts({ contexts, rules: version, ring, members, take, ephemeral });
     const entries = restore(saved, version, members, ring, log, kept.blocks);
     this.map = this.#makeMap(common, credentials, entries);

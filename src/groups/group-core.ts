@@ -11,6 +11,7 @@ import { CoreParts } from './core-parts.ts';
 import type { GroupKeepers } from './group-keepers.ts';
 import type { GroupMap } from './group-map.ts';
 import type { GroupMembers } from './group-members.ts';
+import { directReceipt } from './group-receipts.ts';
 import type { Keep } from './kept-messages.ts';
 import type { Entry, Said } from './log.ts';
 import type { Membership, Past } from './membership.ts';
@@ -146,8 +147,12 @@ export class GroupCore {
     this.#parts.neighbours.received(from, sealed);
   }
 
-  heard(mark: GossipMark, sealed: Uint8Array): boolean {
-    return this.broadcasts.heard(mark, sealed);
+  heardReceipt(from: PeerId, line: unknown): void {
+    this.#parts.neighbours.heardReceipt(from, line);
+  }
+
+  heard(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
+    return this.broadcasts.heard(mark, sealed, from);
   }
 
   // This device's messages: see `author.ts`.
@@ -170,6 +175,10 @@ export class GroupCore {
 
   got(authors: readonly PeerId[]): void {
     this.#parts.author.got(authors);
+  }
+
+  directReceipt(author: PeerId): readonly number[] | undefined {
+    return this.protocol.hasReceipts ? directReceipt(this.#parts, author) : undefined;
   }
 
   restored(): void {

@@ -1,36 +1,51 @@
 /** Sends and reads delivery receipts, for a group's core. `receipts.ts` keeps count of them for the app. */
 import type { PeerId } from '../ids.ts';
-import type { LogSummary, MessageLog } from './log.ts';
+import type { MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
 import { MAX_TELLERS, numbersIn } from './receipts.ts';
 import type { Numbers } from './receipts.ts';
 import type { Sync, SyncMessage } from './sync.ts';
 
-export interface ReceiptsPort {
+interface DirectPort {
   readonly our: PeerId;
   readonly members: Membership;
+  readonly log: Pick<MessageLog, 'summary' | 'lineOf'>;
   readonly sync: Pick<Sync, 'versionOf'>;
+}
+
+export interface ReceiptsPort extends DirectPort {
   /** Sends to one neighbour. */
   tell(to: PeerId, message: SyncMessage): void;
   /** Signs it, and sends it to all members who are online. */
   broadcast(numbers: Numbers): void;
 }
 
-/** Tells these authors, if they are online, which of their messages we have. @param summary of our log */
-export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[], summary: () => LogSummary): void {
-  const members = [...port.members.members.values()].filter(({ isIn }) => isIn);
-  if (members.length > MAX_TELLERS) return;
-  const lines = summary();
-  // An author who is a neighbour takes an unsigned `have` as a receipt. Its other devices need the signed broadcast.
-  const isNear = (author: PeerId): boolean => {
-    const { person } = members.find(({ device }) => device === author) ?? {};
-    const isAlone = members.filter((member) => member.person === person).length === 1;
-    return port.members.isIn(port.our) && isAlone && port.sync.versionOf(author) > 1 && lines[author] !== undefined;
-  };
-  for (const author of authors.filter(isNear))
-    port.tell(author, { type: 'have', summaries: { log: { [author]: lines[author] } } });
-  const far = authors.filter((author) => !isNear(author));
-  if (far.length > 0) port.broadcast(numbersIn(lines, far));
+/**
+ * An author who is a neighbour takes its line of our version vector as a receipt, without a signature.
+ * @returns that line. `undefined` if the author has other devices, which need the signed broadcast, or gets no receipt
+ */
+export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
+  if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;
+  const { person } = members.members.get(author)!;
+  let devices = 0;
+  for (const member of members.members.values()) {
+    if (!member.isIn) continue;
+    devices += 1;
+    if (devices > MAX_TELLERS || (member.person === person && member.device !== author)) return undefined;
+  }
+  return log.lineOf(author);
+}
+
+/** Tells these authors, if they are online, which of their messages we have. */
+export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): void {
+  if ([...port.members.members.values()].filter(({ isIn }) => isIn).length > MAX_TELLERS) return;
+  const far: PeerId[] = [];
+  for (const author of authors) {
+    const line = directReceipt(port, author);
+    if (line === undefined) far.push(author);
+    else port.tell(author, { type: 'have', summaries: { log: { [author]: line } } });
+  }
+  if (far.length > 0) port.broadcast(numbersIn(port.log.summary(), far));
 }
 
 /** Reads a neighbour's version vector as a receipt for all our user's devices. `undefined` if it has none. */

@@ -9,11 +9,13 @@ import type { GroupFiles } from '../files/group-files.ts';
 import type { KeeperLinks } from '../keep/keeper-links.ts';
 import type { MemberShelves } from '../keep/member-shelves.ts';
 import type { NodeLimits } from '../limits.ts';
-import { encodePayload, viewBytes } from '../marks/payload.ts';
+import { dataIn, encodePayload, viewBytes } from '../marks/payload.ts';
 import type { Saved } from '../store/store.ts';
 import type { Heard, Topic, TopicEvents } from '../topic/topic.ts';
 import type { Values, ValuesEvents } from '../topic/values.ts';
 import type { AppEntries } from './app-entries.ts';
+import { BatchedCommands } from './batched-commands.ts';
+import type { Answer } from './batched-commands.ts';
 import { topicOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
@@ -25,6 +27,7 @@ import { keeperCode$, loadKeeperCode } from './keeper-loader.ts';
 import { KeeperTalk } from './keeper-talk.ts';
 import type { News } from './news.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
+import { ReceiptSender } from './receipt-sender.ts';
 
 /** The mark of what neighbours tell each other. */
 const SYNC = 'sync';
@@ -32,12 +35,8 @@ const SYNC = 'sync';
 export const FILE = 'file';
 /** Followed by the name of an app in the group: the name of its agent on this device. */
 export const APP_AGENTS = 'agents/';
-/** Authors whose messages come within this time, in ms, learn at once that we have them (our choice). */
-const THANK_MS = 300;
 /** The pause after the keepers' code failed to load, in ms (our choice). */
 const LOAD_AGAIN_MS = 60_000;
-/** Calls back once an event is on disk, or says why it is not. */
-type Answer = (refused?: string, error?: Error) => void;
 
 export interface GroupShellPort {
   readonly our: PeerId;
@@ -101,8 +100,11 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   #noFriends: () => void = () => undefined;
   /** When we last began to load the keepers' code. */
   #loadedAtMs = -Infinity;
-  /** Authors whose last messages came, and who do not know it yet. */
-  readonly #toThank = new Set<PeerId>();
+  readonly #receipts: ReceiptSender;
+  readonly #batched = new BatchedCommands({
+    tryAll: (run, answer, count) => this.#try(run, answer, count) === undefined,
+    runOne: (run, answer) => this.#do(run, answer),
+  });
 
   constructor(port: GroupShellPort, credentials: Credentials, profile: Profile, keep: Keep) {
     this.name = topicOf(credentials);
@@ -110,6 +112,13 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     this.#credentials = credentials;
     this.#profile = profile;
     this.#keep = keep;
+    this.#receipts = new ReceiptSender({
+      our: port.our,
+      clock: port.clock,
+      topic: () => this.topic,
+      lineFor: (author) => this.#core.directReceipt(author),
+      got: (authors) => void this.command((core) => core.got(authors)).catch(() => undefined),
+    });
     this.#keepers = new KeeperTalk({
       our: port.our,
       keepers: port.keepers,
@@ -170,16 +179,15 @@ export class GroupShell implements TopicEvents, ValuesEvents {
 
   /**
    * Does something in one commit. Resolves once that is on disk.
+   * @param isBatched lets it wait for a microtask, and share an event with others. Then `run` may run twice
    * @throws HearsayError `HEARSAY_REFUSED`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`,
    *   `HEARSAY_STORE_FAILED`
    */
-  command(run: (core: GroupCore) => void): Promise<void> {
+  command(run: (core: GroupCore) => void, isBatched: boolean = false): Promise<void> {
     return new Promise((resolve, reject) => {
-      const begin = (): void =>
-        this.#do(run, (refused, error) =>
-          refused === undefined ? resolve() : reject(error ?? this.#refusal(refused)),
-        );
-      this.#values.ready(begin);
+      const answer: Answer = (refused, error) =>
+        refused === undefined ? resolve() : reject(error ?? this.#refusal(refused));
+      this.#values.ready(() => (isBatched ? this.#batched.add(run, answer) : this.#do(run, answer)));
     });
   }
 
@@ -284,6 +292,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   readonly news$: Observable<News> = defer(() => merge(of(this.#core.all), this.#news));
 
   async close(): Promise<void> {
+    this.#batched.flush();
     this.#news.complete();
     this.#noFriends();
     this.#keepers.end();
@@ -298,36 +307,38 @@ export class GroupShell implements TopicEvents, ValuesEvents {
 
   left(peer: PeerId): void {
     this.#do((core) => core.left(peer));
+    this.#receipts.left(peer);
   }
 
-  heard(mark: string, payload: Uint8Array): boolean {
+  heard(mark: string, payload: Uint8Array, from: PeerId): boolean {
     // Later versions may have others. They travel on.
     if (mark !== 'said' && mark !== 'now') return true;
     const sealed = viewBytes(payload);
     let travels = false;
-    if (sealed !== undefined) this.#do((core) => void (travels = core.heard(mark, sealed)), undefined, mark === 'said');
+    if (sealed !== undefined)
+      this.#do((core) => void (travels = core.heard(mark, sealed, from)), undefined, mark === 'said');
     return travels;
   }
 
   /** Pre-verifies every ephemeral message, and the last stored message of each run: it proves the hash chain. */
-  preverify(all: readonly Heard[]): Promise<unknown> {
+  preverify(all: readonly Heard[], from: PeerId): Promise<unknown> {
     const checks = all.flatMap(({ mark, payload }, i) => {
       const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
       const sealed = isNeeded ? viewBytes(payload) : undefined;
-      return sealed === undefined ? [] : this.#core.broadcasts.preverify(mark as GossipMark, sealed);
+      return sealed === undefined ? [] : this.#core.broadcasts.preverify(mark as GossipMark, sealed, from);
     });
     return Promise.all(checks);
   }
 
   /** Consecutive stored messages of a frame are one event and one commit. */
-  heardAll(all: readonly Heard[]): readonly boolean[] {
+  heardAll(all: readonly Heard[], peer: PeerId): readonly boolean[] {
     const verdicts: boolean[] = [];
     while (verdicts.length < all.length) {
       const from = verdicts.length;
       let to = from;
       while (all[to]?.mark === 'said') to += 1;
       if (to - from < 2) {
-        verdicts.push(this.heard(all[from]!.mark, all[from]!.payload));
+        verdicts.push(this.heard(all[from]!.mark, all[from]!.payload, peer));
         continue;
       }
       const run = all.slice(from, to).map(({ payload }) => viewBytes(payload));
@@ -336,6 +347,12 @@ export class GroupShell implements TopicEvents, ValuesEvents {
       for (const i of run.keys()) verdicts.push(travels[i] === true);
     }
     return verdicts;
+  }
+
+  heardReceipt(from: PeerId, content: Uint8Array): void {
+    // The neighbour does not learn of a failure. A new greeting brings its version vector, which is a receipt, too.
+    const answer: Answer = (refused) => refused !== undefined && this.#core.refused(from);
+    this.#do((core) => core.heardReceipt(from, dataIn(content)), answer);
   }
 
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
@@ -377,30 +394,46 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     this.#news.next(this.#core.all);
   }
 
+  /** Runs one event, after the commands that wait. @param isTaking it brings messages of others */
+  #do(run: (core: GroupCore) => void, answer: Answer = () => undefined, isTaking = false): void {
+    this.#batched.flush();
+    const failure = this.#try(run, answer, 1, isTaking);
+    if (failure !== undefined) answer(...failure);
+  }
+
   /**
    * One event: the core decides, all that it changed goes to disk in one piece, and then all that it said leaves.
-   * @param isTaking it brings messages of others
+   * @param count the commands that share it
+   * @returns why it failed before its commit. Then `answer` is not called
    */
-  #do(run: (core: GroupCore) => void, answer: Answer = () => undefined, isTaking = false): void {
+  #try(
+    run: (core: GroupCore) => void,
+    answer: Answer,
+    count: number,
+    isTaking = false,
+  ): Parameters<Answer> | undefined {
     let hasBegun = false;
     try {
-      this.#values.expectRoom();
+      this.#values.expectRoom(count);
       hasBegun = true;
       const outcome = this.#core.during(this.#port.clock.now(), () => run(this.#core));
       if (outcome.refused !== undefined) {
         // Nothing of a refused event is saved, so the core must not remember a part of it either.
         if (this.#core.hasChanged) this.#restart(false);
-        return answer(outcome.refused);
+        return [outcome.refused];
       }
-      this.#values.commit(this.#toWrite(outcome.saves), (error) => {
+      const receipts = this.#receipts.dueFor(outcome.news);
+      const done = (error?: Error): void => {
         if (error !== undefined) return answer('failed', error);
         answer();
+        this.#receipts.send(receipts);
         this.#perform(outcome);
-      });
+      };
+      return void this.#values.commit(this.#toWrite(outcome.saves), done, count);
     } catch (error) {
       // Mostly, the app gave us something that cannot be sent, and nothing has changed.
       if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isForRoom(error));
-      answer('failed', error as Error);
+      return ['failed', error as Error];
     }
   }
 
@@ -421,10 +454,10 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   #perform({ news, published, told, wishes }: Outcome): void {
     for (const one of news) {
       if (one.type === 'people') this.#keepers.membersChanged();
-      if (one.type === 'messages') for (const { author } of one.entries) this.#thank(author);
       this.#news.next(one.type === 'keepers' ? { ...one, keepers: one.keepers.map((each) => this.#named(each)) } : one);
     }
-    for (const [mark, sealed] of published) this.topic.publish(mark, encodePayload(sealed));
+    for (const [mark, sealed, isRoutine = false] of published)
+      this.topic.publish(mark, encodePayload(sealed), isRoutine && this.#reachesAll ? 0 : undefined);
     for (const { to, sealed, isGift } of told)
       this.topic.tell(to, SYNC, encodePayload(sealed), (refused) => {
         if (refused === 'unreachable') return this.left(to);
@@ -435,18 +468,18 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     if (this.#core.keepers.needsCode) this.#loadKeepers();
   }
 
-  #thank(author: PeerId): void {
-    const isFirst = this.#toThank.size === 0;
-    if (author !== this.#port.our) this.#toThank.add(author);
-    if (!isFirst || this.#toThank.size === 0) return;
-    this.#port.clock.after(THANK_MS, () => this.sendReceipts());
+  /** Whether each other member hears this device directly. The spare keys of backups never listen. */
+  get #reachesAll(): boolean {
+    const { members } = this;
+    const near = new Set([this.our, ...this.topic.neighbours]);
+    return [...members.members.values()].every(
+      ({ device, isIn }) => !isIn || near.has(device) || members.isSpare(device),
+    );
   }
 
   /** Tells authors now that their last messages are here. */
   sendReceipts(): void {
-    const thanked = [...this.#toThank];
-    this.#toThank.clear();
-    if (thanked.length > 0) this.command((core) => core.got(thanked)).catch(() => undefined);
+    this.#receipts.flush();
   }
 }
 

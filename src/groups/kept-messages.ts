@@ -143,7 +143,8 @@ export class KeptMessages {
     if (isOfApp(entry)) this.apps.added(entry);
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
     if (this.#rules === 1 && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
-    this.#compare(this.#log.get(author, number - 1), entry);
+    const before = this.#log.get(author, number - 1);
+    if (given.follows === undefined || given.follows !== before?.signed) this.#compare(before, entry);
     this.#compare(entry, this.#log.get(author, number + 1));
     this.#prune();
     this.blocks.join();
@@ -229,7 +230,7 @@ export class KeptMessages {
 /** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
 function seen(given: Entry, seenAt: number): Entry {
   if (given.changes !== undefined || given.origin !== undefined || given.isLater === true || given.size !== undefined)
-    return Object.assign({}, given, { seenAt });
+    return Object.assign({}, given, { seenAt, follows: undefined });
   const { author, number, at, order, data, link, signed, previousApp } = given;
   if (previousApp !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp };
   return { author, number, at, order, data, link, signed, seenAt };

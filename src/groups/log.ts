@@ -60,6 +60,8 @@ export interface Entry extends Said {
   readonly seenAt?: number;
   /** The hash of the author's message before it in hex, or "". */
   readonly link: string;
+  /** The signed bytes whose hash is known to be {@link link}, so that nobody hashes them again. Never stored. */
+  follows?: Uint8Array | undefined;
   /** As its author signed it. */
   readonly signed: Uint8Array;
   /** What it takes on disk, in bytes, if it was there before. */
@@ -324,6 +326,12 @@ export class MessageLog {
         return [author, [floor, (gaps[shown.length]?.[0] ?? high + 1) - 1, ...shown.flat()]];
       }),
     );
+  }
+
+  /** One author's part of the {@link summary}, with all its gaps. */
+  lineOf(author: PeerId): readonly number[] | undefined {
+    const line = this.#lines.get(author);
+    return line && [line.floor, line.high, ...line.gaps.flat()];
   }
 
   /** Whether somebody with that summary has a message that we lack. @param orHad also among those that they pruned */

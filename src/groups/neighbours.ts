@@ -110,6 +110,12 @@ export class Neighbours {
     for (const message of syncMessagesOf(bytes)) this.#hear(from, message);
   }
 
+  /** Reads a Receipt record: our line of a neighbour's version vector. It is not encrypted, so only members count. */
+  heardReceipt(from: PeerId, line: unknown): void {
+    const { our, members } = this.#port;
+    if (members.isIn(from)) this.#hear(from, { type: 'have', summaries: { log: { [our]: line } } });
+  }
+
   /** Asks for messages that came before we could read them. @param isMissing true if a heartbeat showed a loss */
   catchUp(isMissing: boolean = false): void {
     const { event, broadcasts } = this.#port;

@@ -14,8 +14,9 @@ import { PassingNumbers } from './passing-numbers.ts';
 import type { Plan } from './presence.ts';
 import { LAST_PASSING } from './saved-group.ts';
 import type { Keyring } from './seal.ts';
-import { shortHash } from './seal.ts';
+import { authorOf, shortHash } from './seal.ts';
 import { SignsOfLife } from './signs-of-life.ts';
+import { isSame } from './summaries.ts';
 import type { Sync, SyncMessage } from './sync.ts';
 import { MAX_KIND_CHARACTERS, passingOf } from './wire.ts';
 import type { Passing } from './wire.ts';
@@ -48,6 +49,8 @@ export class Now {
   readonly #port: NowPort;
   readonly #shares = new FairShare();
   readonly #numbers: PassingNumbers;
+  /** The status in our last heartbeat. */
+  #status: unknown;
 
   /** @param lastNumber on disk */
   constructor(port: NowPort, lastNumber: number | undefined, nowMs: number) {
@@ -57,7 +60,7 @@ export class Now {
   }
 
   /** @returns its number, unless it is refused @throws HearsayError `HEARSAY_TOO_LARGE` */
-  send(kind: string, data: unknown, nowMs: number): number | undefined {
+  send(kind: string, data: unknown, nowMs: number, isRoutine: boolean = false): number | undefined {
     const { our, members, ring, maxRumorBytes } = this.#port;
     const outcome = this.#port.outcome();
     const refuse = (reason: string): undefined => void (outcome.refused ??= reason);
@@ -75,7 +78,7 @@ export class Now {
     if (kind === 'here') this.signs.keep({ author: our, kind, number, data, signed: bytes }, nowMs);
     const { toSave } = this.#numbers;
     if (toSave !== undefined) outcome.saves.push([LAST_PASSING, toSave]);
-    if (sealed !== undefined) outcome.published.push(['now', sealed]);
+    if (sealed !== undefined) outcome.published.push(['now', sealed, isRoutine]);
     return number;
   }
 
@@ -85,14 +88,21 @@ export class Now {
     const sign = this.signs.next(our, status, plan, sync.neighbours);
     // Beside a large status, statements wait for a later sign. Neighbours get them by anti-entropy anyway.
     const fits = !('statements' in sign) || encodePayload(sign).length + ENVELOPE_BYTES <= maxRumorBytes;
-    this.send('here', fits ? sign : { ...sign, statements: undefined }, nowMs);
+    const isRoutine = plan?.isRoutine === true && !('statements' in sign) && isSame(status, this.#status);
+    this.send('here', fits ? sign : { ...sign, statements: undefined }, nowMs, isRoutine);
+    this.#status = status;
     if (fits && this.#port.outcome().published.length > 0) this.signs.said();
   }
 
-  /** @returns whether it may travel on */
-  heard(bytes: Uint8Array, nowMs: number): boolean {
+  /**
+   * An author's own link proves as much as its signature, so that is not checked. None of this is stored, and whoever
+   * gets it from us checks the signature: with a wrong one, the author only keeps its own words from travelling on.
+   * @param from the neighbour whose link brought it
+   * @returns whether it may travel on
+   */
+  heard(bytes: Uint8Array, nowMs: number, from?: PeerId): boolean {
     const { our, members } = this.#port;
-    const passing = this.#port.isGenuine(bytes) ? passingOf(bytes) : undefined;
+    const passing = authorOf(bytes) === from || this.#port.isGenuine(bytes) ? passingOf(bytes) : undefined;
     if (passing === undefined || !this.#isWelcome(passing, nowMs)) return false;
     const { author, kind } = passing;
     const isMember = members.isIn(author);

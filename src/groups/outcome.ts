@@ -14,8 +14,8 @@ export interface Outcome {
   readonly saves: (readonly [key: string, value: unknown])[];
   /** For the app. */
   readonly news: News[];
-  /** For everybody who is online. */
-  readonly published: (readonly [mark: GossipMark, sealed: Uint8Array])[];
+  /** For everybody who is online. A routine heartbeat needs no relays if all members are neighbours. */
+  readonly published: (readonly [mark: GossipMark, sealed: Uint8Array, isRoutine?: boolean])[];
   /** For one neighbour. If `isGift`, call {@link GroupCore.delivered} once it is there. */
   readonly told: { readonly to: PeerId; readonly sealed: Uint8Array; readonly isGift: boolean }[];
   /** For friends who are not in the group. */

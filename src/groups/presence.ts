@@ -41,6 +41,11 @@ export interface Plan {
   readonly asks: readonly PeerId[];
   /** We do not know who is there. */
   readonly isNew: boolean;
+  /**
+   * It is sent only because it is due. A device that misses it asks, so it needs no second path. An answer does, and
+   * so does every heartbeat while a member with group protocol v1 is online, who never asks.
+   */
+  readonly isRoutine?: boolean;
 }
 
 interface Sign {
@@ -61,6 +66,9 @@ export class Presence {
   /** When we gave the last sign, and within what time the next one has to follow. */
   #saidMs: number | undefined;
   #nextMs: number = SIGN_MS;
+  /** A device has asked for our next heartbeat. */
+  #isAsked = false;
+  #wasRoutine = false;
   /** The latest time that a caller gave. */
   #nowMs = -Infinity;
 
@@ -81,8 +89,10 @@ export class Presence {
     if (!Array.isArray(asks)) return isWaiting;
     const asked = asks.slice(0, MAX_ASKED) as readonly PeerId[];
     this.#ask(asked, nowMs);
-    const isAnswered = this.#saidMs !== undefined && Math.abs(nowMs - this.#saidMs) < JITTER_MS;
-    return isWaiting || (asked.includes(this.#our) && !isAnswered);
+    const isAnswered = !this.#wasRoutine && this.#saidMs !== undefined && Math.abs(nowMs - this.#saidMs) < JITTER_MS;
+    const mustAnswer = asked.includes(this.#our) && !isAnswered;
+    this.#isAsked ||= mustAnswer;
+    return isWaiting || mustAnswer;
   }
 
   /** A device is there, as it says itself, or somebody who has its last sign. */
@@ -142,7 +152,9 @@ export class Presence {
     const sinceMs = isNew || this.#saidMs === undefined ? 0 : nowMs - this.#saidMs;
     this.#nextMs = Math.max(SIGN_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
     this.#saidMs = nowMs;
-    return { nextMs: this.#nextMs, asks: wasAway ? [] : late, isNew: isNew || wasAway };
+    this.#wasRoutine = sinceMs >= TICK_MS && late.length === 0 && !this.#isAsked && !this.hasFirst(nowMs);
+    this.#isAsked = false;
+    return { nextMs: this.#nextMs, asks: wasAway ? [] : late, isNew: isNew || wasAway, isRoutine: this.#wasRoutine };
   }
 
   isOnline(device: PeerId, nowMs: number): boolean {

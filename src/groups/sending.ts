@@ -14,7 +14,8 @@ import { notOursError } from './refusals.ts';
 export interface SendingHost {
   readonly name: string;
   readonly files: Pick<MessageFiles, 'expectSendable' | 'secure'>;
-  command(run: (core: GroupCore) => void): Promise<void>;
+  /** See `GroupShell.command`. */
+  command(run: (core: GroupCore) => void, isBatched?: boolean): Promise<void>;
   admitted(): Promise<void>;
 }
 
@@ -37,7 +38,7 @@ export class Sending<T> {
     const data = this.#checked(schema, given);
     await group.files.secure(data, async () => {
       await group.admitted();
-      if (keep) return group.command((core) => core.say({ data }));
+      if (keep) return group.command((core) => core.say({ data }), true);
       let number = 0;
       await group.command((core) => void (number = core.pass('message', data) ?? 0));
       this.#view.showEphemeral({ author: our, kind: 'message', number, data }, clock.now());

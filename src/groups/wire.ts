@@ -107,7 +107,16 @@ export function entryOf(signed: Uint8Array, rules: number = 1): Entry | undefine
   const order = rules === 1 || isFirst ? at : counted;
   const said = saidIn(body);
   const { data } = said;
-  const plain: Entry = { author, number, at, order, data, link: readHex(link, 0, link.length), signed };
+  const plain: Entry = {
+    author,
+    number,
+    at,
+    order,
+    data,
+    link: readHex(link, 0, link.length),
+    signed,
+    follows: undefined,
+  };
   const entry = body.length > 5 ? Object.assign(plain, said) : plain;
   return rules === 1 && !isFirst ? { ...entry, isLater: true } : entry;
 }
@@ -127,7 +136,7 @@ export function signedEntry(position: Position, said: Said, sign: (body: unknown
   const { author, number, order, at = order, before } = position;
   const link = linkTo(before?.signed);
   const signed = sign(messageBody(number, at, said, link, ...(position.at === undefined ? [] : [order])));
-  return { ...said, author, number, at, order, link: readHex(link, 0, link.length), signed };
+  return { ...said, author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
 }
 
 /** Messages that members signed. Each names the one before it, so one signature proves a whole run of its author. */
@@ -141,6 +150,7 @@ export function entriesIn(
   for (const bytes of [...list].reverse()) {
     const entry = entryOf(bytes, rules);
     const isLinked = entry !== undefined && next?.author === entry.author && next.link === shortHash(bytes);
+    if (isLinked) next!.follows = bytes;
     next = isLinked || isGenuine(contexts, bytes) ? entry : undefined;
     if (next !== undefined) entries.push(next);
   }

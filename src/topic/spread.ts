@@ -5,6 +5,9 @@
  * An author sends a new message whole. Others only offer it, since most neighbours have it from the author. Whoever
  * lacks it asks one of those who offered it, and then the next. Offers are lazy towards a neighbour that has its own
  * link to the author: they wait up to a second, so that they share a frame or become unnecessary.
+ *
+ * Receipts travel in the same frames (`receipt-records.ts`). In a busy topic they wait for the next one. In a quiet one
+ * they leave at once, and the author then tells its neighbours who has the message, which cancels their lazy offers.
  */
 import {
   ACK,
@@ -23,6 +26,18 @@ import { HALF_ID_BYTES, readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import type { PeerMetrics } from '../metrics.ts';
+import {
+  DELIVERED,
+  deliveredBody,
+  MAX_DELIVERED,
+  peersIn,
+  PROMPT,
+  readBody,
+  READS_RECEIPTS,
+  RECEIPT,
+  receiptBody,
+} from './receipt-records.ts';
+import type { RecordBody } from './receipt-records.ts';
 
 /** All calls are synchronous, and bytes are valid until they return. */
 export interface SpreadPort {
@@ -34,6 +49,8 @@ export interface SpreadPort {
   read(id: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined;
   /** Reads the new messages of a frame as a batch, in place of {@link read}. @returns its result for each */
   readAll?(arrivals: readonly Arrival[], from: PeerId): readonly (boolean | undefined)[];
+  /** Reads the content of a neighbour's Receipt. Without this, no neighbour sends us one. */
+  readReceipt?(from: PeerId, content: Uint8Array): void;
   /** Sends a frame to a peer that listens to us. @returns `false` if its link is full now */
   tell(to: PeerId, frame: Uint8Array): boolean;
   /** Sends a frame to a peer that we listen to. */
@@ -57,6 +74,8 @@ interface Message {
   readonly author: PeerId | undefined;
   /** Those who have it, or were told of it. */
   readonly at: Set<PeerId>;
+  /** For one of ours: the neighbours whose prompt Receipts named it. */
+  confirmed?: Set<PeerId>;
 }
 
 /** A message that we lack. */
@@ -67,6 +86,8 @@ interface Wanted {
   asked: number;
   untilMs: number;
 }
+
+const NO_ID: string = '00'.repeat(HALF_ID_BYTES);
 
 /** A peer that listens to us, or that we listen to. */
 class Near {
@@ -84,6 +105,13 @@ class Near {
   knowsNoAcks = false;
   /** The peer's last Ack had {@link NO_ACKS}. Once both flags are set, we stop acknowledging. */
   needsNoAcks = false;
+  /** The peer's last Ack had {@link READS_RECEIPTS}. */
+  readsReceipts = false;
+  /** The id of the last message that came from the peer. */
+  lastId: string = NO_ID;
+  /** Our Receipt and our Delivered that wait for the peer, by kind, and their deadline. */
+  readonly records = new Map<number, { readonly flags: number; readonly body: Uint8Array }>();
+  recordsDueMs: number = Infinity;
   /** Ids of messages that it asked for. */
   asked: Uint8Array[] = [];
   /** How many messages and offers came from it, and how many of them it knows that we have. */
@@ -108,6 +136,8 @@ const MAX_NEWS = 2_048;
 /** How long lazy offers wait, and how many may wait for one peer: fewer than keep their record (our choice). */
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
+/** How long a Receipt waits for another frame (our choice: half as long as the offers that it can cancel). */
+export const RECEIPT_MS = 500;
 /** A flag in the hops byte of an Ack: its sender needs no Acks. `src/exchange` needs them, and ignores that byte. */
 const NO_ACKS = 1;
 /** How long we wait for one peer before we ask the next (our choice). */
@@ -126,6 +156,7 @@ export class Spread {
   /** Messages with a record, oldest first. */
   readonly #recent: Message[] = [];
   #recentBytes = 0;
+  #lastReceiptMs = -Infinity;
 
   constructor(port: SpreadPort) {
     this.#port = port;
@@ -137,7 +168,9 @@ export class Spread {
 
   /** The peer listens to us from now on, or no longer. */
   setTold(peer: PeerId, isTold: boolean): void {
-    Object.assign(this.#of(peer), { isTold, isStalled: false, news: [], asked: [], needsNoAcks: false });
+    const near = this.#of(peer);
+    Object.assign(near, { isTold, isStalled: false, news: [], asked: [], needsNoAcks: false, readsReceipts: false });
+    near.records.clear();
     this.#tidy(peer);
   }
 
@@ -168,12 +201,34 @@ export class Spread {
     this.#add(readHex(id, 0, HALF_ID_BYTES), recordOf(id, body), hops, true);
   }
 
+  /**
+   * Sends a Receipt to a neighbour, in place of any that waits.
+   * @param content up to a few KB
+   * @returns `false` if that peer cannot read one
+   */
+  sendReceipt(to: PeerId, content: Uint8Array, nowMs: number): boolean {
+    const near = this.#near.get(to);
+    if (near?.readsReceipts !== true) return false;
+    const isPrompt = Math.abs(nowMs - this.#lastReceiptMs) >= LAZY_MS;
+    this.#lastReceiptMs = nowMs;
+    near.records.set(RECEIPT, { flags: isPrompt ? PROMPT : 0, body: receiptBody(near.lastId, content) });
+    if (isPrompt) near.recordsDueMs = 0;
+    return true;
+  }
+
+  /** Receipts leave with the next {@link serve}. */
+  hurryReceipts(): void {
+    for (const near of this.#near.values()) near.recordsDueMs = 0;
+  }
+
   /** Reads news from a peer that we listen to. @throws RangeError when no honest peer sends it */
   heard(from: PeerId, frame: Uint8Array, nowMs: number): void {
     const near = this.#near.get(from);
     if (near?.isHeard !== true) return;
     const arrivals = new Map<string, Arrival>();
-    for (reader.open(frame); reader.next();) {
+    let receipt: RecordBody | undefined;
+    for (reader.open(frame); reader.next(DELIVERED);) {
+      if (reader.kind > ACK) receipt = this.#readRecord(from) ?? receipt;
       if (reader.kind !== RUMOR && reader.kind !== OFFER) continue;
       near.received += 1;
       if (near.needsNoAcks && near.knowsNoAcks) near.acked = near.received;
@@ -192,13 +247,17 @@ export class Spread {
       else this.#gone(id);
     }
     if (arrivals.size > 0) this.#arrived([...arrivals.values()], from, near);
+    if (receipt !== undefined) this.#port.readReceipt?.(from, receipt.rest);
   }
 
   /** Reads what a peer answers that listens to us. @throws RangeError when no honest peer sends it */
   answered(from: PeerId, frame: Uint8Array): void {
     const near = this.#near.get(from);
     for (reader.open(frame); reader.next();) {
-      if (reader.kind === ACK && near !== undefined) near.needsNoAcks = reader.hops === NO_ACKS;
+      if (reader.kind === ACK && near !== undefined) {
+        near.needsNoAcks = (reader.hops & NO_ACKS) !== 0;
+        near.readsReceipts = near.isTold && (reader.hops & READS_RECEIPTS) !== 0;
+      }
       if (reader.kind !== WANT) continue;
       if (near === undefined || near.asked.length >= MAX_NEWS) throw new RangeError('wants more than it was offered');
       near.asked.push(reader.id);
@@ -213,7 +272,10 @@ export class Spread {
     let dueMs = this.#wanted.size === 0 ? Infinity : this.#ask(nowMs);
     for (const [peer, near] of this.#near) {
       if (near.news.length > 0) near.newsDueMs = Math.min(near.newsDueMs, nowMs + LAZY_MS);
-      if (near.asked.length > 0 || this.#isDue(near, nowMs)) this.#tell(peer, near);
+      if (near.records.size > 0) near.recordsDueMs = Math.min(near.recordsDueMs, nowMs + RECEIPT_MS);
+      if (near.asked.length > 0 || near.recordsDueMs <= nowMs || this.#isDue(near, nowMs)) this.#tell(peer, near);
+      if (near.records.size === 0) near.recordsDueMs = Infinity;
+      else if (!near.isStalled) dueMs = Math.min(dueMs, near.recordsDueMs);
       if (near.news.length === 0) near.newsDueMs = Infinity;
       else if (!near.isStalled) dueMs = Math.min(dueMs, near.newsDueMs);
       if (near.wants.length > 0 || near.ackDueMs <= nowMs || near.received - near.acked >= ACK_AT)
@@ -235,6 +297,39 @@ export class Spread {
   #learnRoute(near: Near, { author, hops }: Message, offeredHops: number): void {
     if (author !== undefined && offeredHops === hops && this.#near.get(author)?.isHeard === true)
       near.hears.add(author);
+  }
+
+  /** Reads the Receipt or the Delivered at which the reader stands. @returns a Receipt */
+  #readRecord(from: PeerId): RecordBody | undefined {
+    const body = readBody(reader.bytes.subarray(reader.end - reader.length, reader.end));
+    const message = this.#messages.get(body.id);
+    if (reader.kind === DELIVERED) {
+      if (message?.author === from) for (const peer of peersIn(body)) this.#cancelOffer(message, peer, from);
+      return undefined;
+    }
+    if (reader.hops === PROMPT && message?.isOurs === true) this.#confirm(body.id, message, from);
+    return body;
+  }
+
+  /** Once every neighbour who sends Receipts has one of our messages, they need not offer it to each other. */
+  #confirm(id: string, message: Message, by: PeerId): void {
+    const confirmed = (message.confirmed ??= new Set());
+    const peers = [...this.#near].flatMap(([peer, { readsReceipts }]) => (readsReceipts ? peer : []));
+    if (peers.length < 2 || peers.length > MAX_DELIVERED || !peers.includes(by) || confirmed.has(by)) return;
+    confirmed.add(by);
+    if (!peers.every((peer) => confirmed.has(peer))) return;
+    const body = deliveredBody(id, peers);
+    for (const near of peers.map((peer) => this.#of(peer))) {
+      near.records.set(DELIVERED, { flags: 0, body });
+      near.recordsDueMs = 0;
+    }
+  }
+
+  #cancelOffer(message: Message, peer: PeerId, author: PeerId): void {
+    const near = this.#near.get(peer);
+    if (near === undefined) return;
+    near.news = near.news.filter((one) => one !== message);
+    near.hears.add(author);
   }
 
   #of(peer: PeerId): Near {
@@ -262,6 +357,7 @@ export class Spread {
       const [travels, wanted] = [verdicts[i], this.#wanted.get(id)];
       if (travels === undefined) continue;
       near.counts.heard += 1;
+      near.lastId = id;
       this.#wanted.delete(id);
       this.#add(id, record.slice(), travels ? hops - 1 : -1, false, [from, ...(wanted?.from ?? [])]);
     }
@@ -325,6 +421,11 @@ export class Spread {
       if (isOurs) writer.rumor(record, hops);
       else writer.head(OFFER, hops, record.length, record, ID_AT);
     }
+    for (const [kind, { flags, body }] of near.isStalled ? [] : near.records) {
+      this.#makeRoom(to, near, HEAD_BYTES + body.length);
+      writer.other(kind | (flags << 8), body);
+      near.records.delete(kind);
+    }
     if (!writer.isEmpty) near.isStalled = !this.#port.tell(to, writer.take());
   }
 
@@ -340,7 +441,8 @@ export class Spread {
     }
     const isWaiting = [...this.#wanted.values()].some(({ from }) => from.includes(to));
     near.ackDueMs = isWaiting ? nowMs + ACK_DELAY_MS : Infinity;
-    if (!isWaiting) writer.count(ACK | (NO_ACKS << 8), (near.acked = near.received));
+    const flags = NO_ACKS | (this.#port.readReceipt === undefined ? 0 : READS_RECEIPTS);
+    if (!isWaiting) writer.count(ACK | (flags << 8), (near.acked = near.received));
     near.knowsNoAcks ||= !isWaiting;
     if (!writer.isEmpty) this.#port.answer(to, writer.take());
   }

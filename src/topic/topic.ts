@@ -53,9 +53,11 @@ export interface TopicEvents {
   /** Bytes for everybody, valid until the call returns. @returns whether they may travel on */
   heard(mark: string, payload: Uint8Array, from: PeerId): boolean;
   /** The new messages of one frame as a batch, in place of {@link heard}. @returns whether each may be relayed */
-  heardAll?(all: readonly Heard[]): readonly boolean[];
+  heardAll?(all: readonly Heard[], from: PeerId): readonly boolean[];
   /** Pre-verifies the signatures of a frame's messages, where WebCrypto is faster. Must change no state. */
-  preverify?(all: readonly Heard[]): Promise<unknown>;
+  preverify?(all: readonly Heard[], from: PeerId): Promise<unknown>;
+  /** The content of a neighbour's {@link Topic.sendReceipt}, valid until the call returns. */
+  heardReceipt?(from: PeerId, content: Uint8Array): void;
   /** Bytes for us alone. Answer once what follows from them is on disk, or with a reason to refuse them. */
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
 }
@@ -91,6 +93,7 @@ export class Topic {
     this.#spread = new Spread({
       read: (id, body, from, hops) => this.#read(id, body, from, hops),
       ...(events.heardAll && { readAll: (arrivals, from) => this.#readAll(arrivals, from) }),
+      ...(events.heardReceipt && { readReceipt: (from, content) => events.heardReceipt!(from, content) }),
       tell: (to, frame) => this.#listeners.get(to)?.sink.rumors?.(frame) ?? true,
       answer: (to, frame) => this.#heard.get(to)?.receipts(frame),
     });
@@ -117,12 +120,15 @@ export class Topic {
     return this.#spread.metrics;
   }
 
-  /** Sends bytes to everybody, at the end of this turn or of the next. */
-  publish(mark: string, payload: Uint8Array): void {
+  /**
+   * Sends bytes to everybody, at the end of this turn or of the next.
+   * @param hops how many relays may pass them on in a row. With 0, only neighbours get them
+   */
+  publish(mark: string, payload: Uint8Array, hops: number = MAX_HOPS - 1): void {
     const id = rumorId(this.name, mark, payload);
     writeHex(id, half, 0, HALF_ID_BYTES);
-    this.#spread.publish(half, encodeRumor(mark, payload).bytes, MAX_HOPS - 1);
-    const rumor = { id, mark, data: payload, hops: MAX_HOPS - 1, src: this.#port.our };
+    this.#spread.publish(half, encodeRumor(mark, payload).bytes, hops);
+    const rumor = { id, mark, data: payload, hops, src: this.#port.our };
     this.counts.published += 1;
     if (this.#port.app?.isFollowed !== false)
       this.#port.report({ type: 'published', rumor: { ...rumor, sent: [], refused: [], passed: false, known: false } });
@@ -132,6 +138,18 @@ export class Topic {
   /** Sends bytes to one neighbour. @param answer called once: it has them, or why not */
   tell(to: PeerId, mark: string, payload: Uint8Array, answer: (refused: string | undefined) => void): void {
     this.#port.peers.poke(to, this.#port.place, mark, payload, answer);
+  }
+
+  /** Sends a receipt to a neighbour, with a frame that leaves anyway or soon. @returns `false` if it cannot read one */
+  sendReceipt(to: PeerId, content: Uint8Array): boolean {
+    this.#port.soon();
+    return this.#spread.sendReceipt(to, content, this.#port.clock.now());
+  }
+
+  /** Receipts that wait leave at the end of this turn or of the next. */
+  hurryReceipts(): void {
+    this.#spread.hurryReceipts();
+    this.#port.soon();
   }
 
   /** Says goodbye to the neighbours. */
@@ -196,7 +214,9 @@ export class Topic {
   serve(): void {
     if (this.#isClosed) return;
     const nowMs = this.#port.clock.now();
-    this.#alarm.set(nowMs + this.#spread.serve(nowMs));
+    const delayMs = this.#spread.serve(nowMs);
+    if (delayMs === Infinity) this.#alarm.clear();
+    else this.#alarm.set(nowMs + delayMs);
   }
 
   #listen(peer: PeerId): void {
@@ -239,7 +259,7 @@ export class Topic {
     const copy = new Uint8Array(frame);
     const rumors = this.#rumorsIn(copy);
     const preverify = (): Promise<unknown> | undefined =>
-      rumors.length === 0 ? undefined : this.#events.preverify?.(rumors);
+      rumors.length === 0 ? undefined : this.#events.preverify?.(rumors, peer);
     this.#verifying.add(copy.length, preverify, () => this.#deliver(peer, copy));
   }
 
@@ -269,7 +289,8 @@ export class Topic {
 
   #readAll(arrivals: readonly Arrival[], from: PeerId): readonly (boolean | undefined)[] {
     const all = arrivals.map(({ id, record }) => this.#parse(id, record.subarray(HEAD_BYTES), from));
-    const verdicts = this.#events.heardAll!(all.filter((read) => typeof read === 'object'));
+    const valid = all.filter((read) => typeof read === 'object');
+    const verdicts = this.#events.heardAll!(valid, from);
     let next = 0;
     return all.map((read, i) => read && verdicts[next++] === true && this.#count(read, from, arrivals[i]!.hops));
   }

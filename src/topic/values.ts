@@ -37,6 +37,8 @@ export class Values {
   #view: SavedView;
   /** What waits, by the change that it waits for. */
   readonly #line: Done[][] = [];
+  /** The commands in these changes. */
+  #queued = 0;
   /** From a failure of the disk until we have read it again. */
   #isReloading = false;
   #waiting: (() => void)[] = [];
@@ -63,27 +65,34 @@ export class Values {
     else run();
   }
 
-  /** Ask this before each change. @throws HearsayError `HEARSAY_OVERLOADED` if too much waits, `HEARSAY_CLOSED` */
-  expectRoom(): void {
-    const [field, value] = [this.#name, this.#line.length];
+  /**
+   * Ask this before each change.
+   * @param count the commands that share it. Each counts against `limits.maxQueuedEvents`
+   * @throws HearsayError `HEARSAY_OVERLOADED` if too much waits, `HEARSAY_CLOSED`
+   */
+  expectRoom(count: number = 1): void {
+    const [field, value] = [this.#name, this.#queued];
     if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field, message: `\`${field}\` was stopped.` });
-    if (this.#isReloading || value >= this.#port.limits.maxQueuedEvents)
+    if (this.#isReloading || value + count > this.#port.limits.maxQueuedEvents)
       throw new HearsayError('HEARSAY_OVERLOADED', { field, message: 'Too much waits for the disk.', value });
   }
 
   /**
    * Saves, and then calls back, in the order of these calls. With an error, nothing of it is on disk.
+   * @param count as for {@link expectRoom}
    * @throws HearsayError `HEARSAY_TOO_LARGE` if there is no room. Then nothing has changed
    */
-  commit(changes: readonly Saved[], done: Done): void {
+  commit(changes: readonly Saved[], done: Done, count: number = 1): void {
     const last = this.#line.at(-1);
     if (changes.length === 0) return last === undefined ? done() : void last.push(done);
     this.#view.check(changes);
     this.#view.apply(changes);
     const waiting = [done];
     this.#line.push(waiting);
+    this.#queued += count;
     this.#port.store.append({ agent: this.#name, saves: changes }, (error) => {
       this.#line.shift();
+      this.#queued -= count;
       if (error !== undefined) void this.#reload(error);
       for (const each of waiting) each(error);
     });

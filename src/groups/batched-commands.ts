@@ -1,0 +1,45 @@
+/**
+ * Runs the commands that an app gives in one go, such as a loop of `send`, as one event and one commit. Shell. Each
+ * still has its own outcome: if the event fails before its commit, they run again one by one.
+ */
+import type { GroupCore } from './group-core.ts';
+
+/** Commands in one event (our choice: four blocks of messages, and 50 ms of signing). */
+const MAX_BATCH = 1_024;
+
+type Run = (core: GroupCore) => void;
+/** Calls back once an event is on disk, or says why it is not. */
+export type Answer = (refused?: string, error?: Error) => void;
+
+export interface BatchedCommandsPort {
+  /** Runs an event for `count` commands. @returns `false`, and never answers, if it failed before its commit */
+  tryAll(run: Run, answer: Answer, count: number): boolean;
+  runOne(run: Run, answer: Answer): void;
+}
+
+export class BatchedCommands {
+  readonly #port: BatchedCommandsPort;
+  #waiting: { readonly run: Run; readonly answer: Answer }[] = [];
+
+  constructor(port: BatchedCommandsPort) {
+    this.#port = port;
+  }
+
+  /** @param run may run twice. Only the last time counts */
+  add(run: Run, answer: Answer): void {
+    const count = this.#waiting.push({ run, answer });
+    if (count === 1) queueMicrotask(() => this.flush());
+    else if (count === MAX_BATCH) this.flush();
+  }
+
+  /** Call it ahead of every other event, so that events keep the order of their calls. */
+  flush(): void {
+    const all = this.#waiting;
+    if (all.length === 0) return;
+    this.#waiting = [];
+    const runAll: Run = (core) => all.forEach(({ run }) => run(core));
+    const answerAll: Answer = (...outcome) => all.forEach(({ answer }) => answer(...outcome));
+    if (all.length > 1 && this.#port.tryAll(runAll, answerAll, all.length)) return;
+    for (const { run, answer } of all) this.#port.runOne(run, answer);
+  }
+}
