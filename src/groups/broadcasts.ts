@@ -8,7 +8,9 @@ import type { Keyring } from './seal.ts';
 import { entriesIn } from './wire.ts';
 
 export interface BroadcastsPort {
+  /** The prefixes of signed messages, and of ephemeral ones. */
   readonly contexts: readonly Uint8Array[];
+  readonly ephemeralContexts: readonly Uint8Array[];
   readonly rules: number;
   readonly ring: Keyring;
   readonly members: Membership;
@@ -31,7 +33,8 @@ export class Broadcasts {
   async preverify(mark: GossipMark, sealed: Uint8Array, from: PeerId): Promise<void> {
     const bytes = this.#port.ring.open(mark, sealed);
     if (bytes === undefined || (mark === 'now' && authorOf(bytes) === from)) return;
-    await preverify(this.#port.contexts[0]!, bytes);
+    const [context] = this.#port[mark === 'said' ? 'contexts' : 'ephemeralContexts'];
+    await preverify(context!, bytes);
   }
 
   /** @param from the neighbour whose link brought it @returns whether it may be relayed */

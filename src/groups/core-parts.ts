@@ -8,7 +8,7 @@ import { APP_HOLES } from './app-entries.ts';
 import { Author } from './author.ts';
 import { Broadcasts } from './broadcasts.ts';
 import { contextsOf } from './credentials.ts';
-import type { Credentials } from './credentials.ts';
+import type { Credentials, SignedKind } from './credentials.ts';
 import { CurrentEvent } from './current-event.ts';
 import { FORK, Forks } from './forks.ts';
 import { GroupKeepers } from './group-keepers.ts';
@@ -41,10 +41,17 @@ import { entriesIn } from './wire.ts';
 const AROUND_BYTES = 64;
 
 /** The members that the ports of several parts have in common. */
-interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync' | 'sign'> {
+interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
   now(): number;
   outcome(): Outcome;
-  isGenuine(bytes: Uint8Array): boolean;
+}
+
+/** Signs and verifies one kind of payload. */
+interface Signer {
+  /** The prefixes of what members sign: this version's, and that from before a move. */
+  readonly contexts: readonly Uint8Array[];
+  readonly sign: (body: unknown) => Uint8Array;
+  readonly isGenuine: (bytes: Uint8Array) => boolean;
 }
 
 export class CoreParts {
@@ -52,7 +59,7 @@ export class CoreParts {
   readonly saved: OwnDevice['saved'];
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
-  /** Signs with the key of the device, for this group. */
+  /** Signs a message with the key of the device, for this group. */
   readonly sign: (body: unknown) => Uint8Array;
   readonly event: CurrentEvent;
   readonly members: Membership;
@@ -72,8 +79,7 @@ export class CoreParts {
   readonly author: Author;
   readonly ephemeral: Now;
   readonly membership: GroupMembers;
-  /** The prefixes of everything that members sign: this version's, and that from before a move. */
-  readonly #contexts: readonly Uint8Array[];
+  readonly #signer: (kind: SignedKind) => Signer;
 
   constructor(
     { our, saved, limits, sign }: OwnDevice,
@@ -83,13 +89,21 @@ export class CoreParts {
     keep: Keep,
     newSecret: () => Uint8Array,
   ) {
-    const contexts = (this.#contexts = contextsOf(credentials));
+    this.#signer = (kind) => {
+      const all = contextsOf(credentials, kind);
+      return {
+        contexts: all,
+        sign: (body) => signed(our, (message) => sign(concat([all[0]!, message])), body),
+        isGenuine: (bytes) => isGenuine(all, bytes),
+      };
+    };
+    const { contexts, sign: signMessage } = this.#signer('message');
     const protocol = (this.protocol = protocolOf(credentials));
     const { version } = protocol;
     this.our = our;
     this.saved = saved;
     this.maxRumorBytes = limits.maxPayloadBytes - AROUND_BYTES;
-    this.sign = (body) => signed(our, (message) => sign(concat([contexts[0]!, message])), body);
+    this.sign = signMessage;
     const event = (this.event = new CurrentEvent(nowMs));
     const outcome = (): Outcome => event.outcome;
     const members = (this.members = protocol.membership(our, credentials.creator));
@@ -100,11 +114,7 @@ export class CoreParts {
     this.neighbours = new Neighbours(this);
     const sync: Sync = (this.sync = this.neighbours.sync);
     this.packets = this.neighbours.packets;
-    const common: Common = {
-      ...{ our, saved, members, log, ring, sync, sign: this.sign, outcome },
-      now: () => event.nowMs,
-      isGenuine: (bytes) => isGenuine(contexts, bytes),
-    };
+    const common: Common = { our, saved, members, log, ring, sync, outcome, now: () => event.nowMs };
     const told = new ToldKeepers(() => (protocol.hasMap && credentials.purpose === undefined ? this.map : undefined));
     this.keepers = new GroupKeepers(
       { ...common, told, shared: this.shared.names, merged: () => sync.changed() },
@@ -116,9 +126,17 @@ export class CoreParts {
       if (isNew) this.forks.returned(entry);
       return isNew;
     });
-    this.forks = this.#makeForks(common);
+    this.forks = this.#makeForks(common, contexts);
     const ephemeral = (bytes: Uint8Array, from?: PeerId): boolean => this.ephemeral.heard(bytes, event.nowMs, from);
-    this.broadcasts = new Broadcasts({ contexts, rules: version, ring, members, take, ephemeral });
+    this.broadcasts = new Broadcasts({
+      contexts,
+      ephemeralContexts: this.#signer('ephemeral').contexts,
+      rules: version,
+      ring,
+      members,
+      take,
+      ephemeral,
+    });
     const entries = restore(saved, version, members, ring, log, kept.blocks);
     this.map = this.#makeMap(common, credentials, entries);
     this.#addReplicas(take);
@@ -132,7 +150,9 @@ export class CoreParts {
   /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
   #addReplicas(take: (entry: Entry) => boolean): void {
     const { protocol, members, ring, kept, sync, keepers } = this;
-    const { roll, more } = rollReplicas(members, this.#contexts, (signed) => this.membership.merge(signed));
+    const { roll, more } = rollReplicas(members, this.#signer('statement').contexts, (signed) =>
+      this.membership.merge(signed),
+    );
     const secrets = secretsReplica(members, ring, () => this.membership.useSecrets());
     const hasRoom = kept.keep.isFull !== true;
     sync.add('roll', roll);
@@ -150,10 +170,10 @@ export class CoreParts {
     }
   }
 
-  #makeForks(common: Common): Forks {
+  #makeForks(common: Common, contexts: Signer['contexts']): Forks {
     return new Forks({
       ...common,
-      read: (list) => (this.membership.isIn ? entriesIn(list, this.#contexts, this.protocol.version) : []),
+      read: (list) => (this.membership.isIn ? entriesIn(list, contexts, this.protocol.version) : []),
       forked: () => {
         this.author.restored();
         const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
@@ -167,6 +187,7 @@ export class CoreParts {
   #makeMap(common: Common, credentials: Credentials, saved: readonly Uint8Array[]): GroupMap {
     const port: GroupMapPort = {
       ...common,
+      ...this.#signer('map'),
       credentials,
       protocol: this.protocol,
       restored: () => this.saved.get(NEXT_NUMBER) as number | undefined,
@@ -185,10 +206,12 @@ export class CoreParts {
   #makeEphemeral(common: Common): Now {
     const port: NowPort = {
       ...common,
+      ...this.#signer('ephemeral'),
       maxRumorBytes: this.maxRumorBytes,
       give: (to, message) => this.packets.add(to, message, false),
       learn: (statements) => {
-        if (this.membership.merge(statements)) this.sync.changed();
+        // `Now` knows only the signatures of ephemeral messages, which differ from those of statements since v3.
+        if (this.membership.merge(statements.filter(this.#signer('statement').isGenuine))) this.sync.changed();
       },
     };
     return new Now(port, this.saved.get(LAST_PASSING) as number | undefined, this.event.nowMs);
@@ -197,6 +220,7 @@ export class CoreParts {
   #makeMembership(common: Common, profile: Profile, newSecret: () => Uint8Array): GroupMembers {
     return new GroupMembers({
       ...common,
+      ...this.#signer('statement'),
       profile,
       keepers: this.keepers,
       newSecret,

@@ -17,8 +17,13 @@ export interface Credentials {
   readonly purpose?: string | undefined;
 }
 
-/** The rules of new groups. Nodes that do not know them cannot join. */
+/** The version of the group protocol that new groups get by default. Nodes that do not know it cannot join. */
 export const RULES = 2;
+/** The newest version that this node speaks. */
+export const NEWEST_RULES = 3;
+
+/** The kinds of signed payloads. From group protocol v3 on, a signature of one kind is invalid for the others. */
+export type SignedKind = 'statement' | 'message' | 'ephemeral' | 'map';
 
 const encoder = new TextEncoder();
 
@@ -37,7 +42,7 @@ export function successorOf({ rules = 1, began = rules, ...group }: Credentials)
  * like another.
  */
 export function tagOf(rules: number, use: string): Uint8Array {
-  return encoder.encode(rules === 1 ? `hearsay/1 ${use}` : `hearsay/2 ${use}\0`);
+  return encoder.encode(rules === 1 ? `hearsay/1 ${use}` : `hearsay/${rules} ${use}\0`);
 }
 
 /** The name of a group's topic, which only members know. It also stands for its creator. */
@@ -49,10 +54,10 @@ export function topicOf(credentials: Credentials): string {
  * What stands before everything that members sign, so that it counts in no other group. It never changes, and says
  * nothing about the topic.
  */
-export function contextOf(credentials: Credentials): Uint8Array {
+export function contextOf(credentials: Credentials, kind: SignedKind = 'statement'): Uint8Array {
   const { rules = 1, purpose = 'group' } = credentials;
   if (rules === 1) return beforeSigned(topicOf(credentials));
-  return concat([tagOf(rules, `${purpose} signature`), nameFor(`${purpose} name`, credentials)]);
+  return concat([tagOf(rules, `${rules === 2 ? purpose : kind} signature`), nameFor(`${purpose} name`, credentials)]);
 }
 
 /** Members know a group again by this, also when it has moved. Nobody else learns anything from it. */
@@ -64,9 +69,9 @@ export function idOfGroup({ began, ...credentials }: Credentials): string {
 }
 
 /** The same, and what stood there before the group moved to these rules, if it did. */
-export function contextsOf({ began, ...credentials }: Credentials): readonly Uint8Array[] {
-  const all = [contextOf(credentials)];
-  if (began !== undefined) all.push(contextOf({ ...credentials, rules: began }));
+export function contextsOf({ began, ...credentials }: Credentials, kind?: SignedKind): readonly Uint8Array[] {
+  const all = [contextOf(credentials, kind)];
+  if (began !== undefined) all.push(contextOf({ ...credentials, rules: began }, kind));
   return all;
 }
 

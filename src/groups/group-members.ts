@@ -14,7 +14,6 @@ import { peopleIn } from './people.ts';
 import { Renewal } from './renewal.ts';
 import type { Since } from './renewal.ts';
 import { LETTERS, RENEWAL } from './saved-group.ts';
-import { shortHash } from './seal.ts';
 import type { Keyring } from './seal.ts';
 import type { Sync } from './sync.ts';
 import { listOf } from './wire.ts';
@@ -86,7 +85,8 @@ export class GroupMembers {
   }
 
   #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
-    if (!this.isIn || !this.#members.mayAdd()) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
+    if (!this.isIn || !this.#members.mayAdd(isOwn)) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
+    if (!isOwn && this.#members.roles?.mayInvite === false) return this.#refuse('may-not-invite');
     this.say(this.#members.letIn(device, isOwn, name, this.#port.now(), isAutomatic));
   }
 
@@ -159,7 +159,9 @@ export class GroupMembers {
     const { our, sync, outcome } = this.#port;
     const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
     const { members: before, suspended } = this.#members;
-    const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter((one) => !this.#members.has(shortHash(one)));
+    const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter(
+      (one) => !this.#members.has(this.#members.idOf(one)),
+    );
     if (!this.#members.merge([...statements, ...goodbyes])) return false;
     this.#save('roll', [...this.#members.signed(false).values(), ...this.#members.signed(true).values()]);
     this.useSecrets();
@@ -239,7 +241,7 @@ export class GroupMembers {
     const makeSecret = (): string => {
       const secret = newSecret();
       ring.add(secret);
-      return shortHash(secret);
+      return ring.hashOf(secret);
     };
     this.say(make(makeSecret));
     if (this.#members.secrets.join() !== before) keepers.writeSecrets();

@@ -27,6 +27,7 @@ import { keeperCode$, loadKeeperCode } from './keeper-loader.ts';
 import { KeeperTalk } from './keeper-talk.ts';
 import type { News } from './news.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
+import { protocolOf } from './protocol.ts';
 import { ReceiptSender } from './receipt-sender.ts';
 
 /** The mark of what neighbours tell each other. */
@@ -74,6 +75,7 @@ export async function runGroup(
       return port.name;
     },
   };
+  await protocolOf(saved).load?.();
   if (isCodeLocal) await loadKeeperCode();
   const group = new GroupShell(port, saved, profile, keep);
   group.topic = await port.open(group.name, (values) => group.begin(values));

@@ -127,9 +127,9 @@ export class KeyMail {
   /** Call it once the content of a letter is merged. */
   answer(letter: readonly Uint8Array[]): void {
     const { ring, members } = this.#port;
-    const given = letter.filter(({ length }) => length === SECRET_BYTES).map(shortHash);
+    const given = letter.filter(({ length }) => length === SECRET_BYTES).map((one) => ring.hashOf(one));
     const last = letter.findLast(({ length }) => length > SECRET_BYTES);
-    if (last === undefined || given.includes(shortHash(CONTINUED))) return;
+    if (last === undefined || given.includes(ring.hashOf(CONTINUED))) return;
     const writer = authorOf(last);
     if (!members.mayRead(writer)) return;
     if (given.length > 0) {

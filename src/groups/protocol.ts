@@ -3,15 +3,19 @@
  * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts.
  */
 import type { PeerId } from '../ids.ts';
+import { lazily } from '../lazily.ts';
 import type { Credentials } from './credentials.ts';
 import { FirstMembers } from './first-members.ts';
 import { LaterMembers } from './later-members.ts';
 import type { Membership } from './membership.ts';
+import type { RankedMembership } from './v3/ranked-membership.ts';
 
 export interface GroupProtocol {
   /** The number in credentials and invites. It also selects the wire format and the key derivation. */
   readonly version: number;
-  /** Makes an empty membership log with this version's rules. */
+  /** Loads the code of this version's rules, if a page does not have it from the start. */
+  load?(): Promise<void>;
+  /** Makes an empty membership log with this version's rules. Call {@link load} before. */
   membership(our: PeerId, creator: PeerId): Membership;
   /** The replicas that anti-entropy transfers ahead of all others, in this order. */
   readonly firstReplicas: readonly string[];
@@ -78,9 +82,20 @@ const V2: GroupProtocol = {
   revokesGrants: true,
 };
 
+let Ranked: typeof RankedMembership;
+
+const V3: GroupProtocol = {
+  ...V2,
+  version: 3,
+  load: /* @__PURE__ */ lazily(async () => {
+    Ranked = (await import('./v3/ranked-membership.ts')).RankedMembership;
+  }),
+  membership: (our, creator) => new Ranked(our, creator),
+};
+
 /** The version that a group speaks now. */
 export function protocolOf({ rules = 1 }: Pick<Credentials, 'rules'>): GroupProtocol {
-  return rules === 1 ? V1 : V2;
+  return rules === 1 ? V1 : rules === 2 ? V2 : V3;
 }
 
 /** The version under which a group was created. It differs from {@link protocolOf} once the group has moved. */

@@ -6,7 +6,7 @@ import { concat } from '../concat.ts';
 import { encodePayload } from '../marks/payload.ts';
 import type { Entry, MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
-import { AUTHOR_BYTES, isGenuine, shortHash } from './seal.ts';
+import { AUTHOR_BYTES, isGenuine } from './seal.ts';
 import type { Keyring } from './seal.ts';
 import { isRecord } from './summaries.ts';
 import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './sync.ts';
@@ -43,9 +43,9 @@ export function rollReplicas(
         return packed(isForLater ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
-        const news = listOf(bytes).filter((one) => !members.has(shortHash(one)));
+        const news = listOf(bytes).filter((one) => !members.has(members.idOf(one)));
         const isChanged = merge(news.slice(0, MAX_STATEMENTS).filter((one) => isGenuine(contexts, one)));
-        members.given(news.map(shortHash));
+        members.given(news.map((one) => members.idOf(one)));
         return isChanged;
       },
     };
@@ -63,7 +63,8 @@ export function secretsReplica(roll: Membership, ring: Keyring, changed: () => v
     missing: (theirs) => packed(ring.secrets(roll.secrets.filter(wantedBy(theirs)))),
     merge: (bytes) => {
       const wanted = missing();
-      const isNew = listOf(bytes).filter((secret) => wanted.includes(shortHash(secret)) && ring.add(secret)).length > 0;
+      const isNew =
+        listOf(bytes).filter((secret) => wanted.includes(ring.hashOf(secret)) && ring.add(secret)).length > 0;
       if (isNew) changed();
       return isNew;
     },

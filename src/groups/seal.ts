@@ -121,9 +121,14 @@ export class Keyring {
     return this.#current;
   }
 
+  /** The hash by which statements name a secret. */
+  hashOf(secret: Uint8Array): string {
+    return this.#rules < 3 ? shortHash(secret) : primitives().sha256Hex(secret);
+  }
+
   /** @returns whether it is new */
   add(secret: Uint8Array): boolean {
-    const hash = shortHash(secret);
+    const hash = this.hashOf(secret);
     if (secret.length !== SECRET_BYTES || this.#secrets.has(hash)) return false;
     this.#secrets.set(hash, secret);
     return true;

@@ -11,8 +11,9 @@ import type { GroupOnDisk, LeftOutFile } from '../groups/backed-up-files.ts';
 import { idOfGroup, topicOf } from '../groups/credentials.ts';
 import { FOLDER, GROUP, GROUPS } from '../groups/directory-agent.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
+import { protocolOf } from '../groups/group-code.ts';
 import { LAST_PASSING, LETTERS, NEXT_NUMBER } from '../groups/saved-group.ts';
-import { authorOf, shortHash } from '../groups/seal.ts';
+import { authorOf } from '../groups/seal.ts';
 import type { PeerId } from '../ids.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
 import { identityFromSeed } from '../transport/identity.ts';
@@ -76,6 +77,7 @@ export async function makeBackup(
   const key = identityFromSeed(spare);
   const { dir, identity } = device;
   const groups = await readGroups(device.store);
+  await loadRules(groups);
   const { saved, said } = withDevice(groups, identity, key, SPARE, device);
   const { files = [], leftOut = [] } =
     dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
@@ -96,6 +98,10 @@ export async function makeBackup(
   const data = await sealBackup(encodePayload(content, Infinity), words);
   device.store.writeMeta(LAST, encodePayload(device.nowMs));
   return { words, data, leftOut, unseen: said };
+}
+
+async function loadRules(saved: Content['saved']): Promise<void> {
+  for (const [, group] of groupsIn(saved[GROUPS])) await protocolOf(group).load?.();
 }
 
 /** The groups that an app sees. */
@@ -132,6 +138,7 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
     throw badBackup('data', 'A later version of hearsay made this backup. Update hearsay, and try again.');
   const { name } = content;
   const spare = identityFromSeed(content.spare);
+  await loadRules(content.saved);
   const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE, device);
   // Ahead of the commit: after a crash or a full disk, the next start does all of it again.
   if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
@@ -162,7 +169,8 @@ function withDevice(
       const values = { ...saved[topicOf(group)] };
       const before = (dataIn(values[ROLL]) ?? []) as readonly Uint8Array[];
       const roll = letIn(before, group, by, device, called, nowMs);
-      const members = membersOf(group, by.id, before).members;
+      const inside = membersOf(group, by.id, before);
+      const { members } = inside;
       const next: SavedGroup = {
         ...group,
         person: members.get(by.id)?.person ?? group.person ?? by.id,
@@ -173,7 +181,7 @@ function withDevice(
       for (const one of OF_DEVICE) delete values[one];
       all[topicOf(group)] = { ...values, [ROLL]: encodePayload(roll, Infinity) };
       const news = roll.slice(before.length).find((one) => authorOf(one) === by.id);
-      if (news !== undefined) said[idOfGroup(group)] = shortHash(news);
+      if (news !== undefined) said[idOfGroup(group)] = inside.idOf(news);
     }
     all[name] = list;
   }

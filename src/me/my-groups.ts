@@ -370,7 +370,7 @@ export class MyGroups {
       // The log may have grown while this waited for the disk.
       const now = differencesIn(core.members, our, wanted, [], group.protocol);
       for (const device of [...now.missing, ...now.apart])
-        if (core.members.mayAdd()) core.membership.claim(device, name);
+        if (core.members.mayAdd(true)) core.membership.claim(device, name);
     });
     await this.#reported(group, 'not-linked', claimed);
     const isLeftOut = missing.some((device) => !group.shell!.members.isIn(device));
