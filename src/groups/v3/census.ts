@@ -111,6 +111,7 @@ export class RankedCensus implements Census {
     const { tree, authority } = this;
     return [...this.stored.values()]
       .filter(isRemoval)
+      .filter(({ id }) => !this.voids.has(id))
       .filter((one) => tree.targetsOf(one.statement).some(({ id }) => id === grant) && authority.allows(one));
   }
 

@@ -2,6 +2,7 @@
  * Writes charters and successions so that new roles change nothing that has happened (docs/protocol/membership.md,
  * "What a node signs"). Pure.
  */
+import { CREATION } from '../statements.ts';
 import type { Charter, Said, Succession } from '../statements.ts';
 import type { Terms } from './authority.ts';
 import { pinsOf, RankedCensus } from './census.ts';
@@ -17,13 +18,19 @@ type Draft =
   | Omit<Charter, 'admins' | 'inviters' | 'keeps' | 'voids'>
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
 
-/** The valid successions that count and that this node has not followed. */
+/** The valid successions that a member stands behind, and that this node has not followed. */
 export function proposalsIn(census: RankedCensus): readonly Said<Succession>[] {
-  const { tree, pinned, voids } = census;
-  return [...census.counted.values()]
-    .filter((one): one is Said<Succession> => one.statement.type === 'succession')
-    .filter((one) => !pinned.has(one.id) && !voids.has(one.id))
-    .filter((one) => census.isOpen(tree.placeOf(one)) && pinsOf(tree, one) !== undefined);
+  const { tree, counted, pinned, voids } = census;
+  // A handover stops counting if its author's device is removed concurrently. Members may have followed it by then.
+  const backed = [...counted.values()].flatMap((one) => {
+    const { id, statement } = one;
+    const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;
+    return named === undefined || named === CREATION || !census.isOpen(tree.placeOf(one)) ? [] : named;
+  });
+  return [...new Set(backed)]
+    .filter((id) => !pinned.has(id) && !voids.has(id))
+    .flatMap((id) => tree.statements.get(id) ?? [])
+    .filter((one): one is Said<Succession> => pinsOf(tree, one) !== undefined);
 }
 
 /** Completes a charter or a succession that brings these terms. */
