@@ -92,9 +92,11 @@ export function attachmentsIn(data: unknown): readonly Attachment[] {
   while (rest.length > 0) {
     const next = rest.pop();
     if (typeof next !== 'object' || next === null || isBytes(next)) continue;
-    const attachment = attachmentOf(next);
-    if (attachment === undefined) for (const value of Object.values(next).reverse()) rest.push(value);
-    else found.push(attachment);
+    const isList = Array.isArray(next);
+    const attachment = isList ? undefined : attachmentOf(next);
+    const members: readonly unknown[] = isList ? next : attachment === undefined ? Object.values(next) : [];
+    if (attachment !== undefined) found.push(attachment);
+    for (let at = members.length - 1; at >= 0; at -= 1) if (typeof members[at] === 'object') rest.push(members[at]);
   }
   return found;
 }

@@ -4,10 +4,15 @@ interface Numbered {
   readonly number: number;
 }
 
-/** The index of the first entry from this number on. New entries come last, so it checks the end first. */
+/** The index of the first entry from this number on. Takes constant time if no later number is missing. */
 export function placeOf(entries: readonly Numbered[], number: number): number {
-  let [low, high] = [0, entries.length];
-  if (high > 0 && entries[high - 1]!.number < number) return high;
+  let high = entries.length;
+  if (high === 0) return 0;
+  const last = entries[high - 1]!.number;
+  if (!(last >= number)) return high;
+  // Numbers rise by at least 1.
+  let low = Math.max(0, high - 1 - Math.floor(last - number));
+  if (entries[low]!.number >= number) return low;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (entries[middle]!.number < number) low = middle + 1;

@@ -126,8 +126,15 @@ export function copyData(data: unknown): unknown {
   if (typeof data !== 'object' || data === null) return data;
   if (isBytes(data)) return new Uint8Array(data);
   if (Array.isArray(data)) return data.map(copyData);
-  const members = Object.entries(data).filter(([, member]) => member !== undefined);
-  return Object.fromEntries(members.map(([key, member]) => [key, copyData(member)]));
+  const copy: Record<string, unknown> = {};
+  for (const key of Object.keys(data)) {
+    const value = copyData((data as typeof copy)[key]);
+    if (value === undefined) continue;
+    // An own key, even if Object.prototype has a setter of that name.
+    if (key in copy) Object.defineProperty(copy, key, { value, writable: true, enumerable: true, configurable: true });
+    else copy[key] = value;
+  }
+  return copy;
 }
 
 class Writer {

@@ -9,15 +9,16 @@ const MAX_DEPTH = 32;
  * Copies arrays, bytes and plain objects. Anything else stays the same object, and is for a schema to judge.
  * @param copies by original, so that a cycle ends
  */
-export function copyPlain(data: unknown, copies: Map<object, object> = new Map(), depth = 0): unknown {
+export function copyPlain(data: unknown, copies?: Map<object, object>, depth = 0): unknown {
   if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data;
   // Keeps a Buffer a Buffer. Its own `slice` would share the memory.
   if (isBytes(data)) return Uint8Array.prototype.slice.call(data);
   if (!Array.isArray(data) && !isPlain(data)) return data;
-  const known = copies.get(data);
+  const known = copies?.get(data);
   if (known !== undefined) return known;
   const copy = (Array.isArray(data) ? data.slice() : { ...data }) as Record<string, unknown>;
-  copies.set(data, copy);
-  for (const key of Object.keys(copy)) copy[key] = copyPlain(copy[key], copies, depth + 1);
+  let all = copies?.set(data, copy);
+  for (const key of Object.keys(copy))
+    if (typeof copy[key] === 'object') copy[key] = copyPlain(copy[key], (all ??= new Map([[data, copy]])), depth + 1);
   return copy;
 }

@@ -67,12 +67,13 @@ export class LoggedCalls implements Calls<GroupCall> {
   /** The calls in these entries that the object lacks, in order. */
   newIn(entries: readonly Entry[]): readonly GroupCall[] {
     const calls = new Map<string, GroupCall>();
-    let prefixes: SavedSnapshot['prefixes'] | undefined;
+    const prefixes = (this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined)?.prefixes;
+    let holds: boolean | undefined;
     for (const entry of entries) {
       const call = this.#callIn(entry);
       if (call === undefined || this.known.has(call.id) || !this.#channel.isStored(entry)) continue;
-      prefixes ??= this.snapshot?.prefixes ?? {};
-      if (entry.number > (prefixes[entry.author]?.[1] ?? 0)) calls.set(call.id, call);
+      const isCovered = entry.number <= (prefixes?.[entry.author]?.[1] ?? 0) && (holds ??= this.snapshot !== undefined);
+      if (!isCovered) calls.set(call.id, call);
     }
     return [...calls.values()].sort(byOrder);
   }
