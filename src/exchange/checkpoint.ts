@@ -5,8 +5,8 @@
  * It holds the table's arrays as they lie in RAM, so reading it visits no rumor. It holds no bodies, and nothing that
  * the entries before it do not say too. Any reader can skip it and replay those.
  *
- *     0  8 × f64  see {@link encodeCheckpoint}
- *    64  the arrays, in the order of {@link ARRAYS}
+ *     0  9 × f64  see {@link encodeCheckpoint}
+ *    72  the arrays, in the order of {@link ARRAYS}
  *
  * Numbers have the byte order of the machine. Another machine finds no capacity that fits, and skips the checkpoint.
  */
@@ -29,7 +29,7 @@ export interface Span {
   readonly length: number;
 }
 
-const FIELDS = 8;
+const FIELDS = 9;
 const FIELDS_BYTES = 8 * FIELDS;
 /** Each with its type and its elements per slot. The widest come first, so that all are aligned. */
 const ARRAYS = [
@@ -50,8 +50,8 @@ export function checkpointBytes(capacity: number): number {
 }
 
 export function encodeCheckpoint({ table, privateTo, columns, offset }: Checkpoint): Uint8Array {
-  const { numbers, last, lastRefused, key } = table;
-  const fields = Float64Array.of(numbers.length, last, lastRefused, ...key, privateTo, columns, offset);
+  const { numbers, last, lastRefused, lowest, key } = table;
+  const fields = Float64Array.of(numbers.length, last, lastRefused, lowest, ...key, privateTo, columns, offset);
   const arrays = [fields, ...ARRAYS.map(([name]) => table[name])];
   return concat(arrays.map(({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength)));
 }
@@ -62,9 +62,9 @@ export function decodeCheckpoint(bytes: Uint8Array, maxCapacity: number): Checkp
   const aligned = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
   const buffer = aligned.buffer as ArrayBuffer;
   const fields = new Float64Array(buffer, aligned.byteOffset, FIELDS);
-  const [capacity = 0, last = 0, lastRefused = 0, a = 0, b = 0, privateTo = 0, columns = 0, offset = 0] = fields;
+  const [capacity = 0, last, lastRefused, lowest, a, b, privateTo = 0, columns = 0, offset = 0] = fields;
   if (capacity > maxCapacity || bytes.length !== checkpointBytes(capacity)) return undefined;
-  const table: Record<string, unknown> = { last, lastRefused, key: [a, b] };
+  const table: Record<string, unknown> = { last, lastRefused, lowest, key: [a, b] };
   let at = aligned.byteOffset + FIELDS_BYTES;
   for (const [name, type, count] of ARRAYS) {
     table[name] = new type(buffer, at, capacity * count);

@@ -274,6 +274,7 @@ export class RumorLog<Rumor> {
     }
     const slot = rumors.put(place, record, ID_AT, reach, source, second, record.length);
     rumors.positions[slot] = position;
+    rumors.lowest = Math.min(rumors.lowest, place);
     if (source < FRIEND) this.restoredColumns = Math.max(this.restoredColumns, source);
     this.sinceCheckpoint += 1;
     if (stays) rumors.refuse(slot);

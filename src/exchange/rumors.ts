@@ -37,6 +37,7 @@ export const Hold = {
 export interface TableImage {
   readonly last: number;
   readonly lastRefused: number;
+  readonly lowest: number;
   readonly key: HashKey;
   readonly numbers: Float64Array;
   readonly positions: Float64Array;
@@ -54,6 +55,8 @@ export class RumorTable<Rumor> {
   last = 0;
   /** The number of the newest rumor that the schema refused; 0: there is none. */
   lastRefused = 0;
+  /** No rumor from the journal has a lower number, so {@link restored} need not look at every slot. */
+  lowest: number = Infinity;
   /** A power of two. */
   capacity = 0;
   /** By slot. 0: free. */
@@ -144,10 +147,12 @@ export class RumorTable<Rumor> {
   restored(last: number): void {
     this.last = Math.max(this.last, last);
     const oldest = this.last - this.capacity + 1;
-    // A native sort takes less time than a loop over all slots that V8 has yet to compile.
-    const sorted = this.numbers.toSorted();
     this.#kept = [];
-    for (let at = sorted.lastIndexOf(0) + 1; (sorted[at] ?? oldest) < oldest; at += 1) this.#kept.push(sorted[at]!);
+    for (let at = this.lowest; at < Math.min(oldest, this.lowest + this.capacity); at += 1) {
+      const number = this.numbers[at & (this.capacity - 1)]!;
+      if (number > 0 && number < oldest) this.#kept.push(number);
+    }
+    this.#kept.sort((a, b) => a - b);
   }
 
   /** A copy, as a replay would build it: no rumor waits, refused ones have no reach, and free slots are blank. */
@@ -155,14 +160,16 @@ export class RumorTable<Rumor> {
     const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
     const live = { numbers, positions, ids: this.#ids, table: this.#table, seconds, sizes, source, reach, hold };
     const copy = Object.fromEntries(Object.entries(live).map(([name, array]) => [name, array.slice()])) as typeof live;
+    let lowest = Infinity;
     for (let slot = 0; slot < this.capacity; slot += 1) {
       if (hold[slot] === Hold.waits) copy.hold[slot] = Hold.none;
       if (hold[slot] === Hold.stays) copy.reach[slot] = 0;
+      lowest = Math.min(lowest, numbers[slot]! || Infinity);
       if (numbers[slot] !== 0) continue;
       copy.ids.fill(0, slot * WORDS, (slot + 1) * WORDS);
       for (const name of ['positions', 'seconds', 'sizes', 'source', 'reach', 'hold'] as const) copy[name][slot] = 0;
     }
-    return { last, lastRefused, key: this.#key, ...copy };
+    return { last, lastRefused, lowest, key: this.#key, ...copy };
   }
 
   /** Makes the image's arrays those of this table, which has to be empty. */

@@ -94,20 +94,23 @@ describe('a start from a checkpoint', () => {
     expect(bob.heard).toEqual(['hidden']);
   });
 
-  test('has the old rumors that were kept for a pal while those of a stranger went round the table', () => {
-    const [ann, bob] = apart();
-    const stranger = new TestPeer('stranger');
-    say(ann, texts('kept', 3));
-    ann.link(stranger, { isPal: false });
-    for (const text of texts('noise', 600)) {
-      say(stranger, [text]);
-      ann.turn();
-    }
-    checkpoint(ann);
-    ann.restart();
-    meet(ann, bob);
-    expect(bob.heard.slice(0, 3)).toEqual(texts('kept', 3));
-  });
+  test.each([1, 250, 599])(
+    'has the old rumors that were kept for a pal, if %i of 600 of a stranger came before it',
+    (at) => {
+      const [ann, bob] = apart();
+      const stranger = new TestPeer('stranger');
+      say(ann, texts('kept', 3));
+      ann.link(stranger, { isPal: false });
+      for (const text of texts('noise', 600)) {
+        say(stranger, [text]);
+        ann.turn();
+        if (text === `noise ${at}`) checkpoint(ann);
+      }
+      ann.restart();
+      meet(ann, bob);
+      expect(bob.heard.slice(0, 3)).toEqual(texts('kept', 3));
+    },
+  );
 
   test('offers strangers no rumor from a time when they could not hear us', () => {
     const [ann, stranger] = [new TestPeer('ann'), new TestPeer('stranger')];

@@ -23,6 +23,14 @@ export interface Snapshot {
   readonly version: string;
   /** Encoded, so that each load gets a copy of its own. */
   readonly state: Uint8Array;
+  /** A later state, from which a start can go on. A rollback needs the earlier one. */
+  readonly tip?: Tip;
+}
+
+/** The state of the object after the packed calls and some more. */
+export interface Tip extends Omit<Snapshot, 'tip' | 'version'> {
+  /** The ids of those other calls, joined by commas: one text is decoded faster than a hundred. */
+  readonly ids: string;
 }
 
 interface SavedSnapshot extends Snapshot {
@@ -57,8 +65,17 @@ export class CallLog {
 
   /** The calls that arrived since the last snapshot, in order. */
   unpacked(): readonly Call[] {
-    const keys = [...this.#saved.keys()].filter((key) => key.startsWith(CALLS));
-    return keys.map((key) => this.#saved.get(key) as Call).sort(byOrder);
+    return this.besides([])!;
+  }
+
+  /**
+   * The unpacked calls besides these, in order. It decodes no others.
+   * @returns `undefined` unless all of these are unpacked
+   */
+  besides(ids: readonly string[]): readonly Call[] | undefined {
+    const keys = new Set([...this.#saved.keys()].filter((key) => key.startsWith(CALLS)));
+    if (!ids.every((id) => keys.delete(CALLS + id))) return undefined;
+    return [...keys].map((key) => this.#saved.get(key) as Call).sort(byOrder);
   }
 
   /** All calls, in order. */
@@ -73,7 +90,10 @@ export class CallLog {
     return save(CALLS + call.id, call);
   }
 
-  /** Replaces the snapshot, and packs the calls up to its `last`, which must not sort before that of the old one. */
+  /**
+   * Replaces the snapshot, and packs the calls up to its `last`, which must not sort before that of the old one.
+   * @returns effects of which the last saves the snapshot
+   */
   pack(snapshot: Snapshot): readonly Effect[] {
     const covered = this.unpacked().filter((call) => byOrder(call, snapshot.last) <= 0);
     const segments = this.#snapshot?.segments ?? 0;

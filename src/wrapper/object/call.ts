@@ -8,7 +8,7 @@ import type { Bowl, Mark } from '../../agent.ts';
 import { expect } from '../../errors.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
-import { claimedAuthor, defineMarks } from '../../marks/define-marks.ts';
+import { claimedAuthor, defineMarks, signedBody } from '../../marks/define-marks.ts';
 import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
 import { decodePayload } from '../../marks/payload.ts';
 import { validate } from '../../marks/schema.ts';
@@ -104,7 +104,7 @@ export class CallCodec implements MarkCodec {
    */
   argumentOf({ method, payload, by }: Call): unknown {
     const schema = this.#schemas.get(method);
-    const decoded = decodePayload(payload);
+    const decoded = decodePayload(by === undefined ? payload : signedBody(payload));
     if (schema === undefined || !decoded.ok) throw new Error(`\`${method}\` is not among \`methods\`.`);
     if (this.#needsAuthor && by === undefined) throw new Error(`This call of \`${method}\` has no author for \`by\`.`);
     const body = (Array.isArray(decoded.value) ? decoded.value[2] : decoded.value) as Body;

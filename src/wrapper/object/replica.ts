@@ -9,7 +9,7 @@ import type { AgentEvent, Bowl, Effect } from '../../agent.ts';
 import type { PeerId } from '../../ids.ts';
 import { byOrder } from './call.ts';
 import type { Place } from './call.ts';
-import type { Snapshot } from './call-log.ts';
+import type { Snapshot, Tip } from './call-log.ts';
 import type { Target } from './options.ts';
 import { decodeState, encodeState } from './snapshot-codec.ts';
 import { andThen, attempt, inTurn } from './steps.ts';
@@ -21,6 +21,10 @@ export const SNAPSHOT_EVERY = 1_000;
 export const SNAPSHOT_LAG = 100;
 /** A start takes a snapshot of as few calls as this: it replays them anyway, and the next one need not (our choice). */
 const SNAPSHOT_AT_START = 100;
+/** A start that replays this many calls behind a snapshot adds a {@link Tip} to it (our choice: about 2 ms). */
+export const TIP_AFTER = 25;
+/** A larger state gets no tip, since saving it again costs more than the replay that it spares (our choice). */
+export const MAX_TIP_BYTES: number = 16 * 1024;
 /**
  * The most that one call advances our Lamport clock (our choice: more calls than a log holds). Without it, one call
  * with the highest count would leave no room for later ones.
@@ -45,8 +49,20 @@ export interface Ordered extends Place {
 export interface Calls<Call> {
   readonly snapshot: Snapshot | undefined;
   unpacked(): readonly Call[];
+  /** Without it, snapshots get no tip. */
+  besides?(ids: readonly string[]): readonly Call[] | undefined;
   all(): readonly Call[];
   pack(snapshot: Snapshot): readonly Effect[];
+}
+
+/** Where a replay begins. */
+interface Rewound<Call> {
+  /** The calls to apply, in order. */
+  readonly calls: readonly Call[];
+  /** The snapshot or tip that the object has loaded. */
+  readonly from?: Pick<Snapshot, 'last' | 'state'>;
+  /** The ids of the calls between the snapshot and that tip. */
+  readonly skipped?: readonly string[];
 }
 
 interface Codec<Call> {
@@ -69,8 +85,8 @@ export class Replica<Call extends Ordered> {
   #sinceSnapshot = 0;
   /** After a failure this run takes no more snapshots, or each call would cause a replay. */
   #takesSnapshots: boolean;
-  /** A replay takes a snapshot if that covers this many more calls. */
-  #snapshotAfter: number = SNAPSHOT_AT_START;
+  /** No replay of this run has got as far as its calls. */
+  #isStart = true;
   /** Replaced to end a replay that still waits for a method's promise. */
   #epoch: object = {};
 
@@ -122,10 +138,11 @@ export class Replica<Call extends Ordered> {
     const failures: unknown[] = [];
     // Stays set if `reset` throws, so that the next call tries again.
     this.#isOutOfOrder = this.#target.reset !== undefined;
-    return andThen(this.#rewind(effects), ({ calls, from }) => {
+    return andThen(this.#rewind(effects), ({ calls, from, skipped = [] }) => {
       for (const call of calls) this.#witness(call);
-      const cut = this.#cutOf(calls, from);
-      this.#snapshotAfter = SNAPSHOT_EVERY;
+      const [cut, isStart] = [this.#cutOf(calls, from), this.#isStart];
+      this.#isStart = false;
+      let taken: Snapshot | undefined;
       const each = (call: Call, index: number): Step => {
         if (this.#epoch !== epoch) return undefined;
         // A call that throws does so at every node, so it must not hold up the calls behind it.
@@ -133,13 +150,15 @@ export class Replica<Call extends Ordered> {
           () => this.#invoke(call),
           (error) => void failures.push(error),
         );
-        return index === cut ? andThen(applied, () => this.#takeSnapshot(call, bowl, effects)) : applied;
+        return index === cut ? andThen(applied, () => void (taken = this.#takeSnapshot(call, bowl, effects))) : applied;
       };
       return andThen(inTurn(calls, each), () => {
         if (this.#epoch !== epoch) return [];
         this.#last = calls.at(-1) ?? from?.last;
         this.#isOutOfOrder = false;
-        this.#sinceSnapshot = calls.length - cut - 1;
+        this.#sinceSnapshot = skipped.length + calls.length - cut - 1;
+        const snapshot = cut < 0 ? from && this.#log.snapshot : taken;
+        if (isStart && snapshot !== undefined) this.#addTip(snapshot, skipped, calls.slice(cut + 1), bowl, effects);
         return failures.length === 0 ? effects : [...effects, failure('call-failed', failures[0], failures.length)];
       });
     });
@@ -151,7 +170,7 @@ export class Replica<Call extends Ordered> {
   }
 
   /** Takes the object back to the snapshot, or to its beginning. @returns the calls that follow from there */
-  #rewind(effects: Effect[]): Step<{ readonly calls: readonly Call[]; readonly from?: Snapshot }> {
+  #rewind(effects: Effect[]): Step<Rewound<Call>> {
     const { reset, replay, snapshot: options } = this.#target;
     if (!replay) return { calls: [] };
     if (reset === undefined) {
@@ -159,14 +178,15 @@ export class Replica<Call extends Ordered> {
       for (const call of all) this.#witness(call);
       return { calls: all.filter(({ id, key = id }) => !this.#applied.has(key)) };
     }
-    const fromNothing = (): Step<{ readonly calls: readonly Call[] }> =>
-      andThen(this.#enter(reset), () => ({ calls: this.#log.all() }));
-    const [from, calls] = [this.#log.snapshot, this.#log.unpacked()];
-    if (options === undefined || from?.version !== this.#version) return fromNothing();
-    if (calls[0] !== undefined && byOrder(calls[0], from.last) <= 0) return fromNothing();
+    const fromNothing = (): Step<Rewound<Call>> => andThen(this.#enter(reset), () => ({ calls: this.#log.all() }));
+    const { snapshot } = this.#log;
+    if (options === undefined || snapshot?.version !== this.#version) return fromNothing();
+    const rewound = this.#fromTip(snapshot) ?? { calls: this.#log.unpacked(), from: snapshot };
+    const { calls, from } = rewound;
+    if (!follow(calls, from.last)) return fromNothing();
     const load = (): Step => this.#enter(() => options.load(decodeState(from.state)));
-    return attempt(
-      () => andThen(andThen(this.#enter(reset), load), () => ({ calls, from })),
+    return attempt<Rewound<Call>>(
+      () => andThen(andThen(this.#enter(reset), load), () => rewound),
       (error) => {
         this.#snapshotFailed(error, effects);
         return fromNothing();
@@ -174,25 +194,54 @@ export class Replica<Call extends Ordered> {
     );
   }
 
+  /** `undefined` if a call sorts before the tip, or this start has to take a snapshot, which lies before the tip. */
+  #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
+    if (!this.#isStart || tip === undefined) return undefined;
+    const skipped = tip.ids.split(',');
+    const calls = this.#log.besides?.(skipped);
+    if (calls === undefined || skipped.length + calls.length >= SNAPSHOT_AT_START + SNAPSHOT_LAG) return undefined;
+    if (!follow(calls, tip.last)) return undefined;
+    this.clock = Math.max(this.clock, tip.clock);
+    return { calls, from: tip, skipped };
+  }
+
+  /** @param calls those that this replay has applied behind the snapshot */
+  #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
+    if (this.#log.besides === undefined || calls.length < TIP_AFTER || snapshot.state.length > MAX_TIP_BYTES) return;
+    const { count, id } = calls.at(-1)!;
+    const ids = [...skipped, ...calls.map((call) => call.id)].join();
+    try {
+      const state = encodeState(this.#target.snapshot!.save());
+      const tip: Tip = { last: { count, id }, clock: this.clock, state, ids };
+      // This replay may have packed the calls already, so only the save of the snapshot is new.
+      const saved = this.#log.pack({ ...snapshot, tip }).slice(-1);
+      if (state.length <= MAX_TIP_BYTES) effects.push(bowl.check([...effects, ...saved]).at(-1)!);
+    } catch {
+      // Without a tip the next start replays these calls. The next snapshot reports what is wrong.
+    }
+  }
+
   /** The index of the call after which to take a snapshot; -1: none is due. */
-  #cutOf(calls: readonly Call[], from: Snapshot | undefined): number {
+  #cutOf(calls: readonly Call[], from: Rewound<Call>['from']): number {
     if (!this.#takesSnapshots) return -1;
     const lagging = calls.length - SNAPSHOT_LAG - 1;
     const outdated = from === undefined ? this.#log.snapshot : undefined;
-    if (outdated === undefined) return lagging + 1 >= this.#snapshotAfter ? lagging : -1;
+    if (outdated === undefined)
+      return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
     // A snapshot has to cover all packed calls.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);
   }
 
-  #takeSnapshot({ count, id }: Call, bowl: Bowl, effects: Effect[]): void {
+  #takeSnapshot({ count, id }: Call, bowl: Bowl, effects: Effect[]): Snapshot | undefined {
     try {
       const state = encodeState(this.#target.snapshot!.save());
-      effects.push(
-        ...bowl.check(this.#log.pack({ last: { count, id }, clock: this.clock, version: this.#version, state })),
-      );
+      const snapshot = { last: { count, id }, clock: this.clock, version: this.#version, state };
+      effects.push(...bowl.check(this.#log.pack(snapshot)));
+      return snapshot;
     } catch (error) {
       this.#snapshotFailed(error, effects);
+      return undefined;
     }
   }
 
@@ -233,6 +282,11 @@ export class Replica<Call extends Ordered> {
   #witness({ count }: Call): void {
     this.clock = Math.max(this.clock, Math.min(count, this.clock + MAX_CLOCK_STEP));
   }
+}
+
+/** Whether calls that are in order all sort behind that place. */
+function follow(calls: readonly Place[], last: Place): boolean {
+  return calls[0] === undefined || byOrder(calls[0], last) > 0;
 }
 
 /** Tells the app's `events$` what the object threw. */
