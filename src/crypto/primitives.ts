@@ -37,8 +37,19 @@ export interface Primitives {
   x25519PublicKey(secret: Uint8Array): Uint8Array;
   /** @returns 32 bytes, or `undefined` for a public key of small order (an all-zero result). */
   x25519(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined;
-  /** ChaCha20-Poly1305, RFC 8439. @param nonce 12 bytes. @returns ciphertext and tag, plaintext + 16 bytes */
-  seal(key: Uint8Array, nonce: Uint8Array, plaintext: Uint8Array, associated: Uint8Array): Uint8Array;
+  /**
+   * ChaCha20-Poly1305, RFC 8439.
+   * @param nonce 12 bytes
+   * @param scratch if the result fits, it may be a view of these bytes
+   * @returns ciphertext and tag, plaintext + 16 bytes
+   */
+  seal(
+    key: Uint8Array,
+    nonce: Uint8Array,
+    plaintext: Uint8Array,
+    associated: Uint8Array,
+    scratch?: Uint8Array,
+  ): Uint8Array;
   /** @returns the plaintext, or `undefined` if the tag does not fit. Never throws. */
   open(key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array, associated: Uint8Array): Uint8Array | undefined;
 }

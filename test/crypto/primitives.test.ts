@@ -7,7 +7,9 @@ import { makePrimitives as nodePrimitives } from '../../src/crypto/node.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
 import { fromHex, testVectors, toHex } from '../vectors.ts';
 
-const node = nodePrimitives();
+const node = nodePrimitives(Infinity);
+/** Seals short messages in JavaScript from the first one on. */
+const warmNode = nodePrimitives(0);
 const noble = noblePrimitives();
 const EMPTY = new Uint8Array(0);
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -50,6 +52,7 @@ type AgreementGroup = { tests: { tcId: number; public: string; private: string; 
 
 describe.each([
   ['node', node],
+  ['node after its warm-up', warmNode],
   ['noble', noble],
 ])('%s', (_name, crypto) => {
   testVectors<Wycheproof<AeadGroup>>(
