@@ -2,8 +2,8 @@
  * Turns of the event loop. In each, agents handle their events, then everything that they changed is written at once,
  * then rumors leave. Shell.
  */
-import { nextTurn } from '#platform';
 import type { Store } from '../store/store.ts';
+import { takeTurn } from '../turn-end.ts';
 
 /** An agent in its turn, or a topic, which only sends. */
 export interface TurnTaker {
@@ -43,7 +43,7 @@ export class Turns {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    nextTurn(() => this.#run());
+    takeTurn(() => this.#run());
   }
 
   #run(): void {
@@ -54,7 +54,7 @@ export class Turns {
     for (const agent of due) agent.write?.();
     this.#store.commit();
     for (const agent of due) agent.serve();
-    for (const done of this.#atEnd.splice(0)) done();
+    if (this.#atEnd.length > 0) for (const done of this.#atEnd.splice(0)) done();
     const { rumorsToDrop } = this.#store;
     if (rumorsToDrop !== undefined) this.#makeRoom(rumorsToDrop);
   }

@@ -24,6 +24,11 @@ export interface Connection {
    * matter.
    */
   readonly safeMessageBytes?: number | undefined;
+  /**
+   * Bytes in which the caller may build a message, and then has to send it at once. `send` keeps no view of them.
+   * @internal
+   */
+  readonly scratch?: Uint8Array | undefined;
   /** Sets the listener. Call it once. Earlier messages are delivered first, in order, then an earlier `onClose`. */
   listen(listener: ConnectionListener): void;
   /**

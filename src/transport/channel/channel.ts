@@ -3,11 +3,10 @@
  * It has no timers. Its owner limits the time for the handshake and for closing, and sends pings.
  * Messages of one turn of the event loop share frames, which leave when the turn ends.
  */
-import { cancelTurn, nextTurn } from '#platform';
-import type { Turn } from '#platform';
 import { assert } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
+import { atTurnEnd } from '../../turn-end.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 import type { ChannelFault } from './fault.ts';
@@ -108,7 +107,7 @@ export class SecureChannel {
   #readBytes = 0;
   /** The parcel that is coming. Until all of it is here, the connection brings no frames. */
   #parcel: { readonly label: Uint8Array; leftBytes: number } | undefined;
-  #turnEnd: Turn | undefined;
+  #isFlushDue = false;
   #pongDue = false;
   #saidGoaway = false;
   #fault: ChannelFault | undefined;
@@ -118,7 +117,10 @@ export class SecureChannel {
     this.#options = options;
     this.#connection = connection;
     const maxFrameBytes = (connection.safeMessageBytes ?? MAX_MESSAGE_BYTES) - TAG_BYTES;
-    this.#writer = new FrameWriter((frame) => this.#sendNow(this.#sending!.seal(frame)), maxFrameBytes);
+    this.#writer = new FrameWriter(
+      (frame) => this.#sendNow(this.#sending!.seal(frame, connection.scratch)),
+      maxFrameBytes,
+    );
     const side = dialled ? new DiallingSide(party, expected) : new AnsweringSide(party);
     this.#side = side;
     if (side instanceof DiallingSide) this.#ask(side.hello());
@@ -365,12 +367,12 @@ export class SecureChannel {
   }
 
   #flushLater(): void {
-    this.#turnEnd ??= nextTurn(() => this.#flush());
+    if (!this.#isFlushDue) atTurnEnd(() => this.#isFlushDue && this.#flush());
+    this.#isFlushDue = true;
   }
 
   #flush(): void {
-    cancelTurn(this.#turnEnd);
-    this.#turnEnd = undefined;
+    this.#isFlushDue = false;
     this.#pongDue = false;
     this.#writer.end();
     this.#askIfRead();
@@ -386,8 +388,7 @@ export class SecureChannel {
   #end(fault: ChannelFault): void {
     this.#state = 'closed';
     this.#fault ??= fault;
-    cancelTurn(this.#turnEnd);
-    this.#turnEnd = undefined;
+    this.#isFlushDue = false;
   }
 
   #onClose(reason: string): void {
@@ -411,8 +412,8 @@ export class Direction {
     this.#rekeyAfter = rekeyAfter;
   }
 
-  seal(frame: Uint8Array): Uint8Array {
-    const sealed = this.#cipher.seal(frame);
+  seal(frame: Uint8Array, scratch?: Uint8Array): Uint8Array {
+    const sealed = this.#cipher.seal(frame, NONE, scratch);
     this.#count(sealed.length);
     return sealed;
   }

@@ -35,13 +35,14 @@ export class CipherState {
 
   /**
    * EncryptWithAd.
+   * @param scratch if the result fits, it may be a view of these bytes
    * @returns plaintext + 16 bytes. Throws when that exceeds {@link MAX_NOISE_MESSAGE_BYTES}, or after 2^53 - 1
    *   messages.
    */
-  seal(plaintext: Uint8Array, associated: Uint8Array = NONE): Uint8Array {
+  seal(plaintext: Uint8Array, associated: Uint8Array = NONE, scratch?: Uint8Array): Uint8Array {
     assert(plaintext.length <= MAX_NOISE_MESSAGE_BYTES - TAG_BYTES, 'a Noise message has at most 65,535 bytes');
     assert(this.#counter < Number.MAX_SAFE_INTEGER, 'a nonce is never used twice');
-    const sealed = primitives().seal(this.#key, this.#nonceOf(this.#counter), plaintext, associated);
+    const sealed = primitives().seal(this.#key, this.#nonceOf(this.#counter), plaintext, associated, scratch);
     this.#counter += 1;
     return sealed;
   }

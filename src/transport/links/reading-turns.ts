@@ -8,6 +8,8 @@ import type { Connection, ConnectionListener } from '../transport.ts';
 
 /** Our choice: short enough that nobody notices, and a hundred times as long as most messages take. */
 const TURN_MS = 10;
+/** Less time than this is carried into the next turn, so that a quiet node schedules nothing for each message. */
+const CARRIED_MS = 1;
 
 interface Reader {
   readonly connection: Connection;
@@ -57,7 +59,7 @@ export class ReadingTurns {
     const tookMs = performance.now() - startMs;
     reader.usedMs += tookMs;
     this.#usedMs += tookMs;
-    this.#schedule();
+    if (this.#usedMs >= CARRIED_MS) this.#schedule();
   }
 
   #schedule(): void {

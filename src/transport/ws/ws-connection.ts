@@ -6,10 +6,10 @@ import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { assert } from '../../errors.ts';
 import { giveBack } from '../../lent-bytes.ts';
-import { MAX_SHARED_BYTES, Slab } from '../../slab.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 import { MAX_WS_FRAME_BYTES } from './options.ts';
+import { writeFrame } from './write-frame.ts';
 
 /** RFC 6455, 7.4.1. */
 const NORMAL_CLOSURE = 1000;
@@ -19,19 +19,13 @@ const ABNORMAL_CLOSURE = 1006;
 /** Older versions of Bun make each frame a message. */
 const SENDS_WHOLE = 'bun' in process.versions;
 
-/** RFC 6455, 5.2: the first byte of a final binary frame, the mask bit, and the length that means 16 more bits. */
-const FINAL_BINARY = 0x82;
-const MASKED = 0x80;
-const LONG = 126;
-/** With the longest header, a frame of this payload fits into the slab. */
-const MAX_SHORT_BYTES = MAX_SHARED_BYTES - 8;
-
-/** Holds short frames until the system has taken them. */
-const slab = new Slab();
+/** All connections share it, since each message is sent before the next is built. */
+const scratch = new Uint8Array(MAX_WS_FRAME_BYTES);
 
 export class WsConnection implements Connection {
   readonly remoteHost: string;
   readonly safeMessageBytes: number | undefined = SENDS_WHOLE ? MAX_WS_FRAME_BYTES : undefined;
+  readonly scratch: Uint8Array | undefined = SENDS_WHOLE ? undefined : scratch;
   readonly #webSocket: WebSocket;
   readonly #socket: Duplex | null;
   readonly #isClient: boolean;
@@ -72,11 +66,15 @@ export class WsConnection implements Connection {
   send(message: Uint8Array): void {
     assert(message.length <= MAX_MESSAGE_BYTES, 'a message has at most 65,535 bytes');
     if (this.#webSocket.readyState !== this.#webSocket.OPEN) return;
-    // Only into an empty socket: each frame that waits for a slow reader would keep a slab in memory.
-    if (message.length <= MAX_SHORT_BYTES && !SENDS_WHOLE && this.#socket?.writableLength === 0) {
-      this.#socket.write(shortFrame(message, this.#isClient), this.#onSent);
+    if (message.length <= MAX_WS_FRAME_BYTES && !SENDS_WHOLE && this.#socket?.writableLength === 0) {
+      writeFrame(this.#socket, message, this.#isClient, this.#onSent);
       return giveBack(message.buffer);
     }
+    this.#queue(message.buffer === scratch.buffer ? message.slice() : message);
+  }
+
+  /** Sends through `ws`, which keeps the bytes until the system has taken them. */
+  #queue(message: Uint8Array): void {
     if (message.length > MAX_WS_FRAME_BYTES) this.#hold();
     // Up to four frames, and every node takes 16.
     let at = 0;
@@ -132,22 +130,4 @@ export class WsConnection implements Connection {
     this.#endReason ??= code === ABNORMAL_CLOSURE ? 'lost' : 'closed';
     this.#listener?.onClose(this.#endReason);
   }
-}
-
-/**
- * A message with its WebSocket header, for one plain write. `ws` would cork the socket and write two buffers. Without
- * compression it queues nothing, so these frames and its own stay in order. A client's mask is zero, see ws.ts.
- */
-function shortFrame(message: Uint8Array, isClient: boolean): Uint8Array {
-  const { length } = message;
-  const headerBytes = (length < LONG ? 2 : 4) + (isClient ? 4 : 0);
-  const frame = slab.take(headerBytes + length);
-  frame[0] = FINAL_BINARY;
-  frame[1] = Math.min(length, LONG) | (isClient ? MASKED : 0);
-  if (length >= LONG) {
-    frame[2] = length >>> 8;
-    frame[3] = length;
-  }
-  frame.set(message, headerBytes);
-  return frame;
 }

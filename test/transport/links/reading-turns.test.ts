@@ -17,7 +17,8 @@ function stage() {
       pause: () => void said.push(`${name} waits`),
       resume: () => void said.push(`${name} goes on`),
     } as unknown as Connection;
-    const onMessage = ([ms = 0]: Uint8Array): void => {
+    const onMessage = ([halves = 0]: Uint8Array): void => {
+      const ms = halves / 2;
       said.push(`${name} ${ms}`);
       nowMs += ms;
     };
@@ -26,7 +27,10 @@ function stage() {
       { onMessage, onClose: (reason) => void said.push(`${name} ${reason}`) },
       () => isFriend,
     );
-    return { takes: (ms: number) => listener.onMessage(Uint8Array.of(ms)), closes: () => listener.onClose('closed') };
+    return {
+      takes: (ms: number) => listener.onMessage(Uint8Array.of(2 * ms)),
+      closes: () => listener.onClose('closed'),
+    };
   };
   return { connect, said };
 }
@@ -40,6 +44,16 @@ test('a stranger whose messages take 10 ms waits for the next turn, and a friend
   expect(said.splice(0)).toEqual(['eve 10', 'eve waits', 'ann 1']);
   await nextTurn();
   expect(said).toEqual(['eve 1', 'eve goes on']);
+});
+
+test('many quiet turns never add up to a wait', async () => {
+  const { connect, said } = stage();
+  const eve = connect('eve');
+  for (let turn = 0; turn < 30; turn += 1) {
+    eve.takes(0.5);
+    await nextTurn();
+  }
+  expect(said).toEqual(Array.from({ length: 30 }, () => 'eve 0.5'));
 });
 
 test('a friend who takes 10 ms himself waits, too', async () => {

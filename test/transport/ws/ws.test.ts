@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
+import { crc32 } from 'node:zlib';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { WebSocket, WebSocketServer } from 'ws';
 import { parseAddress } from '../../../src/transport/address/address.ts';
@@ -425,6 +426,35 @@ describe('refused sockets', () => {
       expect(messages.map((message, n) => sent[n]?.equals(message))).toEqual(sent.map(() => true));
     }
   });
+
+  test.each(['ws', 'wss'])(
+    '%s: messages that are built in the scratch bytes arrive whole at a slow reader',
+    async (scheme) => {
+      const server = await serve(scheme === 'wss' ? { tls: TLS } : {}, `${scheme}://127.0.0.1:0`);
+      const dial = async () => {
+        const accepted = server.next();
+        return [await wsTransport({ tls: { ca: TLS.cert } }).dial(server.address, never), await accepted] as const;
+      };
+      // Each link fills its socket while the other one goes on writing.
+      const links = [await dial(), await dial()];
+      const sent: string[][] = [[], []];
+      const summary = (message: Uint8Array): string => `${message.length} ${crc32(message)}`;
+      for (let i = 0, late = 0; late < 50; i += 1) {
+        const [sender] = links[i % 2]!;
+        const message = sender.scratch!.subarray(0, 16_384 - ((i * 997) % 16_384)).fill(i);
+        sent[i % 2]!.push(summary(message));
+        sender.send(message);
+        if (links.every(([{ bufferedBytes }]) => bufferedBytes > 0)) late += 1;
+      }
+      for (const [i, [sender, receiver]] of links.entries()) {
+        hear(sender);
+        const heard = hear(receiver);
+        sender.close();
+        await heard.closed;
+        expect(heard.messages.map(summary)).toEqual(sent[i]);
+      }
+    },
+  );
 
   test('`page` answers what is no WebSocket', async () => {
     const server = await serve({ page: PAGE });
