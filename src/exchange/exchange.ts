@@ -30,7 +30,7 @@ import type { TellingConfig, TellingPort, Tracer } from './telling.ts';
 import { WantedRumors } from './wanted.ts';
 import { wayOf } from './way.ts';
 import type { RumorWay } from './way.ts';
-import { ACK, FrameReader, FrameWriter, HEAD_BYTES, ID_AT, LOST, OFFER, RUMOR, WANT } from './wire.ts';
+import { ACK, ACK_DELAY_MS, FrameReader, FrameWriter, HEAD_BYTES, ID_AT, LOST, OFFER, RUMOR, WANT } from './wire.ts';
 
 /** A rumor as the node read it. */
 export interface Readable {
@@ -502,9 +502,11 @@ export class Exchange<Rumor extends Readable> {
     let dueMs = Math.min(releaseMs, this.#extendedDueMs, this.#wanted.look(nowMs));
     const mayAck = this.#rumors.last - this.#handed <= this.#maxUnhanded;
     for (const peer of this.#peers.all()) {
+      const { sent } = peer;
       if (peer.isTold && !this.isSilent) this.#telling.tell(peer);
       if (!peer.isHeard) continue;
-      this.#answer(peer, mayAck);
+      // News and an Ack share a frame of the link. An Ack with every frame would cost more than it saves.
+      this.#answer(peer, mayAck, peer.sent > sent && peer.ackDueMs - nowMs <= ACK_DELAY_MS / 2);
       if (mayAck) dueMs = Math.min(dueMs, peer.ackDueMs);
     }
     this.#telling.end();
@@ -667,15 +669,16 @@ export class Exchange<Rumor extends Readable> {
     return dueMs;
   }
 
-  /** Acknowledges rumors that are on our disk, and asks for offered ones. */
-  #answer(to: Peer, mayAck: boolean): void {
-    const ack = mayAck ? to.ack(this.#log.written, this.#nowMs, to.asks.length > 0) : undefined;
+  /** Acknowledges rumors that are on our disk, and asks for offered ones. @param isFree a frame leaves anyway */
+  #answer(to: Peer, mayAck: boolean, isFree: boolean): void {
+    const ack = mayAck ? to.ack(this.#log.written, this.#nowMs, isFree || to.asks.length > 0) : undefined;
     if (ack !== undefined) writer.count(ACK, ack);
+    else if (to.asks.length === 0) return;
     for (const { id } of to.asks.splice(0)) {
       if (!writer.hasRoom(HEAD_BYTES)) this.#port.answer(to, writer.take());
       writer.head(WANT, 0, 0, id);
     }
-    if (!writer.isEmpty) this.#port.answer(to, writer.take());
+    this.#port.answer(to, writer.take());
   }
 
   #handOver(): void {

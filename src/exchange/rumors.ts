@@ -370,15 +370,17 @@ export class RumorTable<Rumor> {
       this.positions[to] = before.positions[from]!;
       this.records[to] = before.records[from];
       this.unread[to] = before.unread[from];
-      this.#ids.set(before.ids.subarray(from * WORDS, (from + 1) * WORDS), to * WORDS);
-      this.#known.set(before.known.subarray(from * before.width, (from + 1) * before.width), to * width);
-      this.#brought.set(
-        before.brought.subarray((from * before.width) / 8, ((from + 1) * before.width) / 8),
-        (to * width) / 8,
-      );
+      copy(before.ids, from * WORDS, this.#ids, to * WORDS, WORDS);
+      copy(before.known, from * before.width, this.#known, to * width, before.width);
+      copy(before.brought, (from * before.width) >> 3, this.#brought, (to * width) >> 3, before.width >> 3);
       this.#link(to);
     });
   }
+}
+
+/** A row is short, and `set` would need a view of it. */
+function copy<Row extends Uint8Array | Int32Array>(from: Row, at: number, into: Row, to: number, count: number): void {
+  for (let i = 0; i < count; i += 1) into[to + i] = from[at + i]!;
 }
 
 /** A row is short, and `fill` takes ten times as long to begin. */

@@ -382,6 +382,22 @@ test('a node without links has no next turn to wait for', () => {
   expect(bob.turn()).toBe(Infinity);
 });
 
+test('an Ack that has waited half a second leaves with news for that peer, and a younger one does not', () => {
+  const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob')];
+  ann.link(bob);
+  ann.publish('hi');
+  ann.turn();
+  bob.turn();
+  const acksAt = (nowMs: number, text?: string): number => {
+    bob.nowMs = nowMs;
+    if (text !== undefined) bob.publish(text);
+    bob.turn();
+    return bob.answers.length;
+  };
+  expect([acksAt(499, 'early'), acksAt(500), acksAt(500, 'in time')]).toEqual([0, 0, 1]);
+  expect(bob.turn()).toBe(Infinity);
+});
+
 describe('first answers', () => {
   test('thousands of first answers reach a new subscriber, each once, and none is sent again when it comes back', () => {
     const [ann, bob] = [
