@@ -183,7 +183,6 @@ export interface AgentChanges {
   /** Wire to ms since 1970. `undefined` cancels the timer. */
   readonly timers: Map<string, number | undefined>;
   handed: number | undefined;
-  rumors: readonly Uint8Array[];
 }
 
 /** Writes a batch's changes, and the numbers of agents that have none on disk. */

@@ -33,7 +33,9 @@ export class Batch {
   readonly #agents = new Map<string, AgentChanges>();
   /** The agent that was changed last, since most of a batch is one agent's. */
   #last: AgentChanges | undefined;
-  readonly #dones: { readonly done: Done; readonly rumorsOf: string | undefined }[] = [];
+  /** `place`: where the change's rumors are in `#rumors`. */
+  readonly #dones: { readonly done: Done; readonly place: number | undefined }[] = [];
+  readonly #rumors: JournalRecord['rumors'][number][] = [];
   /** Node-wide values. */
   readonly values: Map<string, Uint8Array> = new Map();
   /** Records of ids (packing.ts), an array for each change that has any. */
@@ -49,14 +51,14 @@ export class Batch {
     return this.#dones.length + this.values.size === 0;
   }
 
-  add({ agent, saves = NONE, timers = NONE, remember = NONE, handed, rumors }: Changes, done: Done): void {
+  add({ agent, saves = NONE, timers = NONE, remember = NONE, handed, rumors = NONE }: Changes, done: Done): void {
     const mine = this.#of(agent);
     for (const { key, value } of saves) mine.saved.set(key, value);
     for (const { wire, atMs } of timers) mine.timers.set(wire, atMs);
     if (handed !== undefined) mine.handed = handed;
-    if (rumors !== undefined) mine.rumors = rumors;
+    const place = rumors.length > 0 ? this.#rumors.push({ agent, parts: rumors }) - 1 : undefined;
     if (remember.length > 0) this.#remember(remember, mine.number);
-    this.#dones.push({ done, rumorsOf: rumors && agent });
+    this.#dones.push({ done, place });
   }
 
   #remember(entries: readonly Remembered[], agent: number): void {
@@ -74,17 +76,16 @@ export class Batch {
     return {
       operations: this.#operations(),
       ids: this.#ids.length > 1 ? concat(this.#ids) : (this.#ids[0] ?? NO_IDS),
-      rumors: this.#rumors().map(({ agent, rumors: parts }) => ({ agent, parts })),
+      rumors: this.#rumors,
     };
   }
 
   /** Calls all `done`s. @param rumorsAt the positions that the journal returned */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {
     if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
-    const positions = new Map(this.#rumors().map(({ agent }, i) => [agent, rumorsAt[i]]));
-    for (const { done, rumorsOf } of this.#dones) {
+    for (const { done, place } of this.#dones) {
       try {
-        done(error, rumorsOf === undefined ? undefined : positions.get(rumorsOf));
+        done(error, place === undefined ? undefined : rumorsAt[place]);
       } catch (thrown) {
         // The others must still be called. The error becomes an uncaught exception.
         queueMicrotask(() => {
@@ -97,10 +98,6 @@ export class Batch {
 
   get size(): number {
     return this.#dones.length;
-  }
-
-  #rumors(): AgentChanges[] {
-    return [...this.#agents.values()].filter(({ rumors }) => rumors.length > 0);
   }
 
   #operations(): Operation[] {
@@ -122,7 +119,6 @@ export class Batch {
           saved: new Map(),
           timers: new Map(),
           handed: undefined,
-          rumors: NONE,
         }),
       );
     this.#last = changes;

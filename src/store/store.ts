@@ -37,7 +37,7 @@ export interface TimerChange {
 export interface Remembered extends Seen {
   readonly id: RumorId;
   /** The peer that brought it first. `undefined` for our own. */
-  readonly from?: PeerId;
+  readonly from?: PeerId | undefined;
 }
 
 /** One remembered id, in the form that can be taken to another machine. */

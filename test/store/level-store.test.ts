@@ -73,7 +73,7 @@ async function open(
   return store;
 }
 
-/** Does at once what happens within a second. */
+/** Does at once what happens within seconds. */
 async function intoDatabase(store: Store): Promise<void> {
   await replayed(store, 'nobody');
 }

@@ -205,7 +205,10 @@ export class JournalFile implements Journal {
 
 function writeNow(fd: number, pieces: readonly Uint8Array[], position: number, length: number): Error | null {
   try {
-    return shortfall(writevSync(fd, pieces, position), length);
+    // Most records are one piece, for which Node checks and allocates less.
+    const written =
+      pieces.length === 1 ? writeSync(fd, pieces[0]!, 0, length, position) : writevSync(fd, pieces, position);
+    return shortfall(written, length);
   } catch (error) {
     return error as Error;
   }

@@ -49,51 +49,104 @@ export interface EncodedRecord {
   readonly rumorsAt: readonly number[];
 }
 
-type Entry = readonly [kind: number, name: Uint8Array, parts: readonly Uint8Array[]];
-
 /** @param secret a number below 2^32 that only this node knows */
-export function encodeRecord({ operations, ids, rumors }: JournalRecord, secret: number): EncodedRecord {
-  const entries = operations.map((operation): Entry =>
-    operation.type === 'put' ? [PUT, operation.key, [operation.value]] : [DELETE, operation.key, []],
-  );
-  if (ids.length > 0) entries.push([IDS, NOTHING, [ids]]);
-  for (const { agent, parts } of rumors) entries.push([RUMORS, Buffer.from(agent, 'utf16le'), parts]);
-  let copiedBytes = HEAD_BYTES;
-  for (const [, name, parts] of entries) {
-    copiedBytes += ENTRY_BYTES + name.length;
-    for (const { length } of parts) if (length <= MAX_COPIED_BYTES) copiedBytes += length;
+export function encodeRecord(record: JournalRecord, secret: number): EncodedRecord {
+  const writer = new RecordWriter(copiedBytesOf(record));
+  for (const operation of record.operations) {
+    const value = operation.type === 'put' ? operation.value : NOTHING;
+    writer.entry(operation.type === 'put' ? PUT : DELETE, operation.key, value.length);
+    writer.add(value);
   }
-  const copied = slab.take(copiedBytes);
-  const pieces: Uint8Array[] = [];
+  if (record.ids.length > 0) {
+    writer.entry(IDS, NOTHING, record.ids.length);
+    writer.add(record.ids);
+  }
   const rumorsAt: number[] = [];
-  let from = 0;
-  let at = HEAD_BYTES;
-  let length = HEAD_BYTES;
-  for (const [kind, name, parts] of entries) {
-    const size = parts.reduce((sum, part) => sum + part.length, 0);
-    writeUint32(copied, at, (kind << 24) | (name.length & 0xffff));
-    writeUint32(copied, at + 4, size);
-    copied.set(name, at + ENTRY_BYTES);
-    at += ENTRY_BYTES + name.length;
-    length += ENTRY_BYTES + name.length + size;
-    if (kind === RUMORS) rumorsAt.push(length - size);
-    for (const part of parts) {
-      if (part.length > MAX_COPIED_BYTES) {
-        if (at > from) pieces.push(copied.subarray(from, at));
-        pieces.push(part);
-        from = at;
-      } else {
-        copied.set(part, at);
-        at += part.length;
-      }
+  for (const { agent, parts } of record.rumors) {
+    writer.entry(RUMORS, nameOf(agent), sizeOf(parts));
+    rumorsAt.push(writer.length);
+    for (const part of parts) writer.add(part);
+  }
+  return { pieces: writer.end(secret), length: writer.length, rumorsAt };
+}
+
+/** The bytes of a record without its large values. */
+function copiedBytesOf({ operations, ids, rumors }: JournalRecord): number {
+  let bytes = HEAD_BYTES + (ids.length > 0 ? ENTRY_BYTES + copied(ids) : 0);
+  for (const operation of operations)
+    bytes += ENTRY_BYTES + operation.key.length + (operation.type === 'put' ? copied(operation.value) : 0);
+  for (const { agent, parts } of rumors) {
+    bytes += ENTRY_BYTES + 2 * agent.length;
+    for (const part of parts) bytes += copied(part);
+  }
+  return bytes;
+}
+
+function copied({ length }: Uint8Array): number {
+  return length > MAX_COPIED_BYTES ? 0 : length;
+}
+
+function sizeOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.length, 0);
+}
+
+/** The last agent's name in UTF-16. Most nodes write the rumors of one agent again and again. */
+let last: { readonly agent: string; readonly name: Uint8Array } = { agent: '', name: NOTHING };
+
+function nameOf(agent: string): Uint8Array {
+  if (last.agent !== agent) last = { agent, name: Buffer.from(agent, 'utf16le') };
+  return last.name;
+}
+
+class RecordWriter {
+  /** Of the record so far. */
+  length: number = HEAD_BYTES;
+  readonly #copied: Uint8Array;
+  readonly #pieces: Uint8Array[] = [];
+  /** The copied bytes that are in no piece yet. */
+  #from = 0;
+  #at = HEAD_BYTES;
+
+  constructor(copiedBytes: number) {
+    this.#copied = slab.take(copiedBytes);
+  }
+
+  /** Begins an entry. {@link add} has to follow with `size` bytes in all. */
+  entry(kind: number, name: Uint8Array, size: number): void {
+    writeUint32(this.#copied, this.#at, (kind << 24) | (name.length & 0xffff));
+    writeUint32(this.#copied, this.#at + 4, size);
+    this.#copied.set(name, this.#at + ENTRY_BYTES);
+    this.#at += ENTRY_BYTES + name.length;
+    this.length += ENTRY_BYTES + name.length;
+  }
+
+  add(part: Uint8Array): void {
+    this.length += part.length;
+    if (part.length > MAX_COPIED_BYTES) {
+      this.#cut();
+      this.#pieces.push(part);
+    } else {
+      this.#copied.set(part, this.#at);
+      this.#at += part.length;
     }
   }
-  if (at > from) pieces.push(from === 0 ? copied : copied.subarray(from));
-  writeUint32(copied, 0, length);
-  writeUint32(copied, 4, length ^ secret);
-  const checksum = pieces.reduce((sum, piece, i) => crc32(i === 0 ? piece.subarray(HEAD_BYTES) : piece, sum), 0);
-  writeUint32(copied, 8, checksum);
-  return { pieces, length, rumorsAt };
+
+  end(secret: number): readonly Uint8Array[] {
+    this.#cut();
+    const checksum = this.#pieces.reduce(
+      (sum, piece, i) => crc32(i === 0 ? piece.subarray(HEAD_BYTES) : piece, sum),
+      0,
+    );
+    writeUint32(this.#copied, 0, this.length);
+    writeUint32(this.#copied, 4, this.length ^ secret);
+    writeUint32(this.#copied, 8, checksum);
+    return this.#pieces;
+  }
+
+  #cut(): void {
+    if (this.#at > this.#from) this.#pieces.push(this.#copied.subarray(this.#from, this.#at));
+    this.#from = this.#at;
+  }
 }
 
 /** Damaged bytes between two records. */

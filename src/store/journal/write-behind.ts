@@ -1,5 +1,5 @@
 /**
- * Brings the journal's changes into the database, about once a second. Until then they are in RAM and in the journal.
+ * Brings the journal's changes into the database, every few seconds. Until then they are in RAM and in the journal.
  */
 import { Buffer, unref } from '#platform';
 import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/database.ts';
@@ -10,8 +10,10 @@ import { GrowingBytes } from '../log/growing-bytes.ts';
 import type { Sequence } from '../log/sequence.ts';
 import { ID_RECORD_BYTES } from '../seen/packing.ts';
 
-/** A restart reads this much of the journal again. Our choice. */
-const DELAY_MS = 1_000;
+/** A restart reads this much of the journal again. Our choice: a quiet node writes several messages at once. */
+const DELAY_MS = 5_000;
+/** A database that took nothing is tried again after this while. Our choice. */
+const RETRY_MS = 1_000;
 /** Past it, changes do not wait for that. Our choice. */
 const MAX_WAITING_BYTES: number = 4 * 1024 * 1024;
 /** How much of the journal may be missing in a broken database. Our choice. */
@@ -132,10 +134,13 @@ export class WriteBehind {
 
   #wait(): void {
     this.#timer ??= unref(
-      setTimeout(() => {
-        this.#timer = undefined;
-        void this.flush();
-      }, DELAY_MS),
+      setTimeout(
+        () => {
+          this.#timer = undefined;
+          void this.flush();
+        },
+        this.#hasFailed ? RETRY_MS : DELAY_MS,
+      ),
     );
   }
 

@@ -98,14 +98,14 @@ test('before the journal drops a part, everything in the database is synced, als
   ]);
 });
 
-test('the database gets changes after a second, also when it had nothing to write before', async () => {
+test('the database gets changes after five seconds, also when it had nothing to write before', async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick', 'queueMicrotask'] });
   try {
     const { behind, written } = slowDatabase();
     behind.add([], NONE, 0);
-    await jest.advanceTimersByTimeAsync(1_000);
+    await jest.advanceTimersByTimeAsync(5_000);
     behind.add([put('a', 'a1')], NONE, 10);
-    await jest.advanceTimersByTimeAsync(999);
+    await jest.advanceTimersByTimeAsync(4_999);
     expect(written).toEqual([]);
     await jest.advanceTimersByTimeAsync(1);
     expect(written).toEqual([['a1', 'up to 10']]);
