@@ -43,7 +43,8 @@ function slotOf(bytes: Uint8Array, at: number, length: number): number {
   return (key ^ (key >>> 15)) & (SLOTS - 1);
 }
 
-function isAt(utf8: Uint8Array, bytes: Uint8Array, at: number): boolean {
-  for (let i = 0; i < utf8.length; i += 1) if (utf8[i] !== bytes[at + i]) return false;
+/** Whether `bytes` has `part` at that place. */
+export function isAt(part: Uint8Array, bytes: Uint8Array, at: number): boolean {
+  for (let i = 0; i < part.length; i += 1) if (part[i] !== bytes[at + i]) return false;
   return true;
 }

@@ -323,11 +323,13 @@ export class GossipRun {
       bowl.isFollowed === false
         ? COUNTED.received
         : { type: 'report', report: { type: 'received', rumor: { id, mark, data, hops, src: bowl.src, ...proof } } };
-    const fact: Fact = { type: 'fact', mark, data, id, ...(replayed && { replayed }), ...proof };
-    return this.#pass(this.#inner.onAgent?.(RUMORS_PATH, fact, innerBowl(bowl)), bowl, (now) => [
-      ...own(now),
-      received,
-    ]);
+    // Spreads take longer than most handlers, even if they add nothing.
+    const plain: Fact = { type: 'fact', mark, data, id };
+    const fact = replayed || proof !== undefined ? { ...plain, ...(replayed && { replayed }), ...proof } : plain;
+    return this.#pass(this.#inner.onAgent?.(RUMORS_PATH, fact, innerBowl(bowl)), bowl, (now) => {
+      const effects = own(now);
+      return effects.length === 0 ? [received] : [...effects, received];
+    });
   }
 
   /** A rumor that an earlier event dealt with: one that we were asked to pass on, or one of an unknown mark. */

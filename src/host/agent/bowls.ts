@@ -1,7 +1,6 @@
 /**
  * Makes the context (`Bowl`) of each event. Plain objects, since wrappers copy them.
  */
-import { nextTurn } from '#platform';
 import type { Bowl, Effect, Seen, Trust } from '../../agent.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import type { Random } from '../../random.ts';
@@ -66,8 +65,12 @@ export class Bowls {
 
   forReading(saved: Bowl['saved'], run: object): Bowl {
     if (this.#reading?.run === run) return this.#reading;
-    if (this.#reading === undefined) nextTurn(() => (this.#reading = undefined));
     return (this.#reading = this.of(this.#port.our, 'readRumor', saved, run));
+  }
+
+  /** The rumors of this turn are read. The next ones get a new context. */
+  endReading(): void {
+    this.#reading = undefined;
   }
 
   #checkOf(handler: string): Bowl['check'] {

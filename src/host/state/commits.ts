@@ -5,7 +5,6 @@ import type { CountReport } from '../../agent.ts';
 import type { NodeLimits } from '../../limits.ts';
 import type { Remembered, Saved, Store, TimerChange } from '../../store/store.ts';
 import type { AgentInput, Ended } from '../agent/event.ts';
-import { NONE } from './transaction.ts';
 
 /** The events of one turn, and what they change. */
 interface Batch {
@@ -20,12 +19,7 @@ interface Batch {
   bytes: number;
 }
 
-interface Changes {
-  readonly saves: readonly Saved[];
-  readonly timers: readonly TimerChange[];
-  readonly remember: readonly Remembered[];
-  readonly isChange: boolean;
-}
+const COUNTS = ['published', 'received', 'relayed'] as const;
 
 export class Commits {
   readonly #agent: string;
@@ -74,7 +68,7 @@ export class Commits {
 
   /** Commits an event with the next {@link write}. One without changes only waits for those before it. */
   commit(ended: Ended): void {
-    const { saves, timers, remember, isChange } = this.#changesOf(ended);
+    const isChange = this.#isChange(ended);
     let batch = this.#open ?? (isChange ? undefined : this.#written.at(-1));
     const { event, result, run } = ended;
     if (batch === undefined && !isChange) {
@@ -88,24 +82,22 @@ export class Commits {
     batch.count += 1;
     this.#events += 1;
     if (!isChange) return;
-    for (const save of saves) {
+    for (const save of result.saves) {
       batch.saves.push(save);
       batch.bytes += save.value?.length ?? 0;
       this.#bytes += save.value?.length ?? 0;
     }
-    for (const timer of timers) batch.timers.push(timer);
-    for (const rumor of remember) batch.remember.push(rumor);
+    if (event.handler === 'onWake') batch.timers.push({ wire: event.wire, atMs: undefined });
+    for (const timer of result.timers) batch.timers.push(timer);
+    if (!this.#keepsRumors) return;
+    for (const rumor of result.remember) batch.remember.push(rumor);
+    if (event.handler === 'onRumor') batch.remember.push(heardOf(event));
   }
 
-  #changesOf({ event, result, refused }: Ended): Changes {
-    const { saves } = result;
-    const timers =
-      event.handler === 'onWake' ? [{ wire: event.wire, atMs: undefined }, ...result.timers] : result.timers;
-    const isHeard = this.#keepsRumors && event.handler === 'onRumor';
-    const remember = isHeard ? [...result.remember, heardOf(event)] : this.#keepsRumors ? result.remember : NONE;
+  #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: Ended): boolean {
     // The very first event is committed even without changes, so that the next start calls `onLoad`.
-    const isFirst = event.handler === 'onInit' && refused === undefined;
-    return { saves, timers, remember, isChange: isFirst || saves.length + timers.length + remember.length > 0 };
+    if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
+    return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
   }
 
   /** Gives the store everything since the last call. */
@@ -123,8 +115,7 @@ export class Commits {
     this.#bytes -= bytes;
     this.#events -= all;
     if (error === undefined)
-      for (const [what, count] of Object.entries(counted))
-        if (count > 0) this.#report({ type: 'counted', what: what as CountReport['what'], count });
+      for (const what of COUNTS) if (counted[what] > 0) this.#report({ type: 'counted', what, count: counted[what] });
     for (const each of events) this.#ended(each, error);
   };
 }
@@ -136,11 +127,5 @@ function newBatch(): Batch {
 
 /** Even if the handler failed, the agent has had the rumor. */
 function heardOf({ rumor: { id, delayMs }, reach, from }: Extract<AgentInput, { handler: 'onRumor' }>): Remembered {
-  return {
-    id,
-    hops: reach,
-    delivered: true,
-    relayed: reach > 0 && delayMs < Infinity,
-    ...(from !== undefined && { from }),
-  };
+  return { id, hops: reach, delivered: true, relayed: reach > 0 && delayMs < Infinity, from };
 }

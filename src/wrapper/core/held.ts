@@ -58,6 +58,8 @@ export class Held<Body> {
   }
 
   get(id: RumorId): HeldRumor<Body> | undefined {
+    // Each rumor is looked up here, and a `Map` hashes its id even when it is empty.
+    if (this.#rumors.size === 0) return undefined;
     return this.#rumors.get(id);
   }
 
