@@ -45,7 +45,7 @@ export function sealShort(
   return into;
 }
 
-/** @param into gets the plaintext, and has exactly its length @returns `into`, or `undefined` if the tag does not fit */
+/** @param into gets the plaintext, and has exactly its length @returns `undefined` if the tag does not fit */
 export function openShort(
   key: Uint8Array,
   nonce: Uint8Array,

@@ -81,7 +81,10 @@ export class Commits {
     for (const { what, count } of result.counted) batch.counted[what] += count;
     batch.count += 1;
     this.#events += 1;
-    if (!isChange) return;
+    if (isChange) this.#addChanges(batch, ended);
+  }
+
+  #addChanges(batch: Batch, { event, result }: Ended): void {
     for (const save of result.saves) {
       batch.saves.push(save);
       batch.bytes += save.value?.length ?? 0;
