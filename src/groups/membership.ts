@@ -62,6 +62,8 @@ export interface Roles {
   readonly proposals: readonly Proposal[];
   /** Whether the device wrote this message as a reader. It is stored, since the next one names its hash. */
   isVoid(device: PeerId, number: number): boolean;
+  /** The same as ranges of numbers, in order, for each device that a restriction covers. Computed at each call. */
+  voidRanges(): ReadonlyMap<PeerId, readonly (readonly [after: number, upTo: number])[]>;
   /** Why this device cannot give the person with these devices that role, if it cannot. */
   refusalToSet(devices: readonly PeerId[], role: Role): string | undefined;
 

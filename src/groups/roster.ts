@@ -239,7 +239,7 @@ export abstract class Roster<Taken extends Census = Census> {
 
   protected origin(
     by: PeerId,
-    place = this.placeOf(by)?.add ?? '',
+    place: string = this.placeOf(by)?.add ?? '',
   ): { readonly place: string; readonly count: number } {
     const person = this.all.get(by)?.person;
     const counts = this.statements

@@ -1,6 +1,7 @@
 /** The roles of a group under protocol v3 as one device sees them, and its statements that change them. */
 import type { PeerId } from '../../ids.ts';
 import type { Proposal, Role, Roles } from '../membership.ts';
+import { lastOf as lastMessageIn } from '../rules.ts';
 import type { Inviters, Positions, Statement } from '../statements.ts';
 import type { Terms } from './authority.ts';
 import type { RankedCensus } from './census.ts';
@@ -60,6 +61,20 @@ export class RankedRoles implements Roles {
     return !census.tree.grantsOf(device).some((grant) => census.admits(grant, number));
   }
 
+  voidRanges(): ReturnType<Roles['voidRanges']> {
+    const census = this.#census;
+    const grants = census.hasRestrictions ? [...census.tree.grants.values()] : [];
+    const devices = new Set(grants.flatMap((grant) => (census.coveredOf(grant).length > 0 ? grant.device : [])));
+    const rangesOf = (device: PeerId): readonly (readonly [number, number])[] => {
+      const covered = census.tree.grantsOf(device).flatMap((grant) => census.coveredOf(grant).flat());
+      const ends = census.places.flatMap((place) => (place.device === device ? place.ends : []));
+      const lasts = ends.map(({ statement }) => lastMessageIn(statement, device));
+      const edges = [...new Set([0, ...covered, ...lasts, Infinity])].sort((a, b) => a - b);
+      return edges.slice(1).flatMap((upTo, i) => (this.isVoid(device, edges[i]! + 1) ? [[edges[i]!, upTo]] : []));
+    };
+    return new Map([...devices].map((device) => [device, rangesOf(device)]));
+  }
+
   /** The people whose devices these are. A bare claim of a device counts only if it has no other grant. */
   #peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
     const grants = devices.flatMap((device) => {
@@ -89,8 +104,9 @@ export class RankedRoles implements Roles {
   /** Each statement gives a new census, so this holds ids and not grants. */
   *#setRole(devices: readonly PeerId[], role: Role, lastOf: LastOf): Iterable<Statement> {
     const people = this.#peopleOf(devices).map(({ id }) => id);
-    if (people.includes(this.#terms.owner.id)) return;
+    // A reader who has taken over is the owner, and still restricted.
     if (role !== 'reader') yield* this.#release(people, lastOf);
+    if (people.includes(this.#terms.owner.id)) return;
     const isAdmin = this.#admins.some((id) => people.includes(id));
     const others = this.#admins.filter((id) => !people.includes(id));
     if (role === 'owner') yield this.#succession(people[0]!, [...others, this.#terms.owner.id]);
