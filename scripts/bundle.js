@@ -1,10 +1,12 @@
 // Bundles dist for Node, into dist/bundled. Node spends half a millisecond of CPU on each file that it imports, and a
 // node has 300. Browsers and Bun take the files as they are: there, a bundler leaves out what an app does not use.
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { createRequire } from 'node:module';
+import { dirname, join, posix } from 'node:path';
 import { argv } from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { layers } from './layers.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -22,26 +24,43 @@ export async function licences(inputs) {
 }
 
 /**
- * Packages of many small CommonJS files, for which `import` takes three times as long as `require`. What our files need
- * of each stands in a file of its own. Apps that import these packages share them with us.
+ * The files of rxjs that we share with an app, so that `instanceof` and `config` work across both. Its operators have
+ * no state, and go into the bundle: they would be eighty more files to load.
  */
-const required = {
-  /** Without its 150 files that nobody here needs. */
-  async rxjs(outputs) {
-    const imports = outputs.flatMap(({ text }) => [...text.matchAll(/^import \{([^}]*)\} from "\.\/rxjs\.cjs"/gm)]);
-    const used = imports.flatMap(([, names]) => names.split(','));
-    const names = [...new Set(used.map((name) => name.trim().split(' ')[0]))].sort();
-    const index = await readFile(`${root}node_modules/rxjs/dist/esm/index.js`, 'utf8');
-    const fileOf = (name) => new RegExp(`\\{[^}]*\\b${name}\\b[^}]*\\} from '\\./(.*)'`).exec(index)[1];
-    return names.map((name) => `exports.${name} = require('rxjs/${fileOf(name)}').${name};`);
-  },
-  ws: () => ['WebSocket', 'WebSocketServer'].map((name) => `exports.${name} = require('ws').${name};`),
+const SHARED_RXJS = [
+  ...['Observable', 'Subscriber', 'Subscription', 'Subject', 'BehaviorSubject', 'ReplaySubject'],
+  ...['config', 'util/EmptyError'],
+].map((file) => `internal/${file}`);
+const RXJS = join(root, 'node_modules/rxjs/dist/esm');
+
+const exportsOf = (path, names = Object.keys(createRequire(root)(path))) =>
+  names.map((name) => `exports.${name} = require('${path}').${name};`);
+/** Packages of small CommonJS files, for which `import` takes three times as long as `require`: our lines for each. */
+const REQUIRED = {
+  rxjs: SHARED_RXJS.flatMap((file) => exportsOf(`rxjs/${file}`)),
+  ws: exportsOf('ws', ['WebSocket', 'WebSocketServer']),
 };
 
 const requires = {
   name: 'requires',
   setup({ onResolve }) {
-    onResolve({ filter: /^(rxjs|ws)$/ }, ({ path }) => ({ path: `./${path}.cjs`, external: true, sideEffects: false }));
+    const required = (name) => ({ path: `./${name}.cjs`, external: true, sideEffects: false });
+    onResolve({ filter: /^ws$/ }, () => required('ws'));
+    onResolve({ filter: /^rxjs$/ }, () => ({ path: join(RXJS, 'index.js'), sideEffects: false }));
+    onResolve({ filter: /^\..*\/\w+$/ }, ({ path, resolveDir }) =>
+      SHARED_RXJS.some((file) => join(RXJS, file) === join(resolveDir, path)) ? required('rxjs') : undefined,
+    );
+  },
+};
+
+/** The command and the web server use all of zod. They get their own copy, so that a node loads only `zod/mini`. */
+const fullZod = {
+  name: 'full-zod',
+  setup({ onResolve, onLoad }) {
+    const copy = (path) => ({ path, namespace: 'full', sideEffects: false });
+    onResolve({ filter: /^zod$/ }, () => copy('node_modules/zod/index.js'));
+    onResolve({ filter: /./, namespace: 'full' }, ({ path, importer }) => copy(posix.join(importer, '..', path)));
+    onLoad({ filter: /./, namespace: 'full' }, async ({ path }) => ({ contents: await readFile(join(root, path)) }));
   },
 };
 
@@ -54,7 +73,7 @@ export async function bundle(home = root) {
     await readFile(`${home}package.json`, 'utf8'),
   );
   const entries = Object.values({ ...exports, ...imports }).filter(({ node }) => node?.includes('/bundled/'));
-  const { metafile, outputFiles } = await build({
+  const options = {
     // Side by side: `src/web/files.ts` finds the page from there, too.
     entryPoints: entries.map((entry) => ({ in: entry.default, out: entry.node.replace(/.*\/|\.js$/g, '') })),
     absWorkingDir: home,
@@ -67,20 +86,22 @@ export async function bundle(home = root) {
     target: 'node20',
     // No app ever sees our zod, which is a hundred files.
     external: Object.keys({ ...dependencies, ...peerDependencies })
-      .filter((name) => name !== 'zod')
+      .filter((name) => name !== 'zod' && name !== 'rxjs')
       .flatMap((name) => [name, `${name}/*`]),
     // Its paths lead to the sources.
     tsconfigRaw: '{}',
-    plugins: [requires],
+    plugins: [requires, fullZod],
     write: false,
     metafile: true,
     logLevel: 'error',
-  });
+  };
+  const inLayers = await layers(options, dirname(exports['.'].default));
+  const { metafile, outputFiles } = await build({ ...options, plugins: [...options.plugins, inLayers] });
   const into = dirname(outputFiles[0].path);
   await mkdir(into, { recursive: true });
   for (const { path, contents } of outputFiles) await writeFile(path, contents);
-  for (const [name, lines] of Object.entries(required))
-    await writeFile(join(into, `${name}.cjs`), `${(await lines(outputFiles)).join('\n')}\n`);
+  for (const [name, lines] of Object.entries(REQUIRED))
+    await writeFile(join(into, `${name}.cjs`), `${lines.join('\n')}\n`);
   await writeFile(join(into, 'licences.txt'), await licences(Object.keys(metafile.inputs)));
 }
 

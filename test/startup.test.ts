@@ -8,6 +8,13 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { spawnFixture } from './support/child.ts';
 
+interface Report {
+  readonly packages: string[];
+  readonly files: number;
+  /** Whether a stream of the node is an `Observable` of the app's own rxjs. */
+  readonly sharesRxjs: boolean;
+}
+
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-startup-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
@@ -18,11 +25,12 @@ test('importing the package loads rxjs and no other package', async () => {
 test('a node with URLs as addresses loads neither the multiaddr package nor the noble packages', async () => {
   const process = spawnFixture('fixtures/loaded', [join(dir, 'node')]);
   await process.next();
-  const { packages, files } = (await process.next()) as { packages: string[]; files: number };
+  const { packages, files, sharesRxjs } = (await process.next()) as Report;
   expect(packages).toEqual(expect.arrayContaining(['level', 'rxjs', 'ws']));
   expect(packages.filter((name) => /multiformats|noble/.test(name))).toEqual([]);
   // Each takes half a millisecond of CPU. Without the bundle for Node there are 500.
-  expect(files).toBeLessThan(250);
+  expect(files).toBeLessThan(120);
+  expect(sharesRxjs).toBe(true);
 });
 
 test('the command loads neither the simulator nor the store before somebody asks for them', async () => {

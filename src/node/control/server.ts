@@ -5,7 +5,6 @@
 import { chmod, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { platform } from 'node:process';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../errors.ts';
 import { lazily } from '../../lazily.ts';
@@ -35,7 +34,8 @@ const MAX_WAITING = 1_000;
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for a path that is too long, `HEARSAY_LISTEN_FAILED`
  */
 export async function openControl(dir: string, port: ControlPort): Promise<ControlServer | undefined> {
-  if (platform === 'win32') return undefined;
+  // The global, since importing `node:process` opens the standard streams: 8 ms of each start.
+  if (process.platform === 'win32') return undefined;
   const path = controlPath(dir);
   await rm(path, { force: true });
   const sockets = new Set<Socket>();

@@ -1,0 +1,52 @@
+// Keeps the bundle for Node in a few large chunks. esbuild makes a chunk for each combination of entry points that
+// share a file, so a start would import a hundred. Here, an entry point that needs any file of a layer imports the
+// whole layer, whose files then belong to one combination. scripts/on-demand.js does the same for pages.
+import { readFile } from 'node:fs/promises';
+import { join, posix } from 'node:path';
+import { build } from 'esbuild';
+
+/** The code that each step loads, by the modules at its top: an import of the package, a node, and a group. */
+const LAYERS = [
+  ['index.js'],
+  ['node/node.js', 'carry/carrier.js', 'keep/keeper-disk.js', 'peers/overlays/topic-overlay.js'],
+  ['groups/group-code.js', 'groups/keeper-code.js'],
+];
+/** Most of its calls need no layer as a whole. */
+const COMMAND = 'cli/command.js';
+
+/**
+ * @param {import('esbuild').BuildOptions} options of the bundle
+ * @param {string} folder of the compiled sources, from the working directory
+ * @returns {Promise<import('esbuild').Plugin>} appends imports without names, which change nothing in the program
+ */
+export async function layers(options, folder) {
+  const { inputs, outputs } = (await build(options)).metafile;
+  const reachedFrom = (tops) => {
+    const reached = new Set(tops);
+    for (const file of reached)
+      for (const { kind, external, path } of inputs[file].imports)
+        if (kind === 'import-statement' && !external) reached.add(path);
+    return reached;
+  };
+  const tops = LAYERS.map((files) => files.map((file) => posix.join(folder, file)));
+  const reached = tops.map(reachedFrom);
+  const layerOf = (file) => reached.findIndex((files) => files.has(file));
+  const appended = new Map();
+  for (const { entryPoint } of Object.values(outputs)) {
+    if (entryPoint === undefined || entryPoint === posix.join(folder, COMMAND)) continue;
+    const last = Math.max(...[...reachedFrom([entryPoint])].map(layerOf));
+    const needed = tops.slice(0, last + 1).flat();
+    const lines = needed
+      .filter((top) => top !== entryPoint)
+      .map((top) => `\nimport {} from './${posix.relative(posix.dirname(entryPoint), top)}';`);
+    appended.set(join(options.absWorkingDir, entryPoint), lines.join(''));
+  }
+  return {
+    name: 'layers',
+    setup({ onLoad }) {
+      onLoad({ filter: /\.js$/ }, async ({ path }) =>
+        appended.has(path) ? { contents: (await readFile(path, 'utf8')) + appended.get(path) } : undefined,
+      );
+    },
+  };
+}
