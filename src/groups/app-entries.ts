@@ -46,6 +46,8 @@ export class AppEntries {
   readonly log: AppLog<Entry>;
   /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;
+  /** At least the size of our entries that wait for the next event, in bytes. */
+  unsaidBytes = 0;
   readonly #port: AppEntriesPort;
   /** Lists of blocks, by their saved key. The saved values show a change only after its event. */
   readonly #blocks = new Map<string, readonly number[]>();
@@ -113,6 +115,7 @@ export class AppEntries {
   /** Call it at the end of each event. */
   tell(): void {
     const { isComplete } = this;
+    this.unsaidBytes = 0;
     if (this.#added.length + this.#revoked.length > 0 || isComplete !== (this.#wasComplete ?? true)) {
       const added = this.#added.splice(0).filter((entry) => this.log.get(entry.author, entry.number) === entry);
       this.#port.outcome().news.push({ type: 'apps', added, revoked: this.#revoked });

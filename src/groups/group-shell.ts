@@ -293,8 +293,13 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   /** First comes all that there is. Fails when the group can no longer be read. */
   readonly news$: Observable<News> = defer(() => merge(of(this.#core.all), this.#news));
 
-  async close(): Promise<void> {
+  /** Runs the batched commands now. */
+  flush(): void {
     this.#batched.flush();
+  }
+
+  async close(): Promise<void> {
+    this.flush();
     this.#news.complete();
     this.#noFriends();
     this.#keepers.end();

@@ -229,9 +229,10 @@ export class KeptMessages {
 
 /** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
 function seen(given: Entry, seenAt: number): Entry {
-  if (given.changes !== undefined || given.origin !== undefined || given.isLater === true || given.size !== undefined)
+  if (given.origin !== undefined || given.isLater === true || given.size !== undefined)
     return Object.assign({}, given, { seenAt, follows: undefined });
-  const { author, number, at, order, data, link, signed, previousApp } = given;
+  const { author, number, at, order, data, link, signed, previousApp, changes } = given;
+  if (changes !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp, changes };
   if (previousApp !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp };
   return { author, number, at, order, data, link, signed, seenAt };
 }

@@ -54,8 +54,8 @@ export class Sending<T> {
   }
 
   /** Resolves once the entry is on disk, and so are the files that it brings from other groups. */
-  async say(said: Said): Promise<void> {
-    await this.#group.files.secure(said.data, () => this.#group.command((core) => core.say(said)));
+  say(said: Said, isBatched?: boolean): Promise<void> {
+    return this.#group.files.secure(said.data, () => this.#group.command((core) => core.say(said), isBatched));
   }
 
   async #change(id: string, data: unknown, isTakenBack: boolean): Promise<void> {

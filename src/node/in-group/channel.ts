@@ -114,6 +114,8 @@ export class Channel {
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` for a deleted file
    */
   expectWritable(data: unknown, bytes: number): void {
+    const before = this.#shell.apps;
+    if (before.log.bytes + before.unsaidBytes + bytes + AROUND_BYTES > before.maxBytes) this.flush();
     const [group, { apps, members }] = [this.#group, this.#shell];
     if (!group.isJoining && !members.isIn(this.our)) throw refusalOf('not-a-member', group.name);
     group.files.expectSendable(data);
@@ -130,6 +132,22 @@ export class Channel {
     const group = this.#group;
     const say = (): Promise<void> => group.say(saidOf(this.app, message));
     return group.isJoining ? group.admitted().then(say) : say();
+  }
+
+  /**
+   * As {@link say}, but the messages of one turn share an event of the group, as those of `group.send` do. The log has
+   * the message after a microtask, or after {@link flush}.
+   * @param bytes of its data
+   */
+  sayBatched(message: AppMessage, bytes: number): Promise<void> {
+    if (this.#group.isJoining) return this.say(message);
+    this.#shell.apps.unsaidBytes += bytes + AROUND_BYTES;
+    return this.#group.say(saidOf(this.app, message), true);
+  }
+
+  /** Puts the batched messages into the log now. */
+  flush(): void {
+    this.#shell.flush();
   }
 
   #signed(message: AppMessage | undefined, device: PeerId): LoggedMessage | undefined {

@@ -78,6 +78,10 @@ export class LoggedCalls implements Calls<GroupCall> {
     return [...calls.values()].sort(byOrder);
   }
 
+  flush(): void {
+    this.#channel.flush();
+  }
+
   unpacked(): readonly GroupCall[] {
     return this.#read(this.snapshot?.prefixes ?? {});
   }

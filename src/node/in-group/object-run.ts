@@ -62,7 +62,7 @@ export class ObjectRun implements GroupRun {
         if (this.#pending !== call) return [];
         this.#pending = undefined;
         this.#calls.known.set(call.id, call);
-        receipt.stored = channel.say(call.message).catch(async (error: unknown) => {
+        receipt.stored = channel.sayBatched(call.message, payload.length).catch(async (error: unknown) => {
           await channel.queue([(now) => replica.replay(now)]);
           throw error;
         });

@@ -48,6 +48,8 @@ export interface Ordered extends Place {
 /** A log of calls: the agent's own among friends, or that of a group. `CallLog` documents the members. */
 export interface Calls<Call> {
   readonly snapshot: Snapshot | undefined;
+  /** Brings the calls into the log that the object has had, if some are on their way there. */
+  flush?(): void;
   unpacked(): readonly Call[];
   /** Without it, snapshots get no tip. */
   besides?(ids: readonly string[]): readonly Call[] | undefined;
@@ -133,6 +135,7 @@ export class Replica<Call extends Ordered> {
    * @returns a new snapshot if one is due, and reports of what failed
    */
   replay(bowl: Bowl): Step<readonly Effect[]> {
+    this.#log.flush?.();
     const epoch = (this.#epoch = {});
     const effects: Effect[] = [];
     const failures: unknown[] = [];
