@@ -5,7 +5,7 @@
  *   npm run build && node bench/in-group.js [call] [group] [friends]
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -18,6 +18,8 @@ const SAMPLES = 5;
 const CALLS = 50_000;
 /** Between the start of a node and `node.run`. A group defers some work by a second, and that counts as its start. */
 const IDLE_MS = 1_500;
+/** The calls between two starts of an app that is in use. */
+const SESSION = 10;
 /** Calls and messages take turns after this many, so that both meet the same load of the machine. */
 const ROUND = 200;
 
@@ -42,7 +44,11 @@ async function start(dir, audience, link, idleMs = 0) {
   const node = await createNode({ dir, keep: false });
   const open = () => (link === undefined ? node.group('trip', { schema: step }) : node.accept(link, { schema: step }));
   const group = audience === 'group' ? await open() : undefined;
-  const counter = { sum: 0, add: (/** @type {Step} */ { n }) => void (counter.sum += n) };
+  const counter = {
+    sum: 0,
+    adds: 0,
+    add: (/** @type {Step} */ { n }) => void ((counter.sum += n), (counter.adds += 1)),
+  };
   const snapshot = { save: () => counter.sum, load: (/** @type {number} */ sum) => void (counter.sum = sum) };
   const shared = withGossip(counter, { methods: { add: step }, reset: () => (counter.sum = 0), snapshot });
   await delay(idleMs);
@@ -114,24 +120,26 @@ async function callsBesideMessages(dir, atOnce) {
   print(`1,000 calls beside 1,000 messages, ${atOnce} at once`, pairs.slice(SAMPLES));
 }
 
-/** @typedef {{ sum: number, runMs: number, allMs: number }} Start */
+/** @typedef {{ sum: number, adds: number, runMs: number, allMs: number }} Start */
 
-/** @param {string} dir @param {string} audience @returns {Promise<Start>} */
-async function startHere(dir, audience) {
-  const { node, counter, runMs, allMs } = await start(dir, audience, undefined, IDLE_MS);
+/** @param {string} dir @param {string} audience @param {number} [calls] to make after it @returns {Promise<Start>} */
+async function startHere(dir, audience, calls = 0) {
+  const { node, counter, app, runMs, allMs } = await start(dir, audience, undefined, IDLE_MS);
+  const { sum, adds } = counter;
+  await repeat(calls, 1, () => app.call.add({ n: 1 }));
   await node.close();
-  return { sum: counter.sum, runMs, allMs };
+  return { sum, adds, runMs, allMs };
 }
 
-/** @param {string} dir @param {string} audience @returns {Start} */
-function startInNewProcess(dir, audience) {
-  const given = [fileURLToPath(import.meta.url), 'start', dir, audience];
+/** @param {string} dir @param {string} audience @param {number} [calls] to make after it @returns {Start} */
+function startInNewProcess(dir, audience, calls = 0) {
+  const given = [fileURLToPath(import.meta.url), 'start', dir, audience, String(calls)];
   return JSON.parse(execFileSync(process.execPath, given, { encoding: 'utf8' }));
 }
 
 /** @param {string} dir @param {string} audience */
 async function starts(dir, audience) {
-  const [full, empty] = [`${dir}-full`, `${dir}-empty`];
+  const [full, empty, killed] = [`${dir}-full`, `${dir}-empty`, `${dir}-killed`];
   const writer = await start(full, audience);
   await repeat(CALLS, 100, () => writer.app.call.add({ n: 1 }));
   if (writer.group !== undefined) {
@@ -140,12 +148,17 @@ async function starts(dir, audience) {
     console.log(`${audience}: a newcomer has the state of ${CALLS} calls`);
     await newcomer.node.close();
   }
+  await delay(IDLE_MS);
+  cpSync(full, killed, { recursive: true, filter: (path) => !path.endsWith('.sock') });
+  const atMs = cpuMs();
+  await writer.app.close();
+  console.log(`${audience}: app.close after the calls: ${(cpuMs() - atMs).toFixed(0)} ms`);
   await writer.node.close();
   await startHere(empty, audience);
-  const { runMs } = startInNewProcess(full, audience);
-  console.log(
-    `${audience}: the first node.run, which replays 1,000 calls and takes a snapshot: ${runMs.toFixed(0)} ms`,
-  );
+  for (const [after, from] of Object.entries({ 'a close': full, 'a crash': killed })) {
+    const { runMs, adds } = startInNewProcess(from, audience);
+    console.log(`${audience}: the first node.run after ${after}, which replays ${adds} calls: ${runMs.toFixed(0)} ms`);
+  }
   const ways = { 'a new process': startInNewProcess, 'a warm process': startHere };
   for (const [where, run] of Object.entries(ways)) {
     /** @type {[Start, Start][]} */
@@ -157,10 +170,16 @@ async function starts(dir, audience) {
     print(`${audience}: node.run in ${where}, ${CALLS} calls beside none`, of('runMs'));
     print('  with the start of the node before it', of('allMs'));
   }
+  /** @type {[number, number][]} */
+  const pairs = [];
+  while (pairs.length <= SAMPLES)
+    pairs.push([startInNewProcess(full, audience, SESSION).runMs, startInNewProcess(empty, audience).runMs]);
+  print(`${audience}: node.run in a new process, with ${SESSION} more calls before each start`, pairs.slice(1));
 }
 
 const [first, ...rest] = process.argv.slice(2);
-if (first === 'start') console.log(JSON.stringify(await startHere(String(rest[0]), String(rest[1]))));
+if (first === 'start')
+  console.log(JSON.stringify(await startHere(String(rest[0]), String(rest[1]), Number(rest[2] ?? 0))));
 else {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-bench-'));
   for (const part of first === undefined ? ['call', 'group', 'friends'] : [first, ...rest]) {
