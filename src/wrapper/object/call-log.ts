@@ -105,6 +105,11 @@ export class CallLog {
     ];
   }
 
+  /** Gives the stored snapshot a tip. Unlike {@link pack}, it decodes no call. */
+  addTip(tip: Tip): Effect {
+    return save(SNAPSHOT, { ...this.#snapshot, tip });
+  }
+
   get #snapshot(): SavedSnapshot | undefined {
     return this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined;
   }

@@ -51,7 +51,8 @@ export interface Calls<Call> {
   /** Brings the calls into the log that the object has had, if some are on their way there. */
   flush?(): void;
   unpacked(): readonly Call[];
-  /** Without it, snapshots get no tip. */
+  /** Without these two, snapshots get no tip. */
+  addTip?(tip: Tip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
   all(): readonly Call[];
   pack(snapshot: Snapshot): readonly Effect[];
@@ -210,15 +211,17 @@ export class Replica<Call extends Ordered> {
 
   /** @param calls those that this replay has applied behind the snapshot */
   #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
-    if (this.#log.besides === undefined || calls.length < TIP_AFTER || snapshot.state.length > MAX_TIP_BYTES) return;
+    if (this.#log.addTip === undefined || calls.length < TIP_AFTER || snapshot.state.length > MAX_TIP_BYTES) return;
     const { count, id } = calls.at(-1)!;
     const ids = [...skipped, ...calls.map((call) => call.id)].join();
     try {
       const state = encodeState(this.#target.snapshot!.save());
       const tip: Tip = { last: { count, id }, clock: this.clock, state, ids };
-      // This replay may have packed the calls already, so only the save of the snapshot is new.
-      const saved = this.#log.pack({ ...snapshot, tip }).slice(-1);
-      if (state.length <= MAX_TIP_BYTES) effects.push(bowl.check([...effects, ...saved]).at(-1)!);
+      if (state.length > MAX_TIP_BYTES) return;
+      // A snapshot of this replay is not stored yet, and `effects` pack its calls already.
+      const saved =
+        snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
+      effects.push(bowl.check([...effects, saved]).at(-1)!);
     } catch {
       // Without a tip the next start replays these calls. The next snapshot reports what is wrong.
     }
