@@ -55,14 +55,15 @@ export class GroupMap {
     return this.replica.values;
   }
 
-  /** Writes values that all members get. `null` deletes one. */
-  put(values: Readonly<Record<string, unknown>>): void {
+  /** Writes values that all members get. `null` deletes one. @returns `false` if it refuses the event */
+  put(values: Readonly<Record<string, unknown>>): boolean {
     const { our, protocol, members, restored, wrote } = this.#port;
     const outcome = this.#port.outcome();
     if (!protocol.hasMap) outcome.refused ??= 'old-rules';
     else if (!members.isIn(our)) outcome.refused ??= 'not-a-member';
     else if (this.replica.put(values, restored())) wrote();
     else outcome.refused ??= 'map-full';
+    return outcome.refused === undefined;
   }
 
   /** The same for a value that nobody waits for: if there is no room, it is left out. */

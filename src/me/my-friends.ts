@@ -10,7 +10,7 @@ import { takeCause } from './inherited-friends.ts';
 import type { Cause } from './inherited-friends.ts';
 import { groupTag } from './lost-by-friends.ts';
 import { DEVICES } from './me-agent.ts';
-import { DEVICE, endedKey, FOLLOWS, PAL, VIA } from './notes.ts';
+import { endedKey, PAL, VIA } from './notes.ts';
 import type { Notes } from './notes.ts';
 import { isRemoval, MAX_COVERED } from './shown-devices.ts';
 import type { ShownDevices } from './shown-devices.ts';
@@ -45,6 +45,8 @@ interface Writes {
   readonly agreed: Record<string, Lists | undefined>;
 }
 
+/** Where this device alone saves that a friend was dropped, while the map has no room for that. */
+const DROPPED = 'dropped/';
 /** Links that we remember: as many as a node has (our choice). */
 const MAX_LINKS = 256;
 
@@ -87,6 +89,12 @@ export class MyFriends {
     for (const device of all) friends.delete(device);
     const [lists, agreed] = [this.#lists, this.#notes.agreed<Lists>(PAL)];
     const writes: Writes = { news: {}, agreed: {} };
+    for (const [pal, [cause]] of this.#notes.agreed<readonly Cause[]>(DROPPED)) {
+      writes.agreed[DROPPED + pal] = undefined;
+      if (targets.has(pal)) continue;
+      friends.delete(pal);
+      Object.assign(writes.news, parted(pal as PeerId, cause).news);
+    }
     // Somebody for whom there is no room does not hold up the others.
     await Promise.allSettled([
       ...devices.map((device) => (inside.includes(device) ? pals.meet(device) : PalsHandle.drop(pals, device))),
@@ -136,8 +144,7 @@ export class MyFriends {
    * cannot clear one, and so could never add that friend or label again.
    */
   #scopeOf(pal: PeerId, cause: Cause | undefined): readonly string[] {
-    const isOutdated = (id: PeerId): boolean =>
-      this.#notes.get(DEVICE + id) !== undefined && this.#notes.get(FOLLOWS + id) === undefined;
+    const isOutdated = (id: PeerId): boolean => this.#notes.isOutdated(id);
     const via = cause ?? (this.#notes.get(VIA + pal) as PeerId | undefined);
     return [...(this.#inside.some(isOutdated) ? [] : [pal]), ...(via === undefined ? [] : [via])];
   }
@@ -172,7 +179,13 @@ export class MyFriends {
         const cause = takeCause(pals, peer);
         if (isFriend === (type === 'meet')) return;
         const { news, agreed } = type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
-        this.#notes.write(news, agreed).catch(() => undefined);
+        // `settle` notes a new friend anyway, but would take a dropped one for news from another device.
+        const forLater = type === 'part' ? { [DROPPED + peer]: cause === undefined ? [] : [cause] } : {};
+        this.#notes
+          .write(news, agreed)
+          .catch(() => this.#notes.write({}, forLater))
+          // The disk has failed, which the node reports.
+          .catch(() => undefined);
       },
       error: () => undefined,
     });

@@ -18,7 +18,7 @@ import type { Register, Registers } from '../registers.ts';
 import type { Store } from '../store/store.ts';
 import { mayBeApp } from './app-names.ts';
 import { APP_TRUST, TRUST } from './me-agent.ts';
-import { DEVICE, FOLLOWS, isEqual } from './notes.ts';
+import { isEqual } from './notes.ts';
 import type { Notes } from './notes.ts';
 
 export interface MyTrustPort {
@@ -197,9 +197,7 @@ export class MyTrust {
 
   #warn(isShared: boolean): void {
     const { notes, inside = [] } = this.#port.devices() ?? {};
-    const outdated = inside.filter(
-      (id) => notes?.get(DEVICE + id) !== undefined && notes.get(FOLLOWS + id) === undefined,
-    );
+    const outdated = inside.filter((id) => notes?.isOutdated(id) === true);
     const reason = 'this device of yours has a version of hearsay that ignores your blocks and config: update it';
     const warnings = [
       ...outdated.filter((peer) => peer !== this.#port.our).map((peer) => ({ name: 'device-outdated', peer, reason })),

@@ -46,6 +46,11 @@ export class Notes {
     return (this.#unsaid.has(key) ? this.#unsaid : this.#map).get(key) ?? undefined;
   }
 
+  /** Whether a device of ours runs release 9ff840f: it has named itself, but does not say what it follows. */
+  isOutdated(device: PeerId): boolean {
+    return this.get(DEVICE + device) !== undefined && this.get(FOLLOWS + device) === undefined;
+  }
+
   /** Whether all our devices can know it. */
   isSaid(key: string): boolean {
     return this.#map.has(key);
@@ -80,8 +85,8 @@ export class Notes {
     for (const [key, value] of all) this.#unsaid.set(key, value);
     try {
       await this.#group.command((core) => {
-        core.map.put(Object.fromEntries(all));
-        core.save(Object.fromEntries(toSave));
+        // A refused event with changes restarts the core, whose news would bring the same write again at once.
+        if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {
       for (const [key, value] of all) if (this.#unsaid.get(key) === value) this.#unsaid.delete(key);

@@ -1,5 +1,6 @@
 /** A friend or a label that the user dropped stays dropped, whatever a device that was off does meanwhile. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
+import { SharedMap } from '../../src/groups/shared-map.ts';
 import { Timed } from '../groups/timed.ts';
 import type { Device } from '../groups/timed.ts';
 
@@ -59,4 +60,19 @@ test('a friend stays one on the new device after losing the one that it inherite
   await world.until(tablet.node.me.remove(bob.id, { now: true }));
   await apart(world, laptop, phone);
   for (const { node } of [laptop, phone]) expect(node.pals.targets('family')).toEqual([tablet.id]);
+});
+
+test('a friend who is dropped while the map is full stays away, and other devices follow once it has room', async () => {
+  const { world, laptop, phone, bob } = await family();
+  const put = jest.spyOn(SharedMap.prototype, 'put').mockImplementation((values) => Object.keys(values).length === 0);
+  try {
+    await world.until(laptop.node.pals.part(bob.id));
+    await apart(world, laptop, phone);
+    expect(labelsAt(laptop)).toEqual([]);
+  } finally {
+    put.mockRestore();
+  }
+  await phone.stop();
+  await apart(world, laptop, phone);
+  expect([labelsAt(laptop), labelsAt(phone)]).toEqual([[], []]);
 });
