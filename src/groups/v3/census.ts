@@ -13,10 +13,12 @@ import type { Charter, Release, Removal, Restriction, Said, Succession } from '.
 import { Authority } from './authority.ts';
 import { byId } from './grant-tree.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
-import { isRemoval, retainedOf, standingOf } from './turn.ts';
+import { isRemoval, kindOf, retainedOf, standingOf } from './turn.ts';
 
 /** `add` statements that count, with the ended ones. Honest nodes stop inviting at half of it. */
 export const MAX_GRANTS = 4_096;
+/** Devices that one person can claim. Honest nodes stop at half of it. */
+export const MAX_CLAIMS = 256;
 /** Stored statements that do not count, and their bytes. */
 const MAX_IDLE = 1_024;
 const MAX_IDLE_BYTES: number = 2 ** 20;
@@ -154,13 +156,17 @@ export class RankedCensus implements Census {
     const { tree } = this;
     const candidates = this.#candidatesOf(person);
     const stands = standingOf(tree, candidates);
+    let claims = 0;
     for (const [place, said] of candidates) {
       const standing = said.filter(({ id }) => stands.has(id));
       const retained = retainedOf(tree, standing);
       for (const one of this.exists(tree.grants.get(place)!) ? standing : []) {
-        const hasRoom = one.statement.type !== 'add' || this.#adds < MAX_GRANTS;
-        if (retained.has(one) && hasRoom) this.#count(one);
-        else this.#discarded.add(one.id);
+        const isClaim = kindOf(tree, one) === 'claim';
+        if (!retained.has(one) || (isClaim && claims >= MAX_CLAIMS)) this.#discarded.add(one.id);
+        else if (one.statement.type !== 'add' || this.#adds < MAX_GRANTS) {
+          claims += Number(isClaim);
+          this.#count(one);
+        }
       }
     }
   }

@@ -6,7 +6,7 @@ import type { Said } from '../statements.ts';
 import type { RankedCensus } from './census.ts';
 import { groupBy } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
-import { isForgettable } from './turn.ts';
+import { isForgettable, isRemoval } from './turn.ts';
 
 /** Former members whose messages one device keeps valid, and the same in a group with many grants (our choice). */
 export const MAX_FORMER_AUTHORS = 128;
@@ -36,7 +36,16 @@ export function keepsToForget(census: RankedCensus, grant: GrantNode): readonly 
     ...gone.filter((add) => !remembered.has(add)),
     ...own.filter((one) => isSpent(census, one)),
   ]);
-  return dropped.size < FORGET_BATCH ? undefined : own.flatMap((one) => (dropped.has(one) ? [] : one.id));
+  // A reader could take back a `forget`, and so readmit a guest whom the restriction keeps.
+  const revivable = new Set(
+    [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
+  );
+  const lasting = grant.said.filter(
+    (one) => counted.has(one.id) && isRemoval(one) && revivable.has(one.statement.ends[0]!),
+  );
+  for (const one of lasting) dropped.delete(one);
+  const keeps = new Set([...own.filter((one) => !dropped.has(one)), ...lasting].map(({ id }) => id));
+  return dropped.size < FORGET_BATCH ? undefined : [...keeps];
 }
 
 /** Whether a statement about another grant has no effect any more. */

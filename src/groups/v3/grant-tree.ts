@@ -49,6 +49,8 @@ export class GrantTree {
   /** The grants of each person: the first one, and then the others from the oldest `add` on. In the order of turns. */
   readonly people: ReadonlyMap<GrantNode, readonly GrantNode[]>;
   readonly #ofDevice: ReadonlyMap<PeerId, readonly GrantNode[]>;
+  /** The keys that each grant has signed. */
+  readonly #keys: ReadonlyMap<GrantNode | undefined, readonly GrantNode[]>;
   readonly #claimed: ReadonlyMap<GrantNode, readonly GrantNode[]>;
 
   constructor(creator: PeerId, given: Iterable<Said>) {
@@ -62,6 +64,8 @@ export class GrantTree {
     this.grants = new Map(grants.map((grant) => [grant.id, grant]));
     this.statements = new Map(grants.flatMap(({ said }) => said.map((one) => [one.id, one])));
     this.#ofDevice = groupBy(grants, ({ device }) => device);
+    const keys = grants.filter(({ isKey }) => isKey);
+    this.#keys = groupBy(keys, ({ parent }) => parent);
     this.#claimed = groupBy(grants, ({ claimant }) => claimant);
     this.people = groupBy(grants.sort(inTurnOrder), ({ person }) => person);
   }
@@ -80,10 +84,11 @@ export class GrantTree {
     return this.#claimed.get(claimant) ?? [];
   }
 
-  /** The grants that a removal would end. */
-  targetsOf({ ends, last }: Removal): readonly GrantNode[] {
+  /** The grants that a removal would end. Their keys go with them, since the removed device knows the private half. */
+  targetsOf({ ends, last }: Pick<Removal, 'ends' | 'last'>): readonly GrantNode[] {
     const named = this.grants.get(ends[0]!);
-    return named === undefined ? [] : last === undefined ? [named] : this.claimedBy(named);
+    const grants = named === undefined ? [] : last === undefined ? [named] : this.claimedBy(named);
+    return [...new Set([...grants, ...grants.flatMap((grant) => this.#keys.get(grant) ?? [])])];
   }
 
   /** The statements of a list whose whole line is in the list, too. */

@@ -11,7 +11,7 @@ import { lastOf } from '../rules.ts';
 import type { Place } from '../rules.ts';
 import { CREATION, MAX_REPLACED } from '../statements.ts';
 import type { Add, Forget, NewSecret, Profile, Removal, Said } from '../statements.ts';
-import { MAX_GRANTS, RankedCensus } from './census.ts';
+import { MAX_CLAIMS, MAX_GRANTS, RankedCensus } from './census.ts';
 import { keepsToForget } from './forgetting.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
@@ -24,6 +24,8 @@ const MAX_OPEN = 256;
 const RESERVED_REMOVALS: number = MAX_OPEN;
 /** Higher counts of other devices are ignored, or a thief could leave no number for the removal of the stolen one. */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
+/** Ids that fit a removal beside the positions of 256 devices. Only a device that floods the log has more. */
+const MAX_KEPT = 3_500;
 const RANKS: readonly Role[] = ['owner', 'admin', 'member', 'reader'];
 
 export class RankedMembers extends Roster<RankedCensus> {
@@ -119,8 +121,12 @@ export class RankedMembers extends Roster<RankedCensus> {
     const { places } = this.census;
     const hasRoom = places.length < MAX_GRANTS / 2 && places.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
     // Backups hold claims that nobody has seen, and they need room, too.
-    const hasQuota = isOwn ? this.#left(by, 'claim') > QUOTAS.claim / 2 : this.#left(by, 'add') > 0;
-    return hasRoom && hasQuota && this.grantsOf(by)[0]?.isUnanswered === false;
+    const [grant] = this.grantsOf(by);
+    const claims = grant === undefined ? 0 : this.census.tree.claimedBy(grant.claimant).length;
+    const hasQuota = isOwn
+      ? this.#left(by, 'claim') > QUOTAS.claim / 2 && claims <= MAX_CLAIMS / 2
+      : this.#left(by, 'add') > 0;
+    return hasRoom && hasQuota && grant?.isUnanswered === false;
   }
 
   /** One more than the quota, since a goodbye has a quota of its own. */
@@ -183,7 +189,8 @@ export class RankedMembers extends Roster<RankedCensus> {
         : Math.min(...endsOf(one).map((end) => lastOf(end, one.device)));
     const isUnusedKey = ({ id }: Said): boolean =>
       tree.grants.get(id)?.isKey === true && this.census.isOpen(tree.grants.get(id)!);
-    const seen = targets.flatMap(({ said }) => said.filter((one) => counted.has(one.id) && !isUnusedKey(one)));
+    const withKeys = tree.targetsOf({ ends: [grant.id], ...(isWhole && { last: new Map() }) });
+    const seen = withKeys.flatMap(({ said }) => said.filter((one) => counted.has(one.id) && !isUnusedKey(one)));
     // A confirmation leaves the backups alone that the removal before it has kept.
     const kept = isWhole
       ? []
@@ -195,7 +202,7 @@ export class RankedMembers extends Roster<RankedCensus> {
       type: 'remove',
       ...this.origin(from.device, from.id),
       ends: [grant.id],
-      keeps: [...new Set([...seen.map(({ id }) => id), ...kept])],
+      keeps: [...new Set([...kept, ...seen.map(({ id }) => id)])].slice(0, MAX_KEPT),
       ...(isWhole ? { upTo: 0, last } : { upTo: lastAt(grant) }),
       ...(isGoodbye && {
         knew: others.filter(({ add, ends }) => ends.length > 0 || targets.some(({ id }) => id === add)).length,

@@ -26,10 +26,11 @@ export function censusFrom(tree: GrantTree, reign: string, device: PeerId): Rank
   }
 }
 
-function handoverIn({ counted, tree, authority: { terms } }: RankedCensus): Said | undefined {
+function handoverIn({ counted, tree, voids, authority: { terms } }: RankedCensus): Said | undefined {
   const handovers = [...counted.values()].filter(
     (one) =>
       one.statement.type === 'succession' &&
+      !voids.has(one.id) &&
       one.statement.reign === terms.reign &&
       tree.placeOf(one).person === terms.owner &&
       pinsOf(tree, one) !== undefined,

@@ -11,6 +11,8 @@ import type { Said, Statement } from '../statements.ts';
 
 const MAX_BYTES: number = 128 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;
+const MAX_NAME_BYTES = 64;
+const encoder = new TextEncoder();
 
 const bytes = z.custom<Uint8Array>(isBytes);
 const bytes32 = bytes.check(z.refine(({ length }) => length === ID_BYTES));
@@ -25,7 +27,11 @@ const grant = z.pipe(
 );
 const number = z.int().check(z.minimum(0));
 const ids = z.array(id);
-const name = z.string().check(z.refine(isPersonName));
+// Which characters are visible changes with Unicode, so that must not decide whether a statement counts.
+const name = z.pipe(
+  z.string().check(z.refine((text) => encoder.encode(text).length <= MAX_NAME_BYTES)),
+  z.transform((text) => (isPersonName(text) ? text : '?')),
+);
 const numbered = <Key>(key: z.ZodMiniType<Key, unknown>): z.ZodMiniType<ReadonlyMap<Key, number>, unknown> =>
   z.pipe(
     z.array(z.tuple([key, number])),

@@ -47,21 +47,24 @@ export function standingOf(tree: GrantTree, candidates: ReadonlyMap<string, read
     ...said.filter((one) => !isRemoval(one)),
   ]);
   const ids = new Set(all.map(({ id }) => id));
-  const isKeyGoodbye = (one: Said): boolean => tree.placeOf(one).isKey && kindOf(tree, one) === 'goodbye';
+  const goodbyes = all.filter((one) => tree.placeOf(one).isKey && kindOf(tree, one) === 'goodbye');
+  // Two people have used one key, so neither gets in. A key has no devices, so these are all at one place.
+  if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
   const attackedBy = (removal: Said): readonly string[] => {
     if (!isRemoval(removal)) return [];
     const cut = tree.targetsOf(removal.statement).flatMap(({ id }) => candidates.get(id) ?? []);
     const spared = new Set(cut.length === 0 ? [] : [removal.id, ...removal.statement.keeps]);
-    // Two people have used one key. Both goodbyes count, so neither newcomer does.
-    const isTwin = (one: Said): boolean =>
-      one.statement.place === removal.statement.place && isKeyGoodbye(removal) && isKeyGoodbye(one);
-    return cut.filter((one) => !spared.has(one.id) && !isTwin(one)).map(({ id }) => id);
+    return cut.filter(({ id }) => !spared.has(id)).map(({ id }) => id);
   };
   const claims = all.map((one): Claim => {
     const { place } = one.statement;
     return { id: one.id, ...(ids.has(place) && { needs: place }), excludes: new Set(attackedBy(one)) };
   });
-  return claims.some(({ excludes }) => excludes.size > 0) ? settle(claims) : ids;
+  if (claims.every(({ excludes }) => excludes.size === 0)) return ids;
+  // A statement on which nothing depends must not decide a circle: its device may have removed nobody.
+  const needed = new Set(claims.map(({ needs }) => needs));
+  const isParty = ({ id, excludes }: Claim): boolean => excludes.size > 0 || needed.has(id);
+  return settle([...claims.filter(isParty), ...claims.filter((one) => !isParty(one))]);
 }
 
 /** Whether a `forget` that does not keep this statement discards it. */

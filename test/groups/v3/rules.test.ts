@@ -1,5 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
+import { CREATION } from '../../../src/groups/statements.ts';
 import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../src/groups/v3/forgetting.ts';
+import { bodyFor } from '../../../src/groups/v3/statement-wire.ts';
 import { QUOTAS } from '../../../src/groups/v3/turn.ts';
 import { Device, settle } from './device.ts';
 
@@ -136,6 +138,33 @@ describe('removing a person', () => {
     settle(...all.filter((one) => one !== bob));
     ann.log.merge([...phone.statements, ...bob.statements]);
     expect(ann.names).toEqual(['Ann', 'Bob', 'Cat', 'Mal']);
+  });
+
+  test('a removed device does not return by a dispute in which it takes no part', () => {
+    const ann = new Device('Ann');
+    const [laptop, phone] = [ann.link('Laptop'), ann.link('Phone')];
+    settle(ann, laptop, phone);
+    laptop.remove(ann, phone);
+    phone.remove(laptop);
+    ann.say(ann.log.renew(() => 'ab'.repeat(32)));
+    laptop.log.merge([...phone.statements, ...ann.statements]);
+    expect(laptop.names).toEqual(['Laptop']);
+  });
+
+  test('a removed inviter cannot undo an admission with the key of her link', () => {
+    const { ann, mal, all } = group();
+    const [key, dan] = [new Device('Key', mal), new Device('Dan', mal)];
+    mal.say([...mal.log.letIn(key.id, false, 'link')].map((add) => ({ ...add, isKey: true })));
+    const origin = { place: mal.log.grants.find(({ device }) => device === key.id)!.id, count: 1 };
+    const add = key.sign(
+      bodyFor({ type: 'add', ...origin, device: dan.id, isOwn: false, name: 'Dan', reign: CREATION }),
+    );
+    const goodbye = (keeps: string[]) =>
+      key.sign(bodyFor({ type: 'remove', ...origin, ends: [origin.place], keeps, upTo: 0 }));
+    for (const one of all) one.log.merge([...mal.statements, add, goodbye([ann.log.idOf(add)])]);
+    ann.remove(mal);
+    for (const one of [ann, mal]) one.log.merge([goodbye([])]);
+    expect([ann, mal].map(({ log }) => log.isIn(dan.id))).toEqual([true, false]);
   });
 
   test('a person who was removed, invited again and then left, counts as having left', () => {
