@@ -116,7 +116,8 @@ export class KeyMail {
   writeGoodbye(): void {
     const { our, members } = this.#port;
     const ours = members.removalPapers.filter((papers) => authorOf(papers.at(-1)!) === our);
-    this.#write(newestOf(ours), []);
+    // An owner's handover goes with it. The goodbye comes last, since the last statement names the writer.
+    this.#write([...new Set([...(members.roles === undefined ? [] : members.keyPapers), ...newestOf(ours)])], []);
   }
 
   askForSecrets(): void {

@@ -15,12 +15,13 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
+  // A device that was away needs the oldest handover first. Those that it has followed are pinned, and use no quota.
+  succession: 16,
   agree: -1,
   forget: -1,
   profile: -2,
   secret: -2,
   charter: -2,
-  succession: -2,
   unknown: -16,
 };
 
