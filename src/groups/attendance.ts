@@ -23,11 +23,11 @@ export class Attendance {
     const { our, nowMs, presence } = now;
     const people = known
       .filter(({ isIn }) => isIn)
-      .map(({ id, name, inside: devices }): Person => {
+      .map(({ id, name, role = 'member', inside: devices }): Person => {
         const me = devices.includes(our);
         const sign = me ? { status } : presence.statusOf(devices, nowMs);
         const online = sign !== undefined;
-        return { id, name, me, devices, online, muted: muted.has(id), status: sign?.status ?? null };
+        return { id, name, me, role, devices, online, muted: muted.has(id), status: sign?.status ?? null };
       });
     const before = this.people$.value;
     const isSame =

@@ -1,5 +1,7 @@
 /** The order in which a group's handle shuts down, on `close` and on `leave`. `departures.ts` signs the goodbye. */
 import { flagsOf } from '../arguments.ts';
+import { peerId } from '../ids.ts';
+import type { PeerId } from '../ids.ts';
 import type { Departures } from './departures.ts';
 import { APP_VALUES } from './group-core.ts';
 import type { GroupCore } from './group-core.ts';
@@ -55,19 +57,21 @@ export class Closing {
 
   async leave(options?: Parameters<Group['leave']>[0]): Promise<void> {
     const { everywhere, now } = flagsOf(options, { everywhere: false, now: true });
+    const given = options?.successor;
+    const successor = given === undefined || given === null ? given : peerId(given);
     this.#group.departures.expectToLeave(everywhere, this.isLeaving);
     if (this.#leaving === undefined) {
-      this.#leaving = this.#leave(everywhere, now);
+      this.#leaving = this.#leave(everywhere, now, successor);
       this.#port.closes(this.#leaving);
       this.#leaving.catch(() => (this.#leaving = undefined));
     }
     return this.#leaving;
   }
 
-  async #leave(isEverywhere: boolean, isUrgent: boolean): Promise<void> {
+  async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId | null): Promise<void> {
     const group = this.#group;
     await this.#closing;
-    const isHeard = await group.departures.sayGoodbye(isEverywhere, isUrgent);
+    const isHeard = await group.departures.sayGoodbye(isEverywhere, isUrgent, successor);
     // Otherwise a document would be saved after the wipe.
     await group.finish();
     await group.shell!.eraseApps();

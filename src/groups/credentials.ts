@@ -17,7 +17,7 @@ export interface Credentials {
   readonly purpose?: string | undefined;
 }
 
-/** The version of the group protocol that new groups get by default. Nodes that do not know it cannot join. */
+/** The newest version of the group protocol that release 9ff840f speaks. It takes every higher number for this one. */
 export const RULES = 2;
 /** The newest version that this node speaks. */
 export const NEWEST_RULES = 3;
@@ -32,7 +32,7 @@ export function credentialsOf({ creator, secret, rules, began, purpose }: Creden
   return { creator, secret, rules, began, purpose };
 }
 
-/** Where a group goes on with the rules of today. */
+/** Where a group of protocol v1 goes on under v2. */
 export function successorOf({ rules = 1, began = rules, ...group }: Credentials): Credentials {
   return { ...group, rules: RULES, began };
 }

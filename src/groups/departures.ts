@@ -118,8 +118,12 @@ export class Departures {
       throw refusalOf('not-a-member', this.#group.name);
   }
 
-  /** Signs this device's goodbye. @returns whether somebody has it, or nobody needs it */
-  async sayGoodbye(isEverywhere: boolean, isUrgent: boolean): Promise<boolean> {
+  /**
+   * Signs this device's goodbye.
+   * @param successor becomes the owner in the same event, so that members get both together
+   * @returns whether somebody has it, or nobody needs it
+   */
+  async sayGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId | null): Promise<boolean> {
     const group = this.#group;
     const { our } = this.#port;
     const isIn = (): boolean => group.people.some(({ me }) => me);
@@ -128,14 +132,24 @@ export class Departures {
       const isLast = all.every((device) => device === our || group.shell!.members.isSpare(device));
       return isEverywhere || isLast ? all : [our];
     };
+    const expectAllowed = ({ membership, roles }: GroupCore): void => {
+      membership.expectRemovable(devicesNow());
+      roles?.expectToLeave(devicesNow(), successor);
+    };
+    if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
     // A refused call must not hide the group on our other devices.
-    if (isIn()) await group.command((core) => core.membership.expectRemovable(devicesNow()));
+    if (isIn() || successor) await group.command(expectAllowed);
     const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
     const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
+    // Catching up may have made our user the owner.
+    if (isIn() && devicesNow().length > 1) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());
-    await group.command((core) => core.membership.isIn && core.remove(devicesNow()));
+    await group.command((core) => {
+      if (successor) core.roles!.setRole(successor, 'owner');
+      if (core.membership.isIn) core.remove(devicesNow());
+    });
     const { members } = group.shell!;
     // Nobody can bring us back to a group that never had another device.
     if (group.people.length === 0 && members.members.size === 1) return true;

@@ -11,7 +11,7 @@ import type { PeerId } from '../ids.ts';
 import { isPersonName } from '../marks/names.ts';
 import { refusalOf } from '../pals/invite-table.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
-import { credentialsOf, idOfGroup, RULES } from './credentials.ts';
+import { credentialsOf, idOfGroup, NEWEST_RULES } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import { earlierInvites, forgetEarlier } from './earlier-invites.ts';
 import type { Past } from './membership.ts';
@@ -35,7 +35,7 @@ export function groupPath(token: string): string {
 
 /** Where a friend lets us in, if we know the rules of the group. @param name of our user */
 export function welcomePath(token: string, name: string): string {
-  return `${WELCOME_PATH}/${token}/${encodeURIComponent(name)}/${RULES}`;
+  return `${WELCOME_PATH}/${token}/${encodeURIComponent(name)}/${NEWEST_RULES}`;
 }
 
 /** A peer, and where it could be dialled. */

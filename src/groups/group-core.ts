@@ -22,6 +22,7 @@ import type { GossipMark, Outcome } from './outcome.ts';
 import { peopleIn } from './people.ts';
 import type { Plan } from './presence.ts';
 import type { GroupProtocol } from './protocol.ts';
+import type { CoreRoles } from './roles/core-roles.ts';
 import type { Replica } from './sync.ts';
 import { entryOf } from './wire.ts';
 
@@ -41,6 +42,8 @@ export class GroupCore {
   readonly map: GroupMap;
   readonly apps: AppEntries;
   readonly broadcasts: Broadcasts;
+  /** `undefined` if the group's protocol version has no roles. */
+  readonly roles: CoreRoles | undefined;
   readonly #parts: CoreParts;
   #lookedAtMs = 0;
 
@@ -53,6 +56,7 @@ export class GroupCore {
     this.map = parts.map;
     this.apps = parts.kept.apps;
     this.broadcasts = parts.broadcasts;
+    this.roles = parts.protocol.roles && new parts.protocol.roles.CoreRoles(parts);
   }
 
   /** Runs one event. Call every method that changes something from within `run`. */
@@ -60,11 +64,13 @@ export class GroupCore {
     const { event, forks, neighbours, kept } = this.#parts;
     event.begin(nowMs);
     run();
+    this.roles?.review();
     if (this.membership.isIn) forks.act();
     neighbours.admit();
     // Nothing of a refused event leaves.
     if (event.outcome.refused === undefined) neighbours.report();
     kept.tell();
+    this.roles?.voids.filter(event.outcome.news);
     neighbours.flush();
     return event.outcome;
   }
@@ -109,7 +115,7 @@ export class GroupCore {
     const { log, kept, neighbours } = this.#parts;
     return {
       type: 'all',
-      entries: kept.entries,
+      entries: this.roles?.voids.visible(kept.entries) ?? kept.entries,
       people: peopleIn(this.members),
       map: this.map.values,
       hasMoved: this.protocol.isSuperseded && log.last.some(({ data }) => data === MOVED),
@@ -162,10 +168,11 @@ export class GroupCore {
   }
 
   say(said: Said): void {
-    this.#parts.author.say(said);
+    if (this.roles?.refusesToWrite(said) !== true) this.#parts.author.say(said);
   }
 
   pass(kind: string, data: unknown): number | undefined {
+    if (kind === 'message' && this.roles?.refusesToWrite()) return undefined;
     return this.#parts.author.pass(kind, data);
   }
 

@@ -35,6 +35,10 @@ export interface DocumentGroup
   readonly passing$: Observable<Passing>;
   /** The open documents, by name. The group waits for them before it closes. */
   readonly companions: Map<string, Companion>;
+  /** Whether our user may only read. */
+  readonly isReader: boolean;
+  /** The error for one of the group's reasons to refuse a call. */
+  refusal(reason: string): Error;
   /** Whether a member is online who forgets what we do not repeat every 15 s. */
   readonly isForgetful: boolean;
   /** Resolves once the core knows every replica that `share` has got. */

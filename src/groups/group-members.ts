@@ -68,7 +68,7 @@ export class GroupMembers {
 
   /** Call it every few seconds. */
   tick(): void {
-    this.#introduce();
+    this.introduce();
     this.#renew();
   }
 
@@ -171,7 +171,7 @@ export class GroupMembers {
     this.isIn = this.#isActive(our);
     if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
     if (this.isIn) this.#reportLosses(before, dropped);
-    if (this.isIn && !wasIn) this.#introduce();
+    if (this.isIn && !wasIn) this.introduce();
     this.#reportUndone(this.#members.suspended.filter((device) => !suspended.includes(device)));
     return true;
   }
@@ -221,7 +221,7 @@ export class GroupMembers {
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
     // Repeats the removal, if this device has the right.
-    this.#introduce();
+    this.introduce();
     // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
@@ -267,7 +267,8 @@ export class GroupMembers {
     if (this.#renewal.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
   }
 
-  #introduce(): void {
+  /** Signs what others should know about this device, and do not. */
+  introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;
     // Each device has a key for letters of its own, and says so first of all.
     const isFromBackup = this.#letters === undefined && saved.has('roll');

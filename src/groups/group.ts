@@ -47,12 +47,36 @@ export interface Message<T = unknown> {
   readonly reached?: readonly PeerId[];
 }
 
+/**
+ * - `owner`: names admins, chooses who may invite, and removes anybody. At first it is the creator.
+ * - `admin`: removes members and readers, and changes their roles.
+ * - `member`: writes, invites unless only admins may, and removes those whom they let in.
+ * - `reader`: reads.
+ */
+export type Role = 'owner' | 'admin' | 'member' | 'reader';
+
+/** Who may invite people. The owner and the admins always may, and readers never. */
+export type Inviters = 'members' | 'admins';
+
+/** Somebody who is proposed as the owner, and whom this device does not follow. */
+export interface Proposal {
+  /** The id of the proposed owner, for {@link Group.follow}. */
+  readonly person: PeerId;
+  readonly name: string;
+  /** The person who proposed it. After {@link Group.takeOver}, that is the proposed owner. */
+  readonly by: PeerId;
+  /** True if a former owner signed this handover beside the one that this device follows. */
+  readonly isRival: boolean;
+}
+
 /** Somebody in a group, with all devices. */
 export interface Person {
   readonly id: PeerId;
   /** What this person wants to be called. Nobody checks it. */
   readonly name: string;
   readonly me: boolean;
+  /** In a group of protocol v1 or v2, everybody is a `member`. */
+  readonly role: Role;
   /** The ids of this person's nodes. */
   readonly devices: readonly PeerId[];
   readonly online: boolean;
@@ -82,12 +106,17 @@ export interface Keeper {
 export interface GroupEvent {
   /**
    * - `invalid`: a message does not fit the schema, so it is not shown. Or what you show in a document is no JSON.
-   * - `two-faced`: a person signed two different messages with one number. Members may have different ones.
+   * - `two-faced`: a person signed two different messages with one number, or two handovers. Members may have
+   *   different ones.
+   * - `proposal`: a `person` is proposed as the owner. See {@link Group.proposals}.
    * - `removed`: somebody removed us.
-   * - `unheard`: we are removing a `person` while members are offline who may have seen more of that person than we.
-   * - `revoked`: a removal deleted messages or the admission of a `person`, which its author had not seen.
+   * - `unheard`: we are removing a `person`, or making one a reader, while members are offline who may have seen more
+   *   of that person than we.
+   * - `revoked`: a removal deleted messages or the admission of a `person`, which its author had not seen. So does
+   *   making the person a reader.
    * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed
-   *   devices get nothing new, and the node of a member who has the right removes them again.
+   *   devices get nothing new, and the node of a member who has the right removes them again. If the author had
+   *   lost the role for it, the person is back until somebody removes them again.
    * - `lost-device`: a lost device of a `person`, or of ours, is in this group, and this node cannot remove it.
    * - `not-linked`: another device of ours could not be let into this group.
    * - `keeper`: a friend who keeps for the group lost something, or gave something that members did not put there.
@@ -102,6 +131,7 @@ export interface GroupEvent {
   readonly name:
     | 'invalid'
     | 'two-faced'
+    | 'proposal'
     | 'removed'
     | 'unheard'
     | 'revoked'
@@ -141,7 +171,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * @param options.keep With `false`, only members who are online now get it, and nobody stores it. At most 50 a
    *   second, and 64 KiB each.
    * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`,
-   *   `HEARSAY_CLOSED`
+   *   `HEARSAY_CLOSED`, `HEARSAY_REFUSED` for a reader
    */
   send(data: T, options?: { readonly keep?: boolean }): Promise<void>;
   /**
@@ -151,7 +181,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * @param about replaces the name and the media type
    * @example await trip.send({ text: 'the view', photo: await trip.attach(input.files[0]) })
    * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_STORE_FAILED` if the disk is full,
-   *   `HEARSAY_NOT_SUPPORTED` without a `dir`
+   *   `HEARSAY_NOT_SUPPORTED` without a `dir`, `HEARSAY_REFUSED` for a reader
    */
   attach(source: FileSource, about?: { readonly name?: string; readonly type?: string }): Promise<Attachment>;
   /**
@@ -170,7 +200,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
   edit(id: string, data: T): Promise<void>;
   /**
    * Takes back one of your own messages. It leaves everybody's {@link history} for good, whatever edit follows. Its
-   * text stays in the members' databases and backups, and reaches those of newcomers. Throws as {@link edit} does.
+   * text stays in the members' databases and backups, and reaches those of newcomers. Throws as {@link edit} does,
+   * but works for a reader.
    */
   takeBack(id: string): Promise<void>;
   /** Every message once, yours included: first the stored ones, oldest first, then each new one. */
@@ -217,7 +248,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    *   back, each place counts as a device that you let in. Not with `device`
    * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node (with `anyMember`: nor any other member),
    *   `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` if the group is full, `HEARSAY_BAD_CONFIG`, and with `anyMember`
-   *   `HEARSAY_NOT_SUPPORTED` in group protocol v1
+   *   `HEARSAY_NOT_SUPPORTED` in group protocol v1, and `HEARSAY_REFUSED` if your role does not allow it
    */
   invite(options?: {
     readonly people?: number | undefined;
@@ -245,6 +276,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
   mute(person: PeerId, on?: boolean, options?: { readonly everywhere?: boolean }): Promise<void>;
   /**
    * Removes a person whom you let in, directly or through others, or a lost device of your own that another one let in.
+   * In a group with roles, the owner removes anybody, admins remove members and readers, and only the owner an admin.
    * It ends all devices and backups of the person, and rotates the key. A link of yours that let them in ends, too.
    * Messages and invites of the person that this device has not seen stop counting for everybody.
    * @param id of the person, or one of your own `devices`. With the id of this device, the call is {@link leave}, and
@@ -254,9 +286,39 @@ export interface Group<T = unknown> extends AsyncDisposable {
    *   ahead, after the event `unheard`
    * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default it stays
    * @throws HearsayError `HEARSAY_REFUSED` for anybody else, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` after 127
-   *   removals, and with `now: false` `HEARSAY_UNREACHABLE`, whose `value` has the names of those members
+   *   removals (group protocol v3: with 1,024 on record), and with `now: false` `HEARSAY_UNREACHABLE`, whose `value`
+   *   has the names of those members
    */
   remove(id: PeerId, options?: { readonly now?: boolean; readonly unfriend?: boolean | undefined }): Promise<void>;
+  /**
+   * Gives a person another role. The owner names and demotes admins. The owner and admins make members readers, and
+   * readers members. A new reader's messages that this device has not seen stop counting for everybody.
+   * @param options.now as for {@link remove}, when it makes a reader
+   * @throws HearsayError `HEARSAY_NOT_SUPPORTED` in a group of protocol v1 or v2, `HEARSAY_REFUSED` if your role does
+   *   not allow it, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`, and with `now: false` `HEARSAY_UNREACHABLE`
+   */
+  setRole(id: PeerId, role: 'admin' | 'member' | 'reader', options?: { readonly now?: boolean }): Promise<void>;
+  /** Who may invite people. {@link people$} emits when it changes. */
+  readonly inviters: Inviters;
+  /**
+   * As the owner, chooses who may invite. Links of those who lose the right let nobody in. Throws as {@link setRole}
+   * does.
+   */
+  setInviters(inviters: Inviters): Promise<void>;
+  /** As the owner, makes this person the owner, for good. You become an admin. Throws as {@link setRole} does. */
+  handOver(id: PeerId): Promise<void>;
+  /**
+   * Proposes you as the owner, for a group whose owner is lost. Your devices follow you at once, and every other user
+   * decides with {@link follow}. Throws as {@link setRole} does.
+   */
+  takeOver(): Promise<void>;
+  /** The people who are proposed as the owner. Ask your user about each. {@link people$} emits when they change. */
+  readonly proposals: readonly Proposal[];
+  /**
+   * Accepts one of the {@link proposals}, on all your devices and for good. Throws as {@link setRole} does.
+   * @param person the proposed owner
+   */
+  follow(person: PeerId): Promise<void>;
   /**
    * Moves a group that an early version of hearsay made to the rules of today. It keeps its name, people, messages and
    * documents, and a lost device can be removed by any other. Members follow by themselves. Those with the early
@@ -270,9 +332,16 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * leaves, your backups lose the group, too.
    * @param options.everywhere with all your devices and backups, also those that are off. That removes them
    * @param options.now as for {@link remove}, if other devices are removed
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is out and others of yours are in
+   * @param options.successor The owner's last device needs it while others stay: the id of the next owner, or `null` to
+   *   leave the group without one
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is out and others of yours are in.
+   *   `HEARSAY_REFUSED` with the `value` `needs-successor`, and with an id as {@link handOver} does
    */
-  leave(options?: { readonly everywhere?: boolean; readonly now?: boolean }): Promise<void>;
+  leave(options?: {
+    readonly everywhere?: boolean;
+    readonly now?: boolean;
+    readonly successor?: PeerId | null | undefined;
+  }): Promise<void>;
   /** Stops the group until you open it again. It is one object for all who opened it. */
   close(): Promise<void>;
   /** Keeps your own kind of shared data in sync: any CRDT. You store it yourself. */

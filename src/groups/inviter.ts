@@ -15,7 +15,7 @@ import { refusalError } from '../pals/invites.ts';
 import type { Invites } from '../pals/invites.ts';
 import type { PalsHandle } from '../pals/pals-handle.ts';
 import { after } from './after.ts';
-import { RULES } from './credentials.ts';
+import { NEWEST_RULES } from './credentials.ts';
 import { groupPath, welcomePath } from './directory-agent.ts';
 import type { Answer, InvitedTo, SavedGroup, Welcome } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
@@ -142,7 +142,7 @@ export function isInvitedTo(data: unknown): data is InvitedTo {
 export function isWelcome(data: unknown): data is Welcome {
   if (typeof data !== 'object' || data === null) return false;
   const { name, creator, secret, person, rules = 1 } = data as Readonly<Record<string, unknown>>;
-  const isKnown = typeof rules === 'number' && rules <= RULES;
+  const isKnown = typeof rules === 'number' && rules <= NEWEST_RULES;
   const isFull = isName(name) && isPeerId(creator) && isPeerId(person);
   return isKnown && isFull && isBytes(secret) && secret.length === SECRET_BYTES;
 }
@@ -175,6 +175,7 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ],
   full: [
     'HEARSAY_OVERLOADED',
-    'The group is full, or the inviter has let in 32 devices already. Ask somebody else for an invite.',
+    'The group is full, or the inviter has let in as many as one person may. Ask somebody else for an invite.',
   ],
+  'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
 };

@@ -20,6 +20,7 @@ type Stage = 'switching' | 'joining' | 'ready';
 export interface JoiningHost {
   readonly name: string;
   readonly shell: GroupShell | undefined;
+  readonly isReader: boolean;
   readonly people$: Observable<unknown>;
   readonly personal: { setBaseline(): Promise<void> };
   after(delayMs: number): Observable<void>;
@@ -89,7 +90,7 @@ export class Joining<T> {
   /** Says what we wrote before we joined, once somebody can take it. If that fails, the next tick tries again. */
   async sayWaiting(): Promise<void> {
     const [group, view] = [this.#group, this.#view];
-    if (!view.history.isWaiting || !this.#standing.isUpToDate) return;
+    if (!view.history.isWaiting || !this.#standing.isUpToDate || group.isReader) return;
     const over = (): void => {
       this.#saying = undefined;
       // Another device of ours may have said some of them.

@@ -8,6 +8,7 @@ import type { PeerId } from '../ids.ts';
 import type { Departures } from './departures.ts';
 import type { GroupCore } from './group-core.ts';
 import { INVITED } from './group-map.ts';
+import type { GroupShell } from './group-shell.ts';
 import type { Group } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
 import { MOVED } from './moved.ts';
@@ -18,9 +19,11 @@ import type { Standing } from './standing.ts';
 /** The part of a group's handle that these calls need. */
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
   readonly protocol: GroupProtocol;
+  readonly shell: GroupShell | undefined;
   readonly departures: Pick<Departures, 'remove'>;
   command(run: (core: GroupCore) => void): Promise<void>;
   admitted(): Promise<void>;
+  refusal(reason: string): Error;
 }
 
 type Port = Pick<HandlePort, 'our' | 'invites' | 'linkForAnyMember' | 'moves'>;
@@ -45,6 +48,7 @@ export class MembershipCalls {
     if (!this.#standing.isIn) throw refusalOf('not-a-member', group.name);
     expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
     expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
+    if (!device && group.shell!.members.roles?.mayInvite === false) throw group.refusal('may-not-invite');
     const purpose = befriend ? group.protocol.invitePurpose : 'guest';
     const link = await (anyMember
       ? this.#port.linkForAnyMember!({ people, device, befriend })

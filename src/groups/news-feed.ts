@@ -115,7 +115,7 @@ export class NewsFeed<T> {
     const { clock, standing, view, heartbeats, joining, calls } = this.#port;
     // In a hidden tab, this is how we notice that it is time.
     if (clock.now() > this.#nextTickMs + MAX_TIMER_DELAY_MS) void this.#tick();
-    for (const part of newsOfFiles(news, this.shell.apps)) group.files.hear(part, joining.isLive);
+    for (const part of newsOfFiles(news, this.shell)) group.files.hear(part, joining.isLive);
     group.news$.next(news);
     switch (news.type) {
       case 'all':

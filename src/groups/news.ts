@@ -2,7 +2,7 @@
 import type { PeerId } from '../ids.ts';
 import type { GroupEvent, Keeper } from './group.ts';
 import type { Entry } from './log.ts';
-import type { Member } from './membership.ts';
+import type { Member, Role } from './membership.ts';
 import type { Passing } from './wire.ts';
 
 /** Somebody who is, or was, in the group. */
@@ -10,6 +10,8 @@ export interface KnownPerson {
   readonly id: PeerId;
   readonly name: string;
   readonly isIn: boolean;
+  /** `undefined` in a group without roles, and for somebody who is out. */
+  readonly role?: Role | undefined;
   readonly devices: readonly PeerId[];
   /** The devices that are in the group. */
   readonly inside: readonly PeerId[];

@@ -20,7 +20,10 @@ export function peopleIn(roll: Membership): readonly KnownPerson[] {
   }
   return [...people].map(([id, { isIn, devices }]) => {
     const reassigned = devices.map((device) => roll.members.get(device)!).filter(({ former }) => former);
-    return { id, name: roll.nameOf(id), isIn, devices, inside: devices.filter(isActive), reassigned };
+    const inside = devices.filter(isActive);
+    // Devices that have yet to agree to their claim come last, and have no role of their own.
+    const role = inside[0] && roll.roles?.roleOf(inside[0]);
+    return { id, name: roll.nameOf(id), isIn, role, devices, inside, reassigned };
   });
 }
 

@@ -8,19 +8,21 @@ import type { Credentials } from './credentials.ts';
 import { FirstMembers } from './first-members.ts';
 import { LaterMembers } from './later-members.ts';
 import type { Membership } from './membership.ts';
-import type { RankedMembership } from './v3/ranked-membership.ts';
+import type * as RoleCode from './roles/role-code.ts';
 
 export interface GroupProtocol {
   /** The number in credentials and invites. It also selects the wire format and the key derivation. */
   readonly version: number;
   /** Loads the code of this version's rules, if a page does not have it from the start. */
   load?(): Promise<void>;
+  /** The code for roles, if this version has them. Call {@link load} before. */
+  readonly roles?: typeof RoleCode;
   /** Makes an empty membership log with this version's rules. Call {@link load} before. */
   membership(our: PeerId, creator: PeerId): Membership;
   /** The replicas that anti-entropy transfers ahead of all others, in this order. */
   readonly firstReplicas: readonly string[];
-  /** The purpose that an invite link names, if it also makes its user a pal. */
-  readonly invitePurpose: 'group' | undefined;
+  /** The purpose of an invite link that also makes its user a pal. A node that does not know it asks for an update. */
+  readonly invitePurpose: 'group' | 'group-v3' | undefined;
   /** True if `renew` moves the group to a newer version. */
   readonly isSuperseded: boolean;
   /** True if a message sorts by its wall-clock time. Otherwise it has a Lamport timestamp beside that time. */
@@ -82,15 +84,19 @@ const V2: GroupProtocol = {
   revokesGrants: true,
 };
 
-let Ranked: typeof RankedMembership;
+let roleCode: typeof RoleCode;
 
 const V3: GroupProtocol = {
   ...V2,
   version: 3,
+  invitePurpose: 'group-v3',
   load: /* @__PURE__ */ lazily(async () => {
-    Ranked = (await import('./v3/ranked-membership.ts')).RankedMembership;
+    roleCode = await import('./roles/role-code.ts');
   }),
-  membership: (our, creator) => new Ranked(our, creator),
+  get roles() {
+    return roleCode;
+  },
+  membership: (our, creator) => new roleCode.RankedMembership(our, creator),
 };
 
 /** The version that a group speaks now. */

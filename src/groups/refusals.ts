@@ -3,7 +3,10 @@ import { HearsayError } from '../errors.ts';
 import type { ErrorCode } from '../errors.ts';
 
 /** The reasons, with their errors. `$` stands for the name of the group. */
-const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+export type Refusals = Readonly<Record<string, readonly [ErrorCode, string]>>;
+
+const REFUSALS: Refusals = {
+  'no-roles': ['HEARSAY_NOT_SUPPORTED', '"$" has no roles. Make a new group, on a node with `groupProtocol: 3`.'],
   'not-a-member': ['HEARSAY_NOT_A_MEMBER', 'You are no longer in "$".'],
   'not-yet': [
     'HEARSAY_NOT_A_MEMBER',
@@ -28,9 +31,9 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ],
 };
 
-/** @param name of the group */
-export function refusalOf(reason: string, name: string): HearsayError {
-  const [code, message] = REFUSALS[reason] ?? ['HEARSAY_REFUSED', `The group "$" refused: ${reason}.`];
+/** @param name of the group @param own those of its protocol version, which come first */
+export function refusalOf(reason: string, name: string, own?: Refusals): HearsayError {
+  const [code, message] = own?.[reason] ?? REFUSALS[reason] ?? ['HEARSAY_REFUSED', `The group "$" refused: ${reason}.`];
   return new HearsayError(code, { field: 'group', message: message.replace('$', () => name), value: reason });
 }
 

@@ -28,6 +28,8 @@ type Code = Awaited<ReturnType<typeof load>>;
 export interface RunningPort extends GroupShellPort {
   /** What our user wants to be called. */
   readonly name: string;
+  /** The protocol version of the groups that this node creates. */
+  readonly groupProtocol: number;
   readonly invites: Invites;
   readonly files: FilesPlace;
   run(name: string, agent: Agent): Promise<GroupApp>;
@@ -244,8 +246,9 @@ export class RunningGroups {
     const code = await load();
     // The group may have been left while the caller waited.
     if (!mayCreate && !this.#directory.groups.has(name)) throw noGroupError(name);
+    const { our: creator, groupProtocol: rules } = this.#port;
     if (!this.#directory.groups.has(name))
-      await this.#directory.save(name, { creator: this.#port.our, secret: this.#port.newSecret(), rules: RULES });
+      await this.#directory.save(name, { creator, secret: this.#port.newSecret(), rules });
     return this.#follow(this.#handle(name, code), keep);
   }
 
@@ -282,7 +285,7 @@ export class RunningGroups {
     await this.#visits.get(topicOf(group));
     const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);
-    if (before === undefined) await handle.follow(app);
+    if (before === undefined) await handle.followShell(app);
     else {
       const old = handle.shell ?? (await runGroup(this.#port, before, keep));
       try {
@@ -292,7 +295,7 @@ export class RunningGroups {
         if (handle.shell === undefined) await old.close();
         throw error;
       }
-      await handle.follow(app);
+      await handle.followShell(app);
       // If the node ends meanwhile, the next start does it again.
       this.#forget(name, old, app).catch(() => undefined);
     }

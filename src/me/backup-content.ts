@@ -4,7 +4,7 @@
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../groups/backed-up-files.ts';
-import { topicOf } from '../groups/credentials.ts';
+import { NEWEST_RULES, RULES, topicOf } from '../groups/credentials.ts';
 import { FAREWELL, GROUPS } from '../groups/directory-agent.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import { isPeerId } from '../ids.ts';
@@ -24,6 +24,7 @@ import { SavedView } from '../topic/saved-view.ts';
 import type { Identity } from '../transport/identity.ts';
 import type { BackedUpApp } from './backup-apps.ts';
 import { ME } from './me-agent.ts';
+import { rulesOf } from './noted-groups.ts';
 
 /** The disk and the key of a node, which does not have to run. */
 export interface NodeOnDisk {
@@ -89,9 +90,21 @@ const content = z.object({
   blocked: z.optional(z.array(z.custom<PeerId>(isPeerId))),
 }) satisfies z.ZodMiniType<Content, unknown>;
 
+const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_RULES)), content });
+
+/**
+ * Release 9ff840f would run a group of protocol v3 as one of v2, and without the group the restore would lose it
+ * silently. So content with such a group has a form that makes that release ask for an update.
+ */
+export function payloadOf(all: Content): Uint8Array {
+  const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => rulesOf(group)));
+  return encodePayload(groupProtocol > RULES ? { groupProtocol, content: all } : all, Infinity);
+}
+
 /** @returns `undefined` for that of a later version */
 export function contentOf(payload: Uint8Array): Content | undefined {
-  return content.safeParse(dataIn(payload)).data;
+  const data = dataIn(payload);
+  return withNewerGroups.safeParse(data).data?.content ?? content.safeParse(data).data;
 }
 
 /** Who has saved which groups we are in. The one of all our devices is in no list that an app sees. */

@@ -25,6 +25,7 @@ import {
   contentOf,
   groupsIn,
   LISTS,
+  payloadOf,
   readBlocked,
   readBook,
   readFriends,
@@ -95,7 +96,7 @@ export async function makeBackup(
     book,
     ...optional,
   };
-  const data = await sealBackup(encodePayload(content, Infinity), words);
+  const data = await sealBackup(payloadOf(content), words);
   device.store.writeMeta(LAST, encodePayload(device.nowMs));
   return { words, data, leftOut, unseen: said };
 }

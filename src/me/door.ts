@@ -16,7 +16,7 @@ export interface DoorPort {
   readonly clock: Clock;
   readonly invites: Invites;
   /** Makes the device one of ours. @returns the welcome */
-  letIn(device: PeerId): Promise<unknown>;
+  letIn(device: PeerId, speaks: number): Promise<unknown>;
   answer(path: string, answer: Answer): void;
 }
 
@@ -67,11 +67,11 @@ export class Door {
     return answer;
   }
 
-  async #ask(link: Link, { path, device, name }: Knock, code: string): Promise<void> {
+  async #ask(link: Link, { path, device, name, speaks }: Knock, code: string): Promise<void> {
     let answer: Answer = { type: 'no' };
     try {
       const isOurs = !isUsed(link) && (await link.confirm({ name, code } satisfies Newcomer));
-      if (isOurs === true) answer = { type: 'welcome', welcome: await this.#port.letIn(device) };
+      if (isOurs === true) answer = { type: 'welcome', welcome: await this.#port.letIn(device, speaks) };
     } catch {
       // Whatever went wrong in the app, it was no yes.
     }

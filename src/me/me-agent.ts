@@ -5,6 +5,7 @@
 import { fact, forget, refuse, save } from '../agent.ts';
 import type { Agent, Bowl, Effect } from '../agent.ts';
 import type { HearsayError } from '../errors.ts';
+import { NEWEST_RULES, RULES } from '../groups/credentials.ts';
 import { decodeName } from '../groups/directory-agent.ts';
 import type { PeerId } from '../ids.ts';
 
@@ -27,7 +28,7 @@ export const IS_RESTORED = 'restored';
 
 /** Where a new device gets its {@link Answer}s. @param token of the link, in hex @param name of the device */
 export function linkPath(token: string, device: PeerId, name: string): string {
-  return `${LINK_PATH}/${token}/${device}/${encodeURIComponent(name)}`;
+  return `${LINK_PATH}/${token}/${device}/${encodeURIComponent(name)}/${NEWEST_RULES}`;
 }
 
 /** What a device that knocked gets to know. */
@@ -44,6 +45,8 @@ export interface Knock {
   readonly token: string;
   readonly device: PeerId;
   readonly name: string;
+  /** The newest group protocol version of the device. */
+  readonly speaks: number;
 }
 
 export interface MeAgentPort {
@@ -76,10 +79,10 @@ export function meAgent(port: MeAgentPort): Agent {
     },
     onPeek: (key, { saved }) => (key === '/' ? saved : saved.get(key)),
     onWatch: (path, { src }) => {
-      const [, , token = '', device, encoded = ''] = path.split('/');
+      const [, , token = '', device, encoded = '', speaks] = path.split('/');
       const name = decodeName(encoded);
-      const answer =
-        device === src && name !== undefined ? port.knocked({ path, token, device: src, name }) : undefined;
+      const knock = { path, token, device: src, speaks: Math.max(RULES, Number(speaks) || 0) };
+      const answer = device === src && name !== undefined ? port.knocked({ ...knock, name }) : undefined;
       return answer === undefined ? refuse('link-over') : fact([], 'answer', answer);
     },
   };

@@ -171,8 +171,8 @@ export class MeHandle implements Me {
     this.#door ??= new AnyDoor({
       clock,
       invites,
-      letIn: async (device) => ({
-        ...(await (await this.#begin()).letIn(device)),
+      letIn: async (device, speaks) => ({
+        ...(await (await this.#begin()).letIn(device, speaks)),
         trust: await this.#trust!.forWelcome(this.#port.limits.maxPayloadBytes / 2),
       }),
       answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),

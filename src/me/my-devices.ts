@@ -7,7 +7,7 @@ import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from '
 import type { Observable, Subscription } from 'rxjs';
 import { HearsayError } from '../errors.ts';
 import { after } from '../groups/after.ts';
-import { credentialsOf, idOfGroup } from '../groups/credentials.ts';
+import { credentialsOf, idOfGroup, NEWEST_RULES } from '../groups/credentials.ts';
 import type { Credentials } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import type { Directory } from '../groups/directory.ts';
@@ -24,7 +24,7 @@ import type { Device, StillThere } from './me.ts';
 import { MyFriends } from './my-friends.ts';
 import type { MyFriendsPort } from './my-friends.ts';
 import { mergedKey, MyGroups } from './my-groups.ts';
-import { DEVICE, FOLLOWS, leftKey, NAME, Notes } from './notes.ts';
+import { DEVICE, FOLLOWS, leftKey, NAME, Notes, SPEAKS } from './notes.ts';
 import { Revocation } from './revocation.ts';
 import { returnedStatements, shownDevices } from './shown-devices.ts';
 
@@ -89,7 +89,7 @@ export class MyDevices implements OwnDevices {
       left: done,
     };
     const handle = new GroupHandle('', { our, name: port.name, clock, invites, files, keepers, ...ends });
-    await handle.follow(await runGroup(port, group, KEEP));
+    await handle.followShell(await runGroup(port, group, KEEP));
     return new MyDevices(port, group, handle, changed, isNew);
   }
 
@@ -196,13 +196,18 @@ export class MyDevices implements OwnDevices {
       .sort((a, b) => Number(b.isThis) - Number(a.isThis));
   }
 
-  /** Makes a device one of ours. It is in all groups before it hears of them, so it gets everything at once. */
-  async letIn(device: PeerId): Promise<Welcome> {
+  /**
+   * Makes a device one of ours. It is in all groups before it hears of them, so it gets everything at once.
+   * @param speaks the newest group protocol version of the device. It stays out of newer groups
+   */
+  async letIn(device: PeerId, speaks: number): Promise<Welcome> {
     const { our, name, pals } = this.#port;
     await this.#handle.command((core) => core.letIn(device, true, name));
     await pals.meet(device);
     const groups = (await this.#groups.openAll()).flatMap(({ handle }) => handle ?? []);
-    await Promise.all(groups.map((group) => this.#groups.letInto(group, [device])));
+    await Promise.all(
+      groups.map((group) => this.#groups.letInto(group, group.protocol.version <= speaks ? [device] : [])),
+    );
     // The new device finds our read marks in the map.
     await this.settled();
     return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
@@ -307,7 +312,11 @@ export class MyDevices implements OwnDevices {
   async #settle(): Promise<boolean> {
     const { our, deviceName } = this.#port;
     if (this.#isNew || !this.inside.includes(our) || this.#news.closed) return true;
-    await this.#notes.write({ [FOLLOWS + our]: this.inside.map(short).sort(), [DEVICE + our]: deviceName });
+    await this.#notes.write({
+      [SPEAKS + our]: NEWEST_RULES,
+      [FOLLOWS + our]: this.inside.map(short).sort(),
+      [DEVICE + our]: deviceName,
+    });
     await this.#settleName();
     // A failure with the friends must not hold up the groups.
     const [friends] = await Promise.allSettled([this.#friends.settle()]);

@@ -7,7 +7,6 @@ import type { Clock } from '../clock.ts';
 import type { HearsayError } from '../errors.ts';
 import { after } from '../groups/after.ts';
 import { credentialsOf, idOfGroup } from '../groups/credentials.ts';
-import type { Credentials } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import type { Directory } from '../groups/directory.ts';
 import { DEFAULT_KEEP } from '../groups/group-options.ts';
@@ -17,7 +16,10 @@ import type { Membership } from '../groups/membership.ts';
 import type { DeviceGroup } from '../groups/group-internals.ts';
 import type { RunningGroups } from '../groups/running-groups.ts';
 import type { PeerId } from '../ids.ts';
-import { GROUP, leftKey, STATE, stateKey } from './notes.ts';
+import { keepNewest } from '../keep-newest.ts';
+import { groupKey, isNewer, isSpoken, isTooOld, notedGroups, rulesOf, speaks, withoutGroup } from './noted-groups.ts';
+import type { NotedGroup } from './noted-groups.ts';
+import { DEVICE, leftKey, STATE, stateKey } from './notes.ts';
 import type { Notes } from './notes.ts';
 import { differencesIn, withStrays } from './own-members.ts';
 
@@ -38,15 +40,6 @@ export interface Mine {
   changed(): void;
 }
 
-/** A group as the map has it. */
-export interface NotedGroup extends Credentials {
-  readonly name: string;
-  /** Our user's first device there. */
-  readonly person: PeerId;
-  /** See {@link SavedGroup.replaces}. */
-  readonly replaces?: string | undefined;
-}
-
 /** A saved group, with its handle unless it could not be opened. */
 export interface Opened {
   readonly name: string;
@@ -60,6 +53,9 @@ const VISIT_MS = 5_000;
 /** Set beside {@link leftKey} if the device only gave the group up because it took it for private. */
 export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
 
+/** One `settle` can have so many failures in a group. */
+const MAX_REPORTS = 4;
+
 const FAILURES = {
   'lost-device': 'a device that you removed is still in this group',
   'not-linked': 'a device of yours could not be let into this group',
@@ -72,7 +68,8 @@ export class MyGroups {
   /** Ids of groups that were open since our devices last changed. If the app closes one, it stays closed. */
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<DeviceGroup>();
-  readonly #lastReports = new WeakMap<DeviceGroup, string>();
+  /** The latest reasons of each group's events, which `settle` would otherwise repeat. */
+  readonly #lastReports = new WeakMap<DeviceGroup, Set<string>>();
   /** Ids of the groups that were here when we last looked. */
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
@@ -96,15 +93,15 @@ export class MyGroups {
 
   /** Ids of the groups that one of our devices is in, as far as this one knows. */
   get ids(): readonly string[] {
-    const noted = [...this.#notes.all(GROUP).keys()].filter((id) => !this.#haveAllLeft(id));
+    const noted = [...notedGroups(this.#notes)].flatMap(([id, group]) => (this.#haveAllLeft(id, group) ? [] : id));
     return [...new Set([...noted, ...this.#here.keys()])];
   }
 
   /** Noted groups that this device is not in, and that one has not left. */
   elsewhere(device: PeerId): readonly NotedGroup[] {
     const here = this.#here;
-    const all = [...this.#notes.all<NotedGroup>(GROUP)];
-    return all.flatMap(([id, noted]) => (here.has(id) || this.#hasLeft(id, device) ? [] : noted));
+    const all = [...notedGroups(this.#notes)];
+    return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
   }
 
   /** Our devices have changed, so every group has to be looked at, also one that the app has closed. */
@@ -174,22 +171,27 @@ export class MyGroups {
     return this.#notes.get(mergedKey(id, device)) === true;
   }
 
-  #haveAllLeft(id: string): boolean {
-    return this.#mine.inside.every((device) => this.#hasLeft(id, device));
+  #staysOut(id: string, group: NotedGroup, device: PeerId): boolean {
+    return this.#hasLeft(id, device) || isTooOld(this.#notes, device, rulesOf(group));
+  }
+
+  #haveAllLeft(id: string, group: NotedGroup): boolean {
+    return this.#mine.inside.every((device) => this.#staysOut(id, group, device));
   }
 
   /** @returns whether this device is in all groups */
   async #settleList(patience: number): Promise<boolean> {
     const { our, directory, running } = this.#port;
-    const notes = this.#notes.all<NotedGroup>(GROUP);
-    const rulesOf = (group: Credentials | undefined): number => (group === undefined ? 0 : (group.rules ?? 1));
+    const notes = notedGroups(this.#notes);
     const outdated = [...this.#here].filter(([id, [, group]]) => rulesOf(notes.get(id)) > rulesOf(group));
     const renewed = await Promise.allSettled(outdated.map(([, [name]]) => running.renew(name)));
     const others = this.#mine.inside.filter((device) => device !== our);
     const busy = new Set([...this.#here.keys(), ...directory.farewells.map(({ group }) => idOfGroup(group))]);
     // Without a device of ours in it, nobody would let us in.
     const isLeftByAll = (id: string): boolean => others.length > 0 && others.every((one) => this.#hasLeft(id, one));
-    const missing = [...notes].filter(([id]) => !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id));
+    const missing = [...notes].filter(
+      ([id, noted]) => isSpoken(noted) && !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id),
+    );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, patience)));
     // Our user did not ask for these, so a note of leaving that came meanwhile stands.
@@ -202,14 +204,16 @@ export class MyGroups {
       await Promise.allSettled(news.map(async ([id, [name]]) => this.#settleMembers(await this.#open(id, name), id)));
     const noted = news.map(([id, [name, group]]) => {
       const { person = our, replaces } = group;
-      return [GROUP + id, { name, ...credentialsOf(group), person, replaces } satisfies NotedGroup] as const;
+      return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies NotedGroup] as const;
     });
     // The note holds the group's first secret, which must not outlive the last of our devices there.
-    const over = [...notes.keys()].filter((id) => !here.has(id) && this.#haveAllLeft(id));
+    const over = [...notes].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
     const gone = [...this.#notes.all(STATE).keys()]
       .map((key) => key.split('/'))
       .flatMap(([id = '', device]) => (device === our && !here.has(id) ? stateKey(id, our) : []));
-    const deleted = [...over.map((id) => GROUP + id), ...gone].map((key) => [key, null] as const);
+    const deleted = [...over.flatMap((id) => Object.keys(withoutGroup(id))), ...gone].map(
+      (key) => [key, null] as const,
+    );
     await this.#notes.write(Object.fromEntries([...noted, ...deleted]));
     const hasAll = joined.every((result) => result.status === 'fulfilled' && result.value);
     return hasAll && renewed.every(({ status }) => status === 'fulfilled');
@@ -257,13 +261,13 @@ export class MyGroups {
     const group: SavedGroup = { ...credentials, ...(person !== our && { person }) };
     const id = idOfGroup(group);
     const same = directory.groups.get(name);
-    const verdict = same && (await this.#mayReplace(name, idOfGroup(same), group, replaces));
+    const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
       // Our user may have accepted a link to it meanwhile.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group, DEFAULT_KEEP)).release();
-        await this.#notes.write({ [GROUP + idOfGroup(same!)]: null });
+        await this.#notes.write(withoutGroup(idOfGroup(same!)));
         return true;
       }
       if (verdict === 'later' && patience === 0) return false;
@@ -280,13 +284,19 @@ export class MyGroups {
    * The same line of code may have made a group on two devices, and then one takes along what is in the other. Both
    * must be private, unless our user chose to bring this very group along.
    */
-  async #mayReplace(name: string, ours: string, other: SavedGroup, replaces?: string): Promise<'yes' | 'no' | 'later'> {
+  async #mayReplace(
+    name: string,
+    same: SavedGroup,
+    other: SavedGroup,
+    replaces?: string,
+  ): Promise<'yes' | 'no' | 'later'> {
     const { running, clock, our, directory } = this.#port;
-    const local = await running.openForFriends(name);
+    const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
     if (!this.#isPrivate(local.shell!) || !this.#mine.members.members.has(other.creator)) return 'no';
-    // The other device replaces its group with ours.
-    if (this.#notes.isSaid(GROUP + ours) && idOfGroup(other) > ours) return 'later';
+    // The other device replaces its group with ours. A group with roles never gives way to one without.
+    const isFirst = this.#notes.isSaid(groupKey(ours, same)) && idOfGroup(other) > ours;
+    if (isNewer(same) === isNewer(other) ? isFirst : isNewer(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
     return running.visit(other, async (shell) => {
       const known$ = shell.news$.pipe(
@@ -349,7 +359,7 @@ export class MyGroups {
   async #recallMerged(shell: GroupShell, id: string): Promise<void> {
     const merged = this.#mine.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
     if (merged.length === 0 || this.#isPrivate(shell)) return;
-    const isBroughtAlong = [...this.#notes.all<NotedGroup>(GROUP).values()].some(({ replaces }) => replaces === id);
+    const isBroughtAlong = [...notedGroups(this.#notes).values()].some(({ replaces }) => replaces === id);
     if (!isBroughtAlong || !this.#isOnlyOurs(shell)) await this.#forgetLeft([id], merged);
   }
 
@@ -357,7 +367,15 @@ export class MyGroups {
   async #settleMembers(group: DeviceGroup, id: string, patience: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell!;
-    const wanted = this.#mine.inside.filter((device) => !this.#hasLeft(id, device));
+    const { version } = group.protocol;
+    const staying = this.#mine.inside.filter((device) => !this.#hasLeft(id, device));
+    // A device that cannot run the group would be a member who never speaks.
+    const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#notes, device, version));
+    const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#notes, device, version));
+    if (tooOld.length > 0) {
+      const names = tooOld.map((device) => `"${String(this.#notes.get(DEVICE + device))}"`).join(', ');
+      this.#report(group, 'not-linked', `hearsay on ${names} is too old for group protocol v${version}. Update it`);
+    }
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
     // A lost device goes at once.
@@ -390,7 +408,9 @@ export class MyGroups {
 
   #report(group: DeviceGroup, name: keyof typeof FAILURES, why: string): void {
     const reason = `${FAILURES[name]}: ${why}`;
-    if (this.#lastReports.get(group) !== reason) group.warn({ name, reason });
-    this.#lastReports.set(group, reason);
+    const reported = this.#lastReports.get(group) ?? new Set<string>();
+    if (!reported.has(reason)) group.warn({ name, reason });
+    keepNewest(reported.add(reason), MAX_REPORTS);
+    this.#lastReports.set(group, reported);
   }
 }

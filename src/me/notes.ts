@@ -8,6 +8,10 @@ import type { Unseen } from './backup.ts';
 /** How the keys of the map begin. */
 export const NAME = 'name';
 export const GROUP = 'group/';
+/** Groups of protocol v3 and above. Under {@link GROUP}, release 9ff840f would run them as v2. */
+export const NEWER_GROUP = 'newer-group/';
+/** For each device: the newest group protocol version that it speaks. Release 9ff840f writes none, and speaks v2. */
+export const SPEAKS = 'speaks/';
 export const PAL = 'pal/';
 /** Tombstones, which outvote a concurrent write under {@link PAL}: our user took a label off, or with '' the friend. */
 export const ENDED = 'ended/';

@@ -5,7 +5,7 @@ import type { PeerId } from '../ids.ts';
 import type { Unseen } from './backup.ts';
 import type { SavedBackup, StillThere } from './me.ts';
 import type { MyGroups, Opened } from './my-groups.ts';
-import { BACKUP, BACKUPS, ENDED, GROUP, PAL, VIA } from './notes.ts';
+import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './notes.ts';
 import type { Notes } from './notes.ts';
 import { withStrays } from './own-members.ts';
 
@@ -147,7 +147,7 @@ export class Revocation {
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, notes.unseenBy([lost], id));
       // A thief may have filled the map, and that must not stop the removal.
-      for (const kind of [BACKUP, GROUP, BACKUPS, PAL, ENDED, VIA])
+      for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
     });
     return [...(await Promise.all(all.map((group) => this.#removeFrom(group, devices)))).flat(), ...elsewhere];

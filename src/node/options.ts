@@ -73,6 +73,11 @@ export interface NodeOptions {
    */
   readonly keep?: boolean;
   /**
+   * The protocol version of the groups that this node creates. Version 3 has roles and handing over, and nodes of
+   * release 9ff840f cannot join such a group. A node joins groups of both versions. @defaultValue 2
+   */
+  readonly groupProtocol?: 2 | 3;
+  /**
    * With `pals`, you and your pals find each other when you are in the same network, also without internet. So do
    * members of your topics and groups who are not your pals. Others there learn that hearsay runs, and not who you are.
    * Needs the package `multicast-dns`. @defaultValue false
@@ -144,6 +149,7 @@ export interface CheckedOptions {
   readonly carry: Carry;
   readonly direct: boolean;
   readonly keep: boolean;
+  readonly groupProtocol: 2 | 3;
   readonly nearby: 'pals' | false;
   readonly bootstrap: readonly string[];
   readonly discover: boolean;
@@ -168,6 +174,7 @@ const KNOWN = new Set([
   'carry',
   'direct',
   'keep',
+  'groupProtocol',
   'nearby',
   'bootstrap',
   'discover',
@@ -216,6 +223,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     direct = true,
     keep = isLasting,
     nearby = false,
+    groupProtocol = 2,
   } = given;
   const needsNoDir = dir === undefined && given.store !== undefined && given.identity !== undefined;
   expect(
@@ -236,6 +244,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   expect(DURABILITIES.has(given.durability), 'durability', 'to be process or power', given.durability);
   expect(CARRIES.has(carry), 'carry', 'to be pals, anybody or false', carry);
   expect(NEARBIES.has(nearby), 'nearby', 'to be pals or false', nearby);
+  expect([2, 3].includes(groupProtocol), 'groupProtocol', 'to be 2 or 3', groupProtocol);
   expectUser(given);
   expectParts(given);
   const ignored: { address: string; part: string }[] = [];
@@ -257,6 +266,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     carry,
     direct,
     keep,
+    groupProtocol,
     nearby,
     bootstrap: await addresses('bootstrap', given.bootstrap ?? [], ignored),
     discover,

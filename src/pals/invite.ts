@@ -28,7 +28,7 @@ const MAX_INVITE_ADDRESSES = 8;
 export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 
 /** What a link of version 2 can be for. `guest`: a group, without friendship. `any-member`: see `groups/links`. */
-const PURPOSES = ['group', 'device', 'guest', 'any-member'] as const;
+const PURPOSES = ['group', 'group-v3', 'device', 'guest', 'any-member'] as const;
 export type Purpose = (typeof PURPOSES)[number];
 const VERSION = 2;
 const SIGNATURE_BYTES = 64;

@@ -20,6 +20,7 @@ import { mergeChanges } from './merge-changes.ts';
 import { nextPart } from './parts.ts';
 import { draftKey } from './provider-draft.ts';
 import type { Draft } from './provider-draft.ts';
+import { ReadersCopy } from './readers-copy.ts';
 
 /** A change of this size or more goes as a difference to those who ask (our choice: half a payload). */
 const MAX_LIVE_BYTES = 32_768;
@@ -38,7 +39,12 @@ const SHARED_AS = Symbol.for('hearsay/yjs');
 type Summary = readonly [vector: Uint8Array, state: string];
 
 interface Attached {
-  readonly doc: Y.Doc;
+  /** The app's document, or the {@link copy} that stands for it. */
+  doc: Y.Doc;
+  /** Set once the app has attached or changed the document as a reader. */
+  copy?: ReadersCopy;
+  /** Stops looking out for changes of a reader. */
+  unguard?: () => void;
   readonly yjs: Yjs;
   /** The providers. The first one is the origin of what we change in the document. */
   readonly origins: Set<unknown>;
@@ -119,6 +125,7 @@ export class SharedDocument implements Companion {
       stop: undefined,
     };
     attached.origins.add(origin);
+    if (!this.#attached.has(doc)) this.#guard(attached);
     this.#attached.set(doc, attached);
     const others = SharedDocument.of(doc).filter((other) => !other.hasEnded);
     (doc as { [SHARED_AS]?: Set<SharedDocument> })[SHARED_AS] = new Set([...others, this]);
@@ -140,6 +147,7 @@ export class SharedDocument implements Companion {
     if (attached?.origins.delete(origin) !== true || attached.origins.size > 0) return;
     if (attached.stop === undefined) this.#takeFrom(attached);
     attached.stop?.();
+    attached.unguard?.();
     this.#attached.delete(doc);
     this.#left.set(doc, summaryOf(attached)[1]);
     if (this.#content === attached) this.#content = this.#others(attached)[0] ?? this.#frozen(attached);
@@ -154,7 +162,11 @@ export class SharedDocument implements Companion {
     // A document that was attached in this turn joins in the next one.
     await Promise.resolve();
     await this.#disk.whenSaved();
-    if (doc === undefined || this.#attached.has(doc)) return;
+    if (doc === undefined) return;
+    const attached = this.#attached.get(doc);
+    if (attached?.copy?.isBehind === true && summaryOf({ ...attached, doc })[1] !== summaryOf(attached)[1])
+      throw this.#group.refusal('reader');
+    if (attached !== undefined) return;
     const draft = this.#group.companions.get(draftKey(doc, this.#name));
     if (draft !== undefined) return (draft as Draft).whenSaved();
     if (summaryOf({ doc, yjs: yjsOf(doc, this.copiesOfYjs) })[1] === this.#left.get(doc)) return;
@@ -209,12 +221,41 @@ export class SharedDocument implements Companion {
     }
     // While nobody had it open here, we did not listen to what the neighbours have.
     if (before !== undefined && !wasOpen) this.#group.share(this.#name, this.#replica);
+    this.#listen(attached);
+  }
+
+  #listen(attached: Attached): void {
+    const { doc } = attached;
     const changed = (update: Uint8Array, origin: unknown): void => {
       const isOurs = !attached.origins.has(origin);
       if (isOurs || !this.#isForwarding) this.#changed(attached, update, isOurs);
     };
     doc.on('update', changed);
     attached.stop = () => doc.off('update', changed);
+  }
+
+  /** Puts a copy in the place of the app's document, before that gets a change of a reader. */
+  #guard(attached: Attached): void {
+    const [group, { doc, yjs, origins }] = [this.#group, attached];
+    const reason = `you can only read in this group, so your changes of ${this.#name} are neither saved nor sent`;
+    const port = {
+      yjs,
+      origins,
+      isReader: () => group.isReader,
+      withheld: () => group.warn({ name: 'not-saved', reason }),
+    };
+    const replace = (): void => {
+      const hasJoined = attached.stop !== undefined;
+      attached.stop?.();
+      attached.unguard?.();
+      const copy = new ReadersCopy(doc, hasJoined, port);
+      Object.assign(attached, { doc: copy.doc, copy, unguard: () => copy.stop() });
+      if (hasJoined) this.#listen(attached);
+    };
+    if (group.isReader) return replace();
+    const look = ({ origin }: Y.Transaction): void => void (!origins.has(origin) && group.isReader && replace());
+    doc.on('beforeTransaction', look);
+    attached.unguard = () => doc.off('beforeTransaction', look);
   }
 
   /** For a document that leaves in the turn in which it came: the app may have written to it. */
@@ -231,7 +272,7 @@ export class SharedDocument implements Companion {
 
   /** Whether somebody here has the document open. Otherwise the content stays as it is. */
   get #isOpen(): boolean {
-    return this.#content !== undefined && this.#attached.get(this.#content.doc) === this.#content;
+    return this.#content !== undefined && [...this.#attached.values()].includes(this.#content);
   }
 
   /** The app can go on with a document that has left. Then a copy stands for what it was. */

@@ -100,7 +100,7 @@ const main: Subject = async ({ node, bob, dir }) => {
   const start = {
     ...Object.fromEntries(['wait', 'keep', 'direct', 'discover'].map((field) => [field, flag])),
     ...Object.fromEntries(
-      'dir name link announce carry nearby overlay backup durability admins limits network password logger'
+      'dir name link announce carry groupProtocol nearby overlay backup durability admins limits network password logger'
         .split(' ')
         .map((field) => [field, optional()]),
     ),
@@ -319,17 +319,22 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
       edit: [required(group.history[0]!.id), payload],
       file: [required(undefined)],
       invite: [openOptions({ people: optional(), device: truthy, befriend: flag })],
-      leave: [openOptions({ everywhere: flag, now: flag })],
+      follow: [required(bob)],
+      handOver: [required(bob)],
+      leave: [openOptions({ everywhere: flag, now: flag, successor: optional('null') })],
       markRead: [],
       mute: [required(bob), truthy, openOptions({ everywhere: flag })],
       placesLeft: [name],
       remove: [required(bob), openOptions({ now: flag, unfriend: flag })],
       renew: [],
       send: [payload, openOptions({ keep: truthy })],
+      setInviters: [required('admins')],
+      setRole: [required(bob), required('reader'), openOptions({ now: flag })],
       share: [key, required(replica)],
       show: [required('hi', 'nothing', 'null', 'number', 'text', 'flag')],
       showOlder: [optional()],
       takeBack: [name],
+      takeOver: [],
       uninvite: [optional()],
     },
   ],

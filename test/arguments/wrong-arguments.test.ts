@@ -21,7 +21,9 @@ afterEach(async () => {
 async function newWorld(): Promise<World> {
   const [friends, dir] = [new Friends(), await mkdtemp(join(tmpdir(), 'hearsay-arguments-'))];
   closers.push(() => rm(dir, { recursive: true }));
-  const [node, bob] = [await friends.node('Ann', { dir, store: undefined as never }), await friends.node('Bob')];
+  // A group without roles would refuse some calls whatever their arguments are.
+  const node = await friends.node('Ann', { dir, store: undefined as never, groupProtocol: 3 });
+  const bob = await friends.node('Bob');
   closers.push(() => node.close());
   const group = await node.group<string>('trip');
   await bob.accept(await group.invite());
@@ -36,7 +38,7 @@ function stateOf({ node, group }: World): unknown {
   return {
     node: [name, groups, node.metrics().apps.map((app) => app.name), me.devices.length],
     pals: [pals.targets(), pals.lists(), pals.blocked()],
-    people: group.people.map(({ id, muted, status }) => [id, muted, status]),
+    people: group.people.map(({ id, role, muted, status }) => [id, role, muted, status]),
     history: group.history.map(({ data }) => data),
   };
 }

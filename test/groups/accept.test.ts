@@ -48,8 +48,8 @@ test('messages that came along wait for a member, in sight, and are said once, a
   const link = await ann.invite();
   // Ann's node lets Bob in, and falls silent before it can tell him about the group.
   const inside = insideOf(early) as GroupHandle<string>;
-  const follow = inside.follow.bind(inside);
-  inside.follow = async (app) => {
+  const follow = inside.followShell.bind(inside);
+  inside.followShell = async (app) => {
     await annNode.close();
     return follow(app);
   };

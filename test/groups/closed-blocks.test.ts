@@ -49,7 +49,7 @@ test('a newcomer gets the entries of closed blocks, and a member who lacks only 
 
 test('a block with chat or a file is open after a start, so the chat shows and the file is known', () => {
   const ann = written({ 100: 'photo', 300: 'chat' });
-  const [all] = newsOfFiles(ann.core.all, ann.core.apps);
+  const [all] = newsOfFiles(ann.core.all, ann.core);
   const data = all?.type === 'all' ? all.entries.map((entry) => entry.data) : [];
   expect([ann.texts, openAt(ann)]).toEqual([['hello'], 1_030 - 256 - 1]);
   expect(data).toContainEqual(['add', 100, { photo: PHOTO }]);

@@ -30,6 +30,7 @@ export interface ChatOptions extends CommonOptions {
   readonly name?: string;
   /** The user's name for the group of a friend. */
   readonly as?: string;
+  readonly groupProtocol?: 2 | 3;
 }
 
 /** Typed alone, or with a number of people, it prints an invite. With `guests`, that makes no friends. */
@@ -53,9 +54,10 @@ const PATIENCE_MS = 5_000;
  * @throws HearsayError as `createNode`, `node.group` and `node.accept` do
  */
 export async function chat(place: string, options: ChatOptions, terminal: Terminal): Promise<boolean> {
-  const { dir, port, hostAlias, name, as } = options;
+  const { dir, port, hostAlias, name, as, groupProtocol } = options;
   if (await isRunning(dir)) {
     note(terminal, `Using the node that is running in ${dir} already, with its name and port.`);
+    if (groupProtocol !== undefined) note(terminal, 'Its own --group-protocol applies to new groups, too.');
     const { addresses } = (await ask(dir, { do: 'status' })) as NodeStatus;
     return new Talk(await roomOf(dir, place, as), addresses, 0, options, terminal).run();
   }
@@ -64,6 +66,7 @@ export async function chat(place: string, options: ChatOptions, terminal: Termin
     name: name ?? (await nameIn(dir)),
     ...(await listenOptions(hostAlias, 'ws', port)),
     ...pageForFriends(),
+    ...(groupProtocol !== undefined && { groupProtocol }),
   });
   try {
     await keepName(dir, name);

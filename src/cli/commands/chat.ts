@@ -1,6 +1,6 @@
 /** The options of `hearsay chat`. */
 import type { Command } from 'commander';
-import { homeDirOption, hostOption, jsonOption, portOption } from '../arguments.ts';
+import { groupProtocolOption, homeDirOption, hostOption, jsonOption, portOption } from '../arguments.ts';
 import type { ChatOptions } from '../chat/chat.ts';
 import type { Terminal } from '../terminal.ts';
 
@@ -11,6 +11,7 @@ export function addChat(program: Command, terminal: Terminal, failed: () => void
     .argument('<group>', 'the name of your group, or the invite of a friend')
     .option('--as <name>', "your own name for a friend's group (default: your friend's)")
     .option('--name <name>', 'what friends call you from now on (default: your user name)')
+    .addOption(groupProtocolOption())
     .addOption(portOption())
     .addOption(hostOption())
     .addOption(homeDirOption())

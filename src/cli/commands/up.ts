@@ -1,7 +1,7 @@
 /** The options of `hearsay up`. */
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { dirOption, jsonOption, parseNumber, parsePass, portOption } from '../arguments.ts';
+import { dirOption, groupProtocolOption, jsonOption, parseNumber, parsePass, portOption } from '../arguments.ts';
 import type { Terminal } from '../terminal.ts';
 import type { UpOptions } from '../up/options.ts';
 
@@ -52,6 +52,7 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
         .default('pals'),
     )
     .option('--nearby', 'find pals in your network, and others who talk about the same topic')
+    .addOption(groupProtocolOption())
     .addOption(dirOption())
     .option('-t, --topic <name>', 'topic to talk about', 'gossip')
     .option(

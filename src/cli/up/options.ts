@@ -29,6 +29,7 @@ export interface UpOptions {
   readonly name?: string;
   readonly carry: 'pals' | 'anybody' | 'nobody';
   readonly nearby?: true;
+  readonly groupProtocol?: 2 | 3;
   readonly dir?: string;
   readonly topic: string;
   readonly stdin?: true;
@@ -55,7 +56,7 @@ const SAFE_PASSWORD_LENGTH = 12;
 
 /** Reads the files that the options name. @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
 export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOptions> {
-  const { port, hostAlias, tlsCert, passwordFile, admin, carry } = given;
+  const { port, hostAlias, tlsCert, passwordFile, admin, carry, groupProtocol } = given;
   expectNumbers(given);
   expect(given.daemon !== true || given.dir !== undefined, '--dir', 'to be given with --daemon', given.dir);
   const scheme = tlsCert === undefined ? 'ws' : 'wss';
@@ -74,6 +75,7 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
     nearby: given.nearby === true && 'pals',
     discover: given.update === true || given.updateAll === true,
     admins: admin,
+    ...(groupProtocol !== undefined && { groupProtocol }),
     ...(password !== undefined && { password }),
     ...(ws && { transports: [wsTransport(ws), rtcTransport()] }),
   };

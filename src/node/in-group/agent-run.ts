@@ -93,7 +93,7 @@ export class AgentRun implements GroupRun {
     return entries.toSorted(inOrder).flatMap<Task>((entry) => {
       const message = this.#channel.read(entry);
       if (message === undefined || (this.#revoking === 0 && this.#handled.has(message))) return [];
-      return (bowl) => (this.#channel.isStored(entry) ? this.#hear(message, bowl) : undefined);
+      return (bowl) => (this.#channel.counts(entry) ? this.#hear(message, bowl) : undefined);
     });
   }
 

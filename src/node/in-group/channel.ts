@@ -7,6 +7,7 @@ import type { GroupHandle } from '../../groups/group-handle.ts';
 import type { GroupShell } from '../../groups/group-shell.ts';
 import type { Entry } from '../../groups/log.ts';
 import { refusalOf } from '../../groups/refusals.ts';
+import type { Voids } from '../../groups/roles/voids.ts';
 import { entryOf } from '../../groups/wire.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import { rumorId } from '../../marks/rumor-bytes.ts';
@@ -83,12 +84,22 @@ export class Channel {
     return ownerOf(this.#shell.members, device);
   }
 
-  /** News of an entry may be older than its revocation. */
-  isStored({ author, number }: Entry): boolean {
-    return this.log.get(author, number) !== undefined;
+  /** The entries that readers wrote. They are in the log, and count nowhere. `undefined` in a group without roles. */
+  get voids(): Voids | undefined {
+    return this.#group.protocol.roles?.voidsOf(this.#shell.members);
   }
 
+  /** News of an entry may be older than its revocation. */
+  counts(entry: Entry): boolean {
+    return this.log.get(entry.author, entry.number) !== undefined && this.voids?.hides(entry) !== true;
+  }
+
+  /** @returns `undefined` if the entry is void, or belongs to another app */
   read(entry: Entry): LoggedMessage | undefined {
+    return this.voids?.hides(entry) === true ? undefined : this.readRevoked(entry);
+  }
+
+  readRevoked(entry: Entry): LoggedMessage | undefined {
     return this.#signed(messageIn(this.app, entry), entry.author);
   }
 
@@ -97,10 +108,15 @@ export class Channel {
     return waitingIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
   }
 
-  /** The newest messages that removals have revoked. */
+  /** The newest messages that removals have revoked, and the void ones. */
   revoked(): readonly LoggedMessage[] {
     const { apps, rules } = this.#shell;
-    return apps.revoked.flatMap((signed) => this.read(entryOf(signed, rules)!) ?? []);
+    const { voids } = this;
+    const hidden = [...(voids?.ranges.keys() ?? [])].flatMap((device) =>
+      this.log.by(device).filter((one) => voids!.hides(one)),
+    );
+    const removed = apps.revoked.map((signed) => entryOf(signed, rules)!);
+    return [...removed, ...hidden].flatMap((entry) => this.readRevoked(entry) ?? []);
   }
 
   /** The id that the app sees. It is the same at every member. */
@@ -111,13 +127,15 @@ export class Channel {
   /**
    * Ask before anything changes.
    * @param bytes of the data, and of others that the log has yet to get
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` for a deleted file
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` for a deleted file,
+   *   `HEARSAY_REFUSED` for a reader
    */
   expectWritable(data: unknown, bytes: number): void {
     const before = this.#shell.apps;
     if (before.log.bytes + before.unsaidBytes + bytes + AROUND_BYTES > before.maxBytes) this.flush();
     const [group, { apps, members }] = [this.#group, this.#shell];
     if (!group.isJoining && !members.isIn(this.our)) throw refusalOf('not-a-member', group.name);
+    if (group.isReader) throw group.refusal('reader');
     group.files.expectSendable(data);
     if (apps.log.bytes + bytes + AROUND_BYTES <= apps.maxBytes) return;
     throw new HearsayError('HEARSAY_TOO_LARGE', {

@@ -5,6 +5,7 @@
 import { save } from '../../agent.ts';
 import type { Bowl, Effect } from '../../agent.ts';
 import type { Entry } from '../../groups/log.ts';
+import type { Voids } from '../../groups/roles/voids.ts';
 import type { PeerId } from '../../ids.ts';
 import { byOrder } from '../../wrapper/object/call.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
@@ -18,8 +19,8 @@ export interface GroupCall extends Ordered {
   readonly message: LoggedMessage;
 }
 
-/** The first `length` app entries of a device, of which the last has this number. */
-type Prefix = readonly [length: number, number: number, person: PeerId];
+/** The first `length` app entries of a device, of which the last has this number, and which of them were void. */
+type Prefix = readonly [length: number, number: number, person: PeerId, voids?: string];
 
 interface SavedSnapshot extends Snapshot {
   readonly log: string;
@@ -43,7 +44,7 @@ export class LoggedCalls implements Calls<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: Channel;
   /** The last reading. The log may grow while a replay waits for a method. `undefined`: it fits no snapshot. */
-  #reading: { readonly log: string; readonly tails: readonly Tail[] } | undefined;
+  #reading: { readonly log: string; readonly tails: readonly Tail[]; readonly voids: Voids | undefined } | undefined;
   /** The calls of the last reading by id, and those that the object has had since. */
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 
@@ -57,10 +58,11 @@ export class LoggedCalls implements Calls<GroupCall> {
   get snapshot(): SavedSnapshot | undefined {
     const channel = this.#channel;
     const snapshot = this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined;
-    const holds = ([device, [length, number, person]]: readonly [string, Prefix]): boolean =>
+    const holds = ([device, [length, number, person, voids = '']]: readonly [string, Prefix]): boolean =>
       channel.log.get(device as PeerId, number) !== undefined &&
       channel.log.countBefore(device as PeerId, number) === length - 1 &&
-      channel.personOf(device as PeerId) === person;
+      channel.personOf(device as PeerId) === person &&
+      (channel.voids?.versionUpTo(device as PeerId, number) ?? '') === voids;
     return snapshot?.log === channel.logName && Object.entries(snapshot.prefixes).every(holds) ? snapshot : undefined;
   }
 
@@ -71,7 +73,7 @@ export class LoggedCalls implements Calls<GroupCall> {
     let holds: boolean | undefined;
     for (const entry of entries) {
       const call = this.#callIn(entry);
-      if (call === undefined || this.known.has(call.id) || !this.#channel.isStored(entry)) continue;
+      if (call === undefined || this.known.has(call.id) || !this.#channel.counts(entry)) continue;
       const isCovered = entry.number <= (prefixes?.[entry.author]?.[1] ?? 0) && (holds ??= this.snapshot !== undefined);
       if (!isCovered) calls.set(call.id, call);
     }
@@ -92,10 +94,12 @@ export class LoggedCalls implements Calls<GroupCall> {
 
   pack(snapshot: Snapshot): readonly Effect[] {
     if (this.#reading === undefined) return [];
+    const { voids } = this.#reading;
     const prefixes = this.#reading.tails.flatMap(({ device, person, from, before, entries, calls }) => {
       const later = calls.findIndex((call) => call !== undefined && byOrder(call, snapshot.last) > 0);
       const end = later === -1 ? calls.length : later;
-      const prefix: Prefix = [from + end, entries[end - 1]?.number ?? before, person];
+      const number = entries[end - 1]?.number ?? before;
+      const prefix: Prefix = [from + end, number, person, voids?.versionUpTo(device, number) ?? ''];
       return from + end === 0 ? [] : [[device, prefix] as const];
     });
     return [save(SNAPSHOT, { ...snapshot, log: this.#reading.log, prefixes: Object.fromEntries(prefixes) })];
@@ -120,7 +124,7 @@ export class LoggedCalls implements Calls<GroupCall> {
     const waiting = channel.waiting().map((message) => this.callOf(message));
     const calls = [...tails.flatMap((tail) => tail.calls.filter((call) => call !== undefined)), ...waiting];
     this.known = new Map(calls.map((call) => [call.id, call]));
-    this.#reading = waiting.length === 0 ? { log: channel.logName, tails } : undefined;
+    this.#reading = waiting.length === 0 ? { log: channel.logName, tails, voids: channel.voids } : undefined;
     return [...this.known.values()].sort(byOrder);
   }
 

@@ -80,7 +80,7 @@ export class ObjectRun implements GroupRun {
   }
 
   reset(revoked: readonly Entry[]): readonly Task[] {
-    const messages = revoked.flatMap((entry) => this.#channel.read(entry) ?? []);
+    const messages = revoked.flatMap((entry) => this.#channel.readRevoked(entry) ?? []);
     const reports = [...new Set(messages.map(({ by }) => by))].map((peer): Effect => {
       const count = messages.filter(({ by }) => by === peer).length;
       return { type: 'report', report: { type: 'event', event: { name: 'revoked', peer, count } } };

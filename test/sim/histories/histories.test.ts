@@ -10,6 +10,12 @@ const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
 /** Public members that no history uses, and why. */
 const EXCUSED: Readonly<Record<string, string>> = {
   'node.nearby$': 'It needs multicast DNS, which the simulated network lacks. test/nearby has its own simulation.',
+  ...Object.fromEntries(
+    ['setRole', 'inviters', 'setInviters', 'handOver', 'takeOver', 'proposals', 'follow'].map((name) => [
+      `group.${name}`,
+      'It needs group protocol v3, which the histories do not draw yet. test/groups/roles runs it on whole nodes.',
+    ]),
+  ),
   'file.file': 'A copy of a field of the attachment.',
   'file.key': 'A copy of a field of the attachment.',
 };

@@ -1,0 +1,28 @@
+/** The open proposals of a group, by person. Pure. */
+import type { PeerId } from '../../ids.ts';
+import type { Proposal } from '../group.ts';
+import type { Membership } from '../membership.ts';
+import { peopleIn } from '../people.ts';
+import { perCensus } from './per-census.ts';
+
+/** A succession that this device could follow. */
+export interface OpenProposal extends Proposal {
+  /** The id of its statement. */
+  readonly statement: string;
+}
+
+export const openProposalsOf: (members: Membership) => readonly OpenProposal[] = perCensus((members) => {
+  const { proposals } = members.roles!;
+  const people = proposals.length === 0 ? [] : peopleIn(members);
+  const personOf = (device: PeerId) => people.find(({ inside }) => inside.includes(device));
+  return proposals.flatMap(({ id: statement, owner: device, by: signer, isRival }) => {
+    const [owner, by] = [personOf(device), personOf(signer)];
+    return owner && by ? { statement, person: owner.id, name: owner.name, by: by.id, isRival } : [];
+  });
+});
+
+/** One for each proposed owner: the last, which is the one that `follow` accepts. */
+export const proposalsOf: (members: Membership) => readonly Proposal[] = perCensus((members) => {
+  const pairs = openProposalsOf(members).map(({ statement: _id, ...proposal }) => [proposal.person, proposal] as const);
+  return [...new Map(pairs).values()];
+});

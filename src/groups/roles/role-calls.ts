@@ -1,0 +1,85 @@
+/** The calls by which an app changes roles: checks the arguments, hears the members who are online, and signs. */
+import { flagsOf } from '../../arguments.ts';
+import { expect, HearsayError } from '../../errors.ts';
+import { peerId } from '../../ids.ts';
+import type { PeerId } from '../../ids.ts';
+import type { Departures } from '../departures.ts';
+import type { GroupCore } from '../group-core.ts';
+import type { Group, GroupEvent, Inviters } from '../group.ts';
+import type { CoreRoles } from './core-roles.ts';
+
+/** The part of a group's handle that these calls need. */
+export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
+  readonly departures: Pick<Departures, 'unheard'>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  warn(event: GroupEvent): void;
+}
+
+const ROLES: readonly unknown[] = ['admin', 'member', 'reader'];
+const INVITERS: readonly unknown[] = ['members', 'admins'];
+
+export class RoleCalls {
+  readonly #group: RoleCallsHost;
+
+  constructor(group: RoleCallsHost) {
+    this.#group = group;
+  }
+
+  async setRole(...[given, role, options]: Parameters<Group['setRole']>): Promise<void> {
+    const id = peerId(given);
+    expect(ROLES.includes(role), 'role', 'to be admin, member or reader. To name an owner, call handOver()', role);
+    const { now } = flagsOf(options, { now: true });
+    await this.#catchUp();
+    await this.#command((roles) => roles.expectToSet(id, role));
+    if (role === 'reader') await this.#hearAbout(id, now);
+    await this.#command((roles) => roles.setRole(id, role));
+  }
+
+  async setInviters(inviters: Inviters): Promise<void> {
+    expect(INVITERS.includes(inviters), 'inviters', 'to be members or admins', inviters);
+    await this.#catchUp();
+    await this.#command((roles) => roles.setInviters(inviters));
+  }
+
+  async handOver(given: PeerId): Promise<void> {
+    const id = peerId(given);
+    await this.#catchUp();
+    await this.#command((roles) => roles.setRole(id, 'owner'));
+  }
+
+  async takeOver(): Promise<void> {
+    await this.#catchUp();
+    await this.#command((roles) => roles.takeOver());
+  }
+
+  async follow(given: PeerId): Promise<void> {
+    const id = peerId(given);
+    await this.#command((roles) => roles.follow(id));
+  }
+
+  /** A change keeps only those invites and removals of somebody who loses a right that this device has seen. */
+  async #catchUp(): Promise<void> {
+    await this.#group.departures.unheard([], true);
+  }
+
+  /** A restriction voids the messages that this device has not seen. @param isUrgent goes ahead after a warning */
+  async #hearAbout(id: PeerId, isUrgent: boolean): Promise<void> {
+    const group = this.#group;
+    const person = group.people.find((one) => one.id === id);
+    if (person === undefined || person.role === 'reader') return;
+    const unheard = await group.departures.unheard(person.devices, isUrgent);
+    if (unheard.length === 0) return;
+    const names = unheard.join(', ');
+    const reason = `making this person a reader voids the messages and invites that only these members have seen: ${names}`;
+    if (isUrgent) return group.warn({ name: 'unheard', person: id, reason });
+    throw new HearsayError('HEARSAY_UNREACHABLE', {
+      field: 'id',
+      message: `Not everybody in "${group.name}" is online: ${names}. Messages and invites of the new reader that only they have seen would stop counting. Try again later, or go ahead all the same with { now: true }.`,
+      value: unheard,
+    });
+  }
+
+  #command(run: (roles: CoreRoles) => unknown): Promise<void> {
+    return this.#group.command((core) => void run(core.roles!));
+  }
+}

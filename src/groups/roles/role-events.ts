@@ -1,0 +1,45 @@
+/** Derives the events about roles from the differences between two states of a membership log. Pure. */
+import type { PeerId } from '../../ids.ts';
+import type { GroupEvent } from '../group.ts';
+import type { Membership } from '../membership.ts';
+import { openProposalsOf } from './proposals.ts';
+import type { OpenProposal } from './proposals.ts';
+
+/** The part of a membership log that the events depend on. */
+export interface RoleState extends Pick<Membership, 'members' | 'grants' | 'suspended'> {
+  readonly proposals: readonly OpenProposal[];
+}
+
+export function stateOf(log: Membership): RoleState {
+  const { members, grants, suspended } = log;
+  return { members, grants, suspended, proposals: openProposalsOf(log) };
+}
+
+export function eventsBetween(before: RoleState, now: RoleState): readonly GroupEvent[] {
+  const known = new Set(before.proposals.map(({ statement }) => statement));
+  const proposals = now.proposals.filter(({ statement }) => !known.has(statement));
+  const reason = 'this person is back, because whoever removed them had lost the role for that. Remove them again';
+  return [
+    ...proposals.flatMap(eventsOf),
+    ...returned(before, now).map((person): GroupEvent => ({ name: 'removal-undone', person, reason })),
+  ];
+}
+
+function eventsOf({ person, by, isRival }: OpenProposal): readonly GroupEvent[] {
+  const proposal: GroupEvent = {
+    name: 'proposal',
+    person,
+    reason: 'this person is proposed as the owner. To accept that, call group.follow()',
+  };
+  const reason = 'handed the group over twice, to different people. Members may follow different owners';
+  return isRival ? [{ name: 'two-faced', person: by, reason }, proposal] : [proposal];
+}
+
+/** People with a device that is in again by a grant that had ended. `group-members.ts` reports the suspended ones. */
+function returned(before: RoleState, now: RoleState): readonly PeerId[] {
+  const ended = new Set(before.grants.flatMap(({ id, isOpen }) => (isOpen ? [] : id)));
+  const back = now.grants
+    .filter(({ id, device, isOpen }) => isOpen && ended.has(id) && before.members.get(device)?.isIn === false)
+    .flatMap(({ device }) => (now.suspended.includes(device) ? [] : (now.members.get(device)?.person ?? [])));
+  return [...new Set(back)];
+}

@@ -1,0 +1,87 @@
+/**
+ * Keeps what readers write out of a group's news, and so out of its history, unread messages, files and apps. When a
+ * restriction arrives late, or stops counting, it revokes or delivers the stored entries that this concerns.
+ */
+import type { PeerId } from '../../ids.ts';
+import { isOfApp } from '../app-log.ts';
+import type { Entry, MessageLog } from '../log.ts';
+import type { Membership } from '../membership.ts';
+import type { News } from '../news.ts';
+import { voidsOf } from './voids.ts';
+import type { Voids } from './voids.ts';
+
+export class VoidFilter {
+  readonly #members: Membership;
+  readonly #log: MessageLog;
+  /** As of the last event, and so as the app knows them. */
+  #voids: Voids;
+
+  constructor(members: Membership, log: MessageLog) {
+    [this.#members, this.#log, this.#voids] = [members, log, voidsOf(members)];
+  }
+
+  visible(entries: readonly Entry[]): readonly Entry[] {
+    const voids = voidsOf(this.#members);
+    return voids.ranges.size === 0 ? entries : entries.filter((entry) => !voids.hides(entry));
+  }
+
+  /** Rewrites the news of one event. Call it once, when they are complete. */
+  filter(news: News[]): void {
+    const [before, now] = [this.#voids, voidsOf(this.#members)];
+    this.#voids = now;
+    if (before.ranges.size + now.ranges.size === 0) return;
+    const given = news.splice(0);
+    news.push(...given.flatMap((one) => this.#filtered(one, before)));
+    if (before === now) return;
+    const fresh = new Set(given.flatMap(entriesAddedBy));
+    const changed = this.#changed(before, now).filter((entry) => !fresh.has(entry));
+    const revoked = changed.filter((entry) => now.hides(entry));
+    news.push(...newsOf(this.visible(changed), revoked), ...this.#reports(revoked));
+  }
+
+  #filtered(news: News, before: Voids): News | readonly News[] {
+    if (news.type === 'now')
+      return news.passing.kind === 'message' && this.#voids.silences(news.passing.author) ? [] : news;
+    if (news.type === 'apps')
+      return { ...news, added: this.visible(news.added), revoked: news.revoked.filter((one) => !before.hides(one)) };
+    if (news.type !== 'messages') return news;
+    const entries = this.visible(news.entries);
+    return entries.length === 0 ? [] : { ...news, entries };
+  }
+
+  /** The stored entries that are hidden now and were not before, or the reverse. */
+  #changed(before: Voids, now: Voids): readonly Entry[] {
+    return [...new Set([...before.ranges.keys(), ...now.ranges.keys()])].flatMap((device) => {
+      const high = this.#log.high(device);
+      if (before.versionUpTo(device, high) === now.versionUpTo(device, high)) return [];
+      const after = Math.min(...[before, now].map(({ ranges }) => ranges.get(device)?.[0]?.[0] ?? Infinity));
+      return this.#log.entriesBy(device, after).filter((entry) => before.hides(entry) !== now.hides(entry));
+    });
+  }
+
+  #reports(revoked: readonly Entry[]): readonly News[] {
+    const counts = new Map<PeerId, number>();
+    for (const { author } of revoked) {
+      const person = this.#members.members.get(author)?.person ?? author;
+      counts.set(person, (counts.get(person) ?? 0) + 1);
+    }
+    return [...counts].map(([person, count]) => {
+      const reason = `this person was made a reader by somebody who had not seen ${count} of their messages, so those are gone`;
+      return { type: 'event', event: { name: 'revoked', person, reason } };
+    });
+  }
+}
+
+function entriesAddedBy(news: News): readonly Entry[] {
+  return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
+}
+
+function newsOf(added: readonly Entry[], revoked: readonly Entry[]): readonly News[] {
+  const isChat = (entry: Entry): boolean => !isOfApp(entry) && entry.isUnreadable !== true;
+  const news: News[] = [];
+  if (revoked.some(isChat)) news.push({ type: 'dropped', entries: revoked.filter(isChat) });
+  if (added.some(isChat)) news.push({ type: 'messages', entries: added.filter(isChat) });
+  if (added.some(isOfApp) || revoked.some(isOfApp))
+    news.push({ type: 'apps', added: added.filter(isOfApp), revoked: revoked.filter(isOfApp) });
+  return news;
+}

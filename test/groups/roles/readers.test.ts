@@ -1,0 +1,278 @@
+/** What readers can do, and that nothing else of theirs counts, also if their client is changed or uninformed. */
+import { afterEach, expect, jest, test } from '@jest/globals';
+import * as Y from 'yjs';
+import { MessageFiles } from '../../../src/groups/group-files.ts';
+import { GroupHandle } from '../../../src/groups/group-handle.ts';
+import { CoreRoles } from '../../../src/groups/roles/core-roles.ts';
+import { defineMarks, withGossip } from '../../../src/index.ts';
+import { HearsayProvider, whenSaved } from '../../../src/yjs.ts';
+import { Timed } from '../timed.ts';
+import type { Device } from '../timed.ts';
+import { done, keeperOf, rankedGroup, startAll, stopAll } from './ranked.ts';
+
+const REFUSED = { code: 'HEARSAY_REFUSED', value: 'reader', message: expect.stringContaining('only read') };
+afterEach(() => void jest.restoreAllMocks());
+
+/** From now on, readers sign whatever their apps ask for. */
+function changeClients(): void {
+  jest.spyOn(CoreRoles.prototype, 'refusesToWrite').mockReturnValue(false);
+  jest.spyOn(GroupHandle.prototype, 'isReader', 'get').mockReturnValue(false);
+}
+
+async function withReader(world: Timed): Promise<[owner: Device, reader: Device]> {
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  await bob.say('one');
+  await bob.say('two');
+  await done(world, ann.trip.setRole(bob.id, 'reader'));
+  return [ann, bob];
+}
+
+/** A wrapped list, with snapshots. */
+async function listAt(world: Timed, { node, trip }: Device) {
+  const items: string[] = [];
+  const save = jest.fn(() => [...items]);
+  const shared = withGossip(
+    { add: (item: string) => void items.push(item) },
+    {
+      methods: { add: String },
+      reset: () => (items.length = 0),
+      snapshot: { save, load: (saved) => void items.push(...saved) },
+    },
+  );
+  const app = await world.until(node.run('list', shared, { in: trip }));
+  const events: string[] = [];
+  app.events$.subscribe(({ name }) => events.push(name));
+  return { items, events, save, add: (item: string) => world.until(app.call.add(item)) };
+}
+
+/** A wrapped agent, which notes what it hears and what is revoked. */
+async function agentAt(world: Timed, { node, trip }: Device) {
+  const marks = defineMarks({ note: String });
+  const heard: unknown[] = [];
+  const agent = withGossip(
+    {
+      onPoke: ({ data }) => marks.invent('note', data as string),
+      onAgent: (wire, sign) => {
+        const revoked = marks.revoked(wire, sign);
+        heard.push(revoked === undefined ? marks.heard(wire, sign)?.data : `revoked ${revoked.data}`);
+      },
+    },
+    { marks },
+  );
+  const app = await world.until(node.run('notes', agent, { in: trip }));
+  return { heard, say: (note: string) => world.until(app.poke('say', note)) };
+}
+
+test('a reader cannot send, edit, attach or publish, and nothing changes', async () => {
+  const world = new Timed();
+  const [, bob] = await withReader(world);
+  const [{ trip }, list, agent] = [bob, await listAt(world, bob), await agentAt(world, bob)];
+  const calls = [
+    () => trip.send('three'),
+    () => trip.send('three', { keep: false }),
+    () => trip.edit(trip.history[0]!.id, 'three'),
+    () => trip.attach(Uint8Array.of(1)),
+    () => list.add('three'),
+    () => agent.say('three'),
+  ];
+  for (const call of calls) await expect(call()).rejects.toMatchObject(REFUSED);
+  expect([bob.texts, list.items]).toEqual([['one', 'two'], []]);
+});
+
+test('a reader takes back, confirms, shows a status, links a device and leaves', async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  await done(world, bob.trip.takeBack(bob.trip.history[0]!.id));
+  await done(world, bob.trip.show('reading'));
+  expect(ann.trip.people[1]!.status).toBe('reading');
+  await ann.say('news');
+  const phone = await bob.link();
+  expect([ann.texts, phone.texts]).toEqual([
+    ['two', 'news'],
+    ['two', 'news'],
+  ]);
+  expect(ann.trip.history[1]!.reached).toEqual([bob.id]);
+  expect(ann.trip.people[1]).toMatchObject({ role: 'reader', devices: [bob.id, phone.id] });
+  await expect(phone.trip.send('three')).rejects.toMatchObject(REFUSED);
+  await done(world, bob.trip.leave({ everywhere: true }));
+  expect([ann.people, ann.texts]).toEqual([['Ann: 1'], ['two', 'news']]);
+});
+
+test('what a changed client writes shows nowhere: not live, after a restart, at a newcomer or after a promotion', async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  const shown: unknown[] = [];
+  ann.trip.messages$.subscribe(({ data }) => shown.push(data));
+  await world.until(ann.trip.markRead());
+  const [lists, agents] = [
+    [await listAt(world, ann), await listAt(world, bob)],
+    [await agentAt(world, ann), await agentAt(world, bob)],
+  ];
+  changeClients();
+  const phone = await bob.link();
+  for (const { trip } of [bob, phone]) await done(world, trip.send('void'));
+  await done(world, bob.trip.send('void', { keep: false }));
+  await done(world, bob.trip.edit(bob.trip.history[0]!.id, 'void'));
+  await lists[1]!.add('void');
+  await agents[1]!.say('void');
+  await world.settle();
+  expect([ann.texts, shown, ann.unread, ann.events]).toEqual([['one', 'two'], ['one', 'two'], [], []]);
+  expect([lists[0]!.items, agents[0]!.heard]).toEqual([[], []]);
+  await done(world, ann.trip.setRole(bob.id, 'member'));
+  await bob.say('three');
+  await lists[1]!.add('counts');
+  await ann.stop();
+  await startAll(world, ann);
+  const cat = await (await world.device('Cat')).join(ann);
+  for (const one of [ann, cat]) {
+    expect(one.texts).toEqual(['one', 'two', 'three']);
+    expect([(await listAt(world, one)).items, (await agentAt(world, one)).heard]).toEqual([['counts'], []]);
+  }
+});
+
+test('files learn of no void message or call, neither live nor at a start', async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  const list = await listAt(world, bob);
+  changeClients();
+  const hear = jest.spyOn(MessageFiles.prototype, 'hear');
+  await list.add('void');
+  await bob.say('void');
+  await ann.stop();
+  await startAll(world, ann);
+  const numbers = hear.mock.calls.flatMap(([news]) =>
+    'entries' in news ? news.entries.map(({ number }) => number) : [],
+  );
+  expect(numbers).toEqual([1, 2]);
+});
+
+test.each(['runs', 'is stopped'])(
+  'a restriction that arrives late revokes messages and calls while the app %s, and a promotion revives none',
+  async (how) => {
+    const world = new Timed();
+    const [ann, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
+    await done(world, bob.node.pals.redeem(await cat.node.pals.invite()));
+    await bob.say('seen');
+    await stopAll(bob, cat);
+    await done(world, ann.trip.setRole(bob.id, 'reader'));
+    expect(ann.events).toMatchObject([{ name: 'unheard', person: bob.id }]);
+    await ann.stop();
+    await startAll(world, bob, cat);
+    const bobs = { list: await listAt(world, bob), agent: await agentAt(world, bob) };
+    let [list, agent] = [await listAt(world, cat), await agentAt(world, cat)];
+    await done(world, bob.trip.edit(bob.trip.history[0]!.id, 'edited'));
+    await bob.say('late');
+    await bobs.agent.say('late');
+    for (let i = 0; i < 120; i += 1)
+      for (const [one, name] of [
+        [bobs.list, 'Bob'],
+        [list, 'Cat'],
+      ] as const)
+        await one.add(name);
+    await world.settle();
+    expect([cat.texts, list.items.length, agent.heard]).toEqual([['edited', 'late'], 240, ['late']]);
+    // A start takes a snapshot, which has calls of Bob.
+    await cat.stop();
+    await startAll(world, cat);
+    [list, agent] = [await listAt(world, cat), await agentAt(world, cat)];
+    expect(list.save).toHaveBeenCalled();
+    if (how === 'is stopped') await cat.stop();
+    await startAll(world, ann, ...(how === 'is stopped' ? [cat] : []));
+    if (how === 'is stopped') [list, agent] = [await listAt(world, cat), await agentAt(world, cat)];
+    else expect(list.events).toContain('revoked');
+    const expectRevoked = (): void => {
+      for (const one of [ann, bob, cat]) expect([one.texts, one.unread.includes('late')]).toEqual([['seen'], false]);
+      for (const { items } of [list, bobs.list]) expect(items).toEqual(Array(120).fill('Cat'));
+      expect(agent.heard.at(-1)).toBe('revoked late');
+    };
+    expectRevoked();
+    for (const one of [bob, cat]) expect(one.events).toMatchObject([{ name: 'revoked', person: bob.id }]);
+    await done(world, ann.trip.setRole(bob.id, 'member'));
+    expectRevoked();
+  },
+);
+
+test('messages and calls count again if the admin who made their author a reader had been demoted', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
+  await done(world, bob.node.pals.redeem(await cat.node.pals.invite()));
+  await done(world, ann.trip.setRole(bob.id, 'admin'));
+  await stopAll(bob, cat);
+  await done(world, ann.trip.setRole(bob.id, 'member'));
+  await ann.stop();
+  await cat.start();
+  await cat.say('hello');
+  await (await listAt(world, cat)).add('call');
+  await cat.stop();
+  await bob.start();
+  const list = await listAt(world, bob);
+  await done(world, bob.trip.setRole(cat.id, 'reader'));
+  await startAll(world, cat);
+  expect([bob.texts, cat.texts, list.items]).toEqual([[], [], []]);
+  await startAll(world, ann);
+  expect([ann.texts, bob.texts, cat.texts, list.items]).toEqual([['hello'], ['hello'], ['hello'], ['call']]);
+});
+
+test('making a reader first hears a keeper, and with now: false refuses while somebody may know more', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
+  await keeperOf(world, ann, bob);
+  await stopAll(ann, cat);
+  await bob.say('kept');
+  await bob.stop();
+  await ann.start();
+  const careful = world.until(ann.trip.setRole(bob.id, 'reader', { now: false }));
+  await expect(careful).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['Cat'] });
+  expect(ann.trip.people[1]!.role).toBe('member');
+  await startAll(world, cat);
+  await done(world, ann.trip.setRole(bob.id, 'reader', { now: false }));
+  expect([cat.texts, ann.events]).toEqual([['kept'], []]);
+});
+
+function documentAt(
+  { trip }: Device,
+  first?: string,
+): { doc: Y.Doc; list: Y.Array<string>; provider: HearsayProvider } {
+  const doc = new Y.Doc();
+  const list = doc.getArray<string>('list');
+  if (first !== undefined) list.push([first]);
+  return { doc, list, provider: new HearsayProvider(trip, doc) };
+}
+
+test("a reader's changes of a document stay in that Y.Doc, while the reader saves and relays those of others", async () => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  const [anns, bobs] = [documentAt(ann), documentAt(bob, 'member')];
+  await world.settle();
+  await done(world, ann.trip.setRole(bob.id, 'reader'));
+  bobs.list.push(['reader']);
+  bobs.list.delete(0);
+  anns.list.insert(0, ['owner']);
+  await world.settle();
+  expect([anns.list.toArray(), bobs.list.toArray()]).toEqual([
+    ['owner', 'member'],
+    ['owner', 'reader'],
+  ]);
+  await expect(world.until(whenSaved(bobs.doc))).rejects.toMatchObject(REFUSED);
+  expect(bob.eventNames).toEqual(['not-saved']);
+  await stopAll(ann, bob);
+  await bob.start();
+  const again = documentAt(bob, 'from elsewhere');
+  const phone = documentAt(await bob.link());
+  await world.settle();
+  expect(phone.list.toArray()).toEqual(['owner', 'member']);
+  expect(again.list.toArray().sort()).toEqual(['from elsewhere', 'member', 'owner']);
+});
+
+test("after a promotion, the next change of a former reader's document reaches the members", async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  const [anns, bobs] = [documentAt(ann), documentAt(bob)];
+  await world.settle();
+  bobs.list.push(['reader']);
+  await done(world, ann.trip.setRole(bob.id, 'member'));
+  expect(anns.list.toArray()).toEqual([]);
+  bobs.list.push(['member']);
+  await done(world, whenSaved(bobs.doc));
+  expect(anns.list.toArray()).toEqual(['reader', 'member']);
+});
