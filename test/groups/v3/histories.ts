@@ -33,7 +33,7 @@ interface Grant {
 }
 
 /** A seed whose remainder by {@link FLOOD_EVERY} is an index here exceeds that large quota. */
-const FLOODS = ['add', 'claim', 'removal', 'restrict', 'release'] as const;
+const FLOODS = ['add', 'claim', 'claims', 'removal', 'restrict', 'release'] as const;
 type Flood = (typeof FLOODS)[number] | 'full';
 const FLOOD_EVERY = 1000;
 /** One seed in so many overflows the limit of 4,096 grants. */
@@ -41,8 +41,7 @@ const FULL_EVERY = 5000;
 
 const NONE = Buffer.alloc(0);
 const FILLER = Buffer.alloc(64, 0x55);
-const NAMES = ['Zoë', 'x'.repeat(64), 'é'.repeat(32), ' a ', '🫨', 'a\u200db'];
-const BAD_NAMES = ['', ' ', 'x'.repeat(65), 'é'.repeat(33), 'a\n', 'a\u0085', 'a\u202e', 'a\u2066', '\u200b'];
+const NAMES = ['', ' ', 'a\n', 'a\u202e', '🫨', 'x'.repeat(64), 'x'.repeat(65), 'é'.repeat(32), 'é'.repeat(33)];
 const ODD_VALUES = [
   ...[undefined, undefined, null, true, false, 0, -1, 1.5, 2 ** 53 - 1, 2n ** 53n, 'admins', 'owner', {}, []],
   ...[NONE, Buffer.alloc(8), Buffer.alloc(31), Buffer.alloc(32), Buffer.alloc(33), [NONE], [Buffer.alloc(31)], [1]],
@@ -178,6 +177,10 @@ class Story {
     return this.#grants.filter((grant) => grant === person || claimantOf(grant) === person);
   }
 
+  #keysOf(devices: readonly Grant[]): Grant[] {
+    return this.#grants.filter(({ isKey, parent }) => isKey && parent && devices.includes(parent));
+  }
+
   #reign(): { readonly id: Buffer; readonly owner: Grant; admins: Grant[] } {
     return this.#pick(this.#slips() ? this.#reigns : this.#reigns.slice(-1));
   }
@@ -194,7 +197,8 @@ class Story {
   }
 
   #keepsAt(places: readonly Grant[]): Buffer[] {
-    return this.#list(this.#view.filter(({ place }) => places.includes(place)));
+    const targeted = [...places, ...this.#keysOf(places)];
+    return this.#list(this.#view.filter(({ place }) => targeted.includes(place)));
   }
 
   #positions(grants: readonly Grant[]): unknown[] {
@@ -231,7 +235,7 @@ class Story {
     const kind = this.#random.below(100);
     if (kind < 35) return this.#bytes(device, { ...map, [this.#pick(Object.keys(map))]: this.#pick(ODD_VALUES) });
     if (kind < 55) return this.#bytes(device, { ...map, [this.#pick(OPTIONAL)]: this.#pick(ODD_VALUES) });
-    if (kind < 68) return this.#bytes(device, { ...map, name: this.#pick([...NAMES, ...BAD_NAMES]) });
+    if (kind < 68) return this.#bytes(device, { ...map, name: this.#pick(NAMES) });
     if (kind < 80) return this.#bytes(this.#anybody().device, map);
     if (kind < 84) return this.#bytes(device, { ...map, place: this.#anyId() });
     if (kind < 87) return this.#bytes(device, this.#pick([null, 7, 'add', [map], NONE]));
@@ -323,10 +327,10 @@ class Story {
     const person = this.#somebody();
     const devices = this.#devicesOf(person);
     if (this.#chance(15)) this.#add(this.#pick(devices), { isOwn: false, isKey: true });
-    const keys = this.#grants.filter(({ isKey, parent }) => isKey && parent && devices.includes(parent));
+    const keys = this.#keysOf(devices);
     this.#say(place, 'restrict', {
       grant: person.id,
-      keeps: this.#keepsAt([...devices, ...keys]),
+      keeps: this.#keepsAt(devices),
       last: this.#positions(devices),
     });
     if (this.#chance(30)) this.#invite(this.#pick([...devices, ...keys, ...keys]));
@@ -334,7 +338,8 @@ class Story {
 
   #release(place: Grant): void {
     const ends = this.#list(this.#some(this.#seen('restrict'), 60));
-    this.#say(place, 'release', { ends, last: this.#positions(this.#some(this.#grants, 60)) });
+    for (let times = this.#pick([1, 1, 2]); times > 0; times -= 1)
+      this.#say(place, 'release', { ends, last: this.#positions(this.#some(this.#grants, 60)) });
   }
 
   /** The fields that a charter and a succession share. `needed` are grants whose lines it should pin. */
@@ -368,6 +373,16 @@ class Story {
     const before = this.#reign();
     const place = this.#chance(55) ? this.#pick(this.#devicesOf(before.owner)) : this.#anybody();
     const [owner, admins] = [this.#somebody(), this.#admins(before.admins)];
+    // Now and then it is the last within its quota, or the first beyond it.
+    for (let times = this.#chance(3) ? 15 + this.#random.below(2) : 0; times > 0; times -= 1)
+      this.#say(place, 'succession', {
+        reign: before.id,
+        owner: NONE,
+        admins: [],
+        inviters: 'members',
+        keeps: idsOf(lineOf(place)),
+        voids: [],
+      });
     const named = this.#chance(3) ? this.#anyId() : owner.id;
     const { id } = this.#say(place, 'succession', {
       reign: before.id,
@@ -406,27 +421,42 @@ class Story {
   /** Exceeds a large quota by a few statements. Later moves see only a sample. */
   #flood(kind: Flood): void {
     const isByOwner = kind === 'restrict' || kind === 'release' || this.#chance(50);
-    const person = isByOwner ? this.#creation : this.#invite(this.#creation);
-    const places = kind === 'full' ? Array.from({ length: 10 }, () => this.#claim(person)) : [person];
-    const quota = { add: 512, full: 512, claim: 128, removal: 1024, restrict: 256, release: 256 }[kind];
+    const people = [isByOwner ? this.#creation : this.#invite(this.#creation)];
+    // The order of their turns decides whose grants are beyond the limit.
+    if (kind === 'full') people.push(this.#invite(this.#creation), this.#invite(this.#creation));
+    if (kind === 'full')
+      this.#say(this.#creation, 'charter', {
+        reign: NONE,
+        ...this.#terms(this.#some(people, 60), []),
+        inviters: 'members',
+        replaces: [],
+      });
+    const link = (person: Grant): Grant => {
+      const grant = this.#claim(person);
+      this.#say(grant, 'agree', {});
+      return grant;
+    };
+    const places = people.flatMap((person) =>
+      kind === 'full' || kind === 'claims' ? [person, link(person), link(person)] : [person],
+    );
+    const quota = { add: 512, full: 512, claim: 128, claims: 90, removal: 1024, restrict: 256, release: 256 }[kind];
     for (const place of places) {
-      if (kind === 'full') this.#say(place, 'agree', {});
       const base = this.#said.find(({ id }) => id === place.id)?.count ?? 0;
       for (let i = quota + 1 + this.#random.below(6); i > 0; i -= 1) {
-        const [device, isOwn, isSample] = [this.#fresh(), kind === 'claim', i < 3];
+        const [device, isOwn, isSample] = [this.#fresh(), kind.startsWith('claim'), i < 3];
         const grant = kind === 'removal' && isSample ? this.#invite(place).id : device;
         const fields = {
           removal: { type: 'remove', grant, keeps: [], last: i },
           restrict: { type: 'restrict', grant, keeps: [], last: [[device, 1]] },
           release: { type: 'release', ends: [this.#anyId()], last: [[device, 1]] },
         }[kind as string] ?? { type: 'add', device, isOwn, name: 'Cat', reign: NONE };
-        const count = base + 1 + this.#random.below(500);
+        const count = base + 1 + (i === 1 ? 500 : this.#random.below(500));
         const id = this.#publish(this.#bytes(place.device, { ...fields, place: place.id, count }));
         if (isSample) this.#said.push({ id, type: fields.type, place, count });
         if (isSample && fields.type === 'add') this.#grants.push({ id, device, parent: place, isOwn });
       }
     }
-    // The newest claim is beyond the limit, so what its device says has no place.
-    if (kind === 'full') this.#say(this.#claim(places.at(-1) as Grant), 'agree', {});
+    // The newest claim is beyond the limit if its turn comes late enough. Then what its device says has no place.
+    if (places.length > 1) link(places.at(-1) as Grant);
   }
 }

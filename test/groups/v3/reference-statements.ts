@@ -37,11 +37,7 @@ const grant: Form = (value) => value instanceof Uint8Array && (value.length === 
 const number: Form = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
 const flag: Form = (value) => typeof value === 'boolean';
 const inviters: Form = (value) => value === 'members' || value === 'admins';
-const name: Form = (value) =>
-  typeof value === 'string' &&
-  Buffer.byteLength(value) <= 64 &&
-  /[^\p{White_Space}\p{Default_Ignorable_Code_Point}]/u.test(value) &&
-  !/[\p{Cc}\u2028-\u202e\u2066-\u2069]/u.test(value);
+const name: Form = (value) => typeof value === 'string' && Buffer.byteLength(value) <= 64;
 
 function optional(form: Form): Form {
   return (value) => value === undefined || form(value);
@@ -91,7 +87,7 @@ function inHex(value: unknown): unknown {
   return Array.isArray(value) ? value.map(inHex) : value;
 }
 
-/** Verifies no signature. @returns `undefined` for a statement that a node discards */
+/** Verifies no signature. @returns `undefined` for a statement that a node drops */
 export function statementIn(signed: Uint8Array, rule: Rule): Statement | undefined {
   if (rule('form: more than 131,072 bytes', signed.length > 131_072)) return undefined;
   const map = (dataIn(signed.subarray(96)) ?? {}) as Record<string, unknown>;

@@ -105,8 +105,10 @@ class Grants {
   }
 
   targets(removal: Statement, grant: string): boolean {
-    if (removal.type === 'remove') return removal.grant === grant;
-    return removal.type === 'expel' && removal.grant === this.claimant(grant);
+    const isNamed = (each: string): boolean =>
+      removal.grant === (removal.type === 'expel' ? this.claimant(each) : each);
+    const add = this.add(grant);
+    return isRemoval(removal) && (isNamed(grant) || (!!add?.isKey && isNamed(add.place)));
   }
 
   cuts(removal: Statement, statement: Statement): boolean {
@@ -170,11 +172,6 @@ class Evaluation {
 
   #isOfficer(grant: string): boolean {
     return grant === this.#owner || this.#admins.includes(grant);
-  }
-
-  #isVoid({ id, place }: Statement): boolean {
-    if (!this.#voids.has(id)) return false;
-    return !this.#rule('void: never a statement of the owner', this.#grants.person(place) === this.#owner);
   }
 
   #counting(...types: string[]): Statement[] {
@@ -257,19 +254,21 @@ class Evaluation {
 
   #turn(person: string): void {
     const standing = this.#settle(this.#candidates(person));
-    let adds = this.#counting('add').length;
+    let [adds, claims] = [this.#counting('add').length, 0];
     for (const [place, statements] of groupBy(standing, (each) => each.place)) {
       const remaining = this.#withinQuotas(this.#unforgotten(statements.sort(oldestFirst)));
       if (this.#rule('counting: the place does not exist', !this.#exists(place))) continue;
       for (const each of remaining) {
+        if (this.#rule('counting: 256 claims in this turn', each.isOwn && claims >= 256)) continue;
         if (this.#rule('counting: 4,096 adds count already', each.type === 'add' && adds >= 4096)) continue;
         if (each.type === 'add') adds += 1;
+        if (each.isOwn) claims += 1;
         this.#counted.set(each.id, each);
       }
     }
   }
 
-  /** In the order of step 2. */
+  /** Ordered by place, and within each place, as step 2 says. */
   #candidates(person: string): Statement[] {
     const [grants, rule] = [this.#grants, this.#rule];
     const [removals, restrictions] = [this.#counting('remove', 'expel'), this.#openRestrictions()];
@@ -279,7 +278,10 @@ class Evaluation {
       const isOut =
         this.#counted.has(each.id) ||
         !this.#isAllowed(each, person, restrictions) ||
-        rule('candidate: void', this.#isVoid(each)) ||
+        rule(
+          'candidate: void',
+          this.#voids.has(each.id) && !rule('candidate: void, but of the owner', person === this.#owner),
+        ) ||
         rule(
           'candidate: cut by a remove',
           removals.some((it) => it.type === 'remove' && grants.cuts(it, each)),
@@ -309,21 +311,21 @@ class Evaluation {
   /** Step 2. @returns the candidates that stand, in their order */
   #settle(candidates: readonly Statement[]): Statement[] {
     const [grants, rule] = [this.#grants, this.#rule];
-    const areGoodbyesOfKey = (a: Statement, b: Statement): boolean =>
-      a.place === b.place && grants.isKey(a.place) && grants.isGoodbye(a) && grants.isGoodbye(b);
+    const goodbyes = candidates.filter((each) => grants.isKey(each.place) && grants.isGoodbye(each));
+    if (rule('dispute: a key was used twice', goodbyes.length >= 2)) return goodbyes;
     const removals = candidates.filter(isRemoval);
     const byId = new Map(candidates.map((each) => [each.id, each]));
     const disputes = candidates.map((each) => ({
       each,
       needs: byId.get(each.place),
-      attackers: removals.filter(
-        (it) => grants.cuts(it, each) && !rule('dispute: goodbyes of a key', areGoodbyesOfKey(it, each)),
-      ),
+      attackers: removals.filter((it) => grants.cuts(it, each)),
     }));
+    const preferred = new Set<Statement | undefined>();
+    for (const { needs, attackers } of disputes) for (const each of [needs, ...attackers]) preferred.add(each);
     const [stands, fallen] = [new Set<Statement>(), new Set<Statement>()];
     for (;;) {
       const undecided = disputes.filter(({ each }) => !stands.has(each) && !fallen.has(each));
-      const [first] = undecided;
+      const first = undecided.find(({ each }) => preferred.has(each)) ?? undecided[0];
       if (!first) return candidates.filter((each) => stands.has(each));
       const decided = stands.size + fallen.size;
       for (const { each, needs, attackers } of undecided) {
@@ -348,7 +350,8 @@ class Evaluation {
         'circle: the newest goodbye wins',
         grants.isGoodbye(first.each) && first.attackers.some((it) => it.place === first.each.place),
       );
-      rule('circle: the first is no removal', !isRemoval(first.each));
+      rule('circle: the first is an add', !isRemoval(first.each));
+      rule('circle: a bystander is passed over', first !== undecided[0]);
       for (const attacker of first.attackers) fallen.add(attacker);
       stands.add(first.each);
     }
@@ -453,6 +456,10 @@ class Evaluation {
     const existing = grants.all.filter((grant) => this.#exists(grant)).sort(ascending);
     const removals = this.#counting('remove', 'expel');
     const removalsOf = (grant: string): Statement[] => removals.filter((each) => grants.targets(each, grant));
+    rule(
+      'removal: ends a key of its grant',
+      existing.some((grant) => grants.isKey(grant) && removalsOf(grant).some((it) => it.grant !== grant)),
+    );
     const readers = this.#openRestrictions().map(({ grant }) => grant);
     const roleOf = (grant: string): string => {
       if (grants.person(grant) === this.#owner) return 'owner';
@@ -540,11 +547,11 @@ export const QUOTAS = {
   removal: [1024, 'oldest'],
   restrict: [256, 'oldest'],
   release: [256, 'oldest'],
+  succession: [16, 'oldest'],
   agree: [1, 'newest'],
   forget: [1, 'newest'],
   profile: [2, 'newest'],
   secret: [2, 'newest'],
   charter: [2, 'newest'],
-  succession: [2, 'newest'],
   unknown: [16, 'newest'],
 } as const;

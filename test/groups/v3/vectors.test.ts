@@ -2,6 +2,9 @@
 import { createPublicKey, verify } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
+import { contextOf } from '../../../src/groups/credentials.ts';
+import { isGenuine } from '../../../src/groups/seal.ts';
+import type { PeerId } from '../../../src/ids.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 import { referenceOutcome } from './reference.ts';
 import { sha256 } from './vectors-scribe.ts';
@@ -48,6 +51,15 @@ test('each statement in the vectors has its id, and a valid signature of its aut
       isValid: verify(null, covered, key, bytes.subarray(32, 96)),
     }).toEqual({ id: entry.id, author: devices[entry.author]?.key, isValid: true });
   }
+});
+
+test('the product accepts the signatures of the vectors, but not in a group with another secret', () => {
+  const genuineWith = (secret: Uint8Array): Entry[] => {
+    const context = contextOf({ creator: group.creator as PeerId, secret, rules: 3 }, 'statement');
+    return statements.filter((entry) => isGenuine([context], bytesOf(entry)));
+  };
+  expect(genuineWith(new Uint8Array(Buffer.from(group.secret, 'hex')))).toEqual(statements);
+  expect(genuineWith(new Uint8Array(32))).toEqual([]);
 });
 
 test('the vectors have a statement that counts for each type in the specification, and for an unknown type', () => {

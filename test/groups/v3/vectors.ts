@@ -92,6 +92,17 @@ export const SCENARIOS: readonly Scenario[] = [
     members: { Ann: 'owner', Ben: 'member' },
   },
   {
+    name: 'An expel ends the keys that the person has made',
+    write(s) {
+      const ben = s.invite(s.ann, 'Ben');
+      const key = s.invite(ben, 'Key 1', { isKey: true });
+      s.invite(key, 'Cat');
+      s.say(s.ann, 'expel', { grant: ben.id, keeps: s.saidAt(ben, key), last: [] });
+      s.invite(key, 'Ben laptop');
+    },
+    members: { Ann: 'owner', Cat: 'member' },
+  },
+  {
     name: 'After the owner has left, an admin removes a member, but no other admin',
     write(s) {
       const [ben, cat, dan] = [s.invite(s.ann, 'Ben'), s.invite(s.ann, 'Cat'), s.invite(s.ann, 'Dan')];
