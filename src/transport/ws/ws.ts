@@ -5,9 +5,7 @@
  */
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
-import { createServer as createHttpServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
-import { createServer as createHttpsServer } from 'node:https';
 import { isIP } from 'node:net';
 import type { AddressInfo, LookupFunction, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -99,7 +97,7 @@ async function listen(
   reception: Reception,
   options: WsTransportOptions,
 ): Promise<Listening> {
-  const server = openServer(at, options);
+  const server = await openServer(at, options);
   acceptUpgrades(ws, server, reception, options);
   await bind(server, at);
   // From now on an error means that one socket could not be accepted, for example for lack of file descriptors.
@@ -117,17 +115,20 @@ async function listen(
 }
 
 /** Makes the server of one address, which does not listen yet. @internal */
-export function openServer(
+export async function openServer(
   at: Address,
   { tls, maxSockets = DEFAULT_MAX_SOCKETS, page, onRefused }: WsTransportOptions,
-): Server {
+): Promise<Server> {
   const refuse: RequestListener = (request, response) => {
     onRefused?.('plain-http', hostOf(request.socket));
     response.writeHead(426, { Connection: 'close', Upgrade: 'websocket', 'Content-Type': 'text/plain' });
     response.end('This is a hearsay peer. It speaks WebSocket.\n');
   };
+  // On demand, because these modules take milliseconds to load, and a node may have no WebSockets.
   const server =
-    at.scheme === 'ws' ? createHttpServer(HTTP_OPTIONS, page ?? refuse) : openTlsServer(at, tls, page ?? refuse);
+    at.scheme === 'ws'
+      ? (await import('node:http')).createServer(HTTP_OPTIONS, page ?? refuse)
+      : await openTlsServer(at, tls, page ?? refuse);
   server.maxConnections = maxSockets;
   boundWaiting(server, Math.ceil(maxSockets * WAITING_SHARE), (host) => onRefused?.('too-many-sockets', host));
   server.on('drop', (data) => onRefused?.('too-many-sockets', data?.remoteAddress ?? ''));
@@ -138,12 +139,13 @@ export function openServer(
   return server;
 }
 
-function openTlsServer(at: Address, tls: WsTransportOptions['tls'], refuse: RequestListener): Server {
+async function openTlsServer(at: Address, tls: WsTransportOptions['tls'], refuse: RequestListener): Promise<Server> {
   const remedy = 'Give a `tls.cert` and a `tls.key` that belong together.';
   if (tls?.cert === undefined || tls.key === undefined) throw listenFailed(at.url, remedy);
+  const { createServer } = await import('node:https');
   try {
     // Node takes any bytes. Its types only know a Buffer.
-    return createHttpsServer(
+    return createServer(
       { ...HTTP_OPTIONS, ...(tls as SecureContextOptions), handshakeTimeout: HTTP_OPTIONS.headersTimeout },
       refuse,
     );

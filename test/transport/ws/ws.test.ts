@@ -507,9 +507,9 @@ describe('refused sockets', () => {
     }
   });
 
-  test('a slow client has 5 s for the header and 10 s for the request, checked every second', () => {
-    const http = openServer(parseAddress('ws://127.0.0.1:0'), {});
-    const https = openServer(parseAddress('wss://127.0.0.1:0'), { tls: TLS });
+  test('a slow client has 5 s for the header and 10 s for the request, checked every second', async () => {
+    const http = await openServer(parseAddress('ws://127.0.0.1:0'), {});
+    const https = await openServer(parseAddress('wss://127.0.0.1:0'), { tls: TLS });
     for (const server of [http, https]) {
       expect(server).toMatchObject({
         headersTimeout: 5_000,
