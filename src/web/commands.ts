@@ -33,6 +33,7 @@ export const command: z.ZodType<Command, unknown> = z.discriminatedUnion('do', [
     group: z.string().max(64).optional(),
     people: z.number().optional(),
     befriend: z.boolean().optional(),
+    anyMember: z.boolean().optional(),
   }),
   z.strictObject({ do: z.literal('accept'), link: z.string().max(MAX_LINK) }),
   z.strictObject({ do: z.enum(['meet', 'part']), peer }),

@@ -175,6 +175,7 @@ export type Command =
       readonly group?: string | undefined;
       readonly people?: number | undefined;
       readonly befriend?: boolean | undefined;
+      readonly anyMember?: boolean | undefined;
     }
   /** Uses a friend's link. */
   | { readonly do: 'accept'; readonly link: string }
@@ -224,6 +225,8 @@ export interface Invitation {
   readonly page?: string;
   /** Nobody on another machine can use it. */
   readonly isLocal: boolean;
+  /** It names other members, who honour it while this node is offline. */
+  readonly namesOthers?: true;
 }
 
 export interface SavedBackup {

@@ -7,6 +7,7 @@ import type { Attachment } from '../files/attachment.ts';
 import type { GroupFile } from '../files/port.ts';
 import { shownGroupOf } from '../groups/group-internals.ts';
 import type { Group } from '../groups/group.ts';
+import { namesOthers } from '../groups/links/link-format.ts';
 import type { FileSource } from '../files/file-store.ts';
 import type { PeerId } from '../ids.ts';
 import type { Newcomer } from '../me/me.ts';
@@ -76,8 +77,9 @@ export class NodeSource implements Source {
         error: () => this.close(),
       }),
     );
-    this.#subscription.add(node.events$.subscribe({ complete: () => this.close() }));
     this.#interval = setInterval(() => void this.#look(), LOOK_MS);
+    // The subscription ends with the node's events, and its children never see them complete.
+    this.#subscription.add(() => this.close());
     void this.#look();
   }
 
@@ -145,7 +147,7 @@ export class NodeSource implements Source {
       case 'say':
         return this.#say(command);
       case 'invite':
-        return this.#invite(command.group, command.people, command.befriend);
+        return this.#invite(command);
       case 'accept':
         return this.#accept(command.link.trim());
       case 'meet':
@@ -265,11 +267,17 @@ export class NodeSource implements Source {
     return { words, data: Buffer.from(data).toString('base64'), leftOut: leftOutText(leftOut) };
   }
 
-  async #invite(group: string | undefined, people: number | undefined, befriend?: boolean): Promise<Invitation> {
+  async #invite({
+    group,
+    people,
+    befriend,
+    anyMember,
+  }: Extract<Command, { readonly do: 'invite' }>): Promise<Invitation> {
     const { node } = this.#given;
     if (group === undefined) return this.#invitation(await node.pals.invite({ people }));
     const talk = await (group === '' ? node.group(newTalk(Date.now())) : this.#group(group));
-    return this.#invitation(await talk.invite({ people, befriend }));
+    const link = await talk.invite({ people, befriend, anyMember });
+    return { ...(await this.#invitation(link)), ...(namesOthers(link) && { namesOthers: true }) };
   }
 
   async #invitation(link: string, wanted?: 'device'): Promise<Invitation> {
@@ -283,7 +291,7 @@ export class NodeSource implements Source {
   /** A link of a friend, or of a group. Both begin a friendship, unless the link is for guests. */
   async #accept(link: string): Promise<void> {
     const { node } = this.#given;
-    const { inviter } = parseInvite(link, Date.now());
+    const { inviter, group } = parseInvite(link, Date.now());
     try {
       await node.accept(link).catch((error: HearsayError) => {
         if (error.code !== 'HEARSAY_GROUP_EXISTS') throw error;
@@ -292,7 +300,7 @@ export class NodeSource implements Source {
     } catch (error) {
       // That was no group's link. We are friends now, and wanted no more.
       const isFriends = (error as HearsayError).value === 'bad-invite' && node.pals.mutuals().includes(inviter);
-      if (!isFriends) throw error;
+      if (!isFriends || group !== undefined) throw error;
     }
   }
 }

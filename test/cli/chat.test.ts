@@ -100,6 +100,24 @@ test('/invite with guests lets several people in, and makes none of them a frien
   await end(cat);
 });
 
+test('in a group with others, /invite prints a line that works without the inviter, and /invite direct does not', async () => {
+  const node = (name: string) => createNode({ dir: newDir(), name, listen: 'ws://localhost:0' });
+  await using dan = await node('Dan');
+  await using eve = await node('Eve');
+  const cat = hearsay('chat', await (await dan.group('party')).invite(), '--dir', newDir(), '-a', 'localhost');
+  const invitation = /chat "(\S+)"$/;
+  const nextLink = async (): Promise<string> => invitation.exec(await cat.line((line) => invitation.test(line)))![1]!;
+  cat.write('/invite 2');
+  const link = await nextLink();
+  await complains(cat, /while you or another member are here:$[^]*too old for it, type \/invite 2 direct$/m);
+  cat.write('/invite direct');
+  const direct = await nextLink();
+  await complains(cat, /once, within 7 days, while you are here:$/m);
+  await end(cat);
+  await expect(eve.accept(direct)).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
+  expect((await eve.accept(link)).people).toHaveLength(3);
+});
+
 test('a chat shows what a friend changes and takes back', async () => {
   ann().write('/invite');
   const invitation = /chat "(\S+)"$/;

@@ -23,6 +23,20 @@ test('a link to a group leads into it, although somebody wrote alone in one of t
   expect((await bob.group('trip-2')).people.map(({ name }) => name).sort()).toEqual(['Ann', 'Bob']);
 });
 
+test('a link for any member says that it names others, and the page of a friend uses it without the inviter', async () => {
+  const friends = new Friends();
+  const [[ann], [, atBob]] = await friends.group('Ann', 'Bob');
+  const [atAnn, atCat] = [await sourceOf(ann), await sourceOf(await friends.node('Cat'))];
+  const invite = (anyMember: boolean) =>
+    atAnn.perform({ do: 'invite', group: 'trip', anyMember }) as Promise<Invitation>;
+  const [direct, shared] = [await invite(false), await invite(true)];
+  expect([direct.namesOthers, shared.namesOthers]).toEqual([undefined, true]);
+  await ann.close();
+  await atCat.perform({ do: 'accept', link: shared.link });
+  atCat.close();
+  expect(await people(atBob, (all) => all.length === 3)).toEqual(['Ann', 'Bob', 'Cat']);
+});
+
 test('a yes lets in the device whose code the page shows, and no other one that waits', async () => {
   const friends = new Friends();
   const laptop = await friends.node('Ann');

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { parseInvite } from '../../src/pals/invite.ts';
 import { findChromium, openBrowser } from '../browser/chromium.ts';
 import type { Browser, Tab } from '../browser/chromium.ts';
 import { run } from '../cli/command.ts';
@@ -470,6 +471,13 @@ const inBrowser = (): void => {
     await types(phone, '#say', 'And I the map');
     await sees(ann, '.explain', 'And I the map');
     await sees(ann, '.explain', 'Cat wrote it in trip');
+    // Now the group has another member, so its link is one for any member, and is made on request.
+    await clicks(ann, 'Invite a friend');
+    await sees(ann, 'dialog[open] label', 'Other members can let them in while I am away');
+    await clicks(ann, 'Make the link');
+    expect(parseInvite(await invitation(ann), 0).group).toBeDefined();
+    await expectAccessible(ann);
+    await ann.press('Escape');
     await phone.run(() => document.querySelector('.who[role=button]').focus());
     await phone.press('Enter');
     await sees(phone, '.explain', 'Only those who let Ann in can remove Ann from trip.');

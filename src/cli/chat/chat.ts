@@ -4,9 +4,10 @@ import { resolve } from 'node:path';
 import { BehaviorSubject, filter, firstValueFrom, merge, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { GroupEvent, Message, Person } from '../../groups/group.ts';
+import { namesOthers } from '../../groups/links/link-format.ts';
 import { enter } from '../../node/control/room.ts';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
-import type { Room, RoomNews } from '../../node/control/room.ts';
+import type { Room, RoomInvite, RoomNews } from '../../node/control/room.ts';
 import { createNode } from '../../node/create-node.ts';
 import { allFriendsText, eventText } from '../../web/group-words.ts';
 import { HOME } from '../arguments.ts';
@@ -33,8 +34,11 @@ export interface ChatOptions extends CommonOptions {
   readonly groupProtocol?: 2 | 3;
 }
 
-/** Typed alone, or with a number of people, it prints an invite. With `guests`, that makes no friends. */
-const INVITE = /^\/invite(?: +(\d+))?( +guests?)?$/;
+/**
+ * Typed alone, or with a number of people, it prints an invite. With `guests`, that makes no friends. With `direct`,
+ * only this node honours it.
+ */
+const INVITE = /^\/invite(?: +(\d+))?( +guests?)?( +direct)?$/;
 /** On a terminal, whatever looks like a command is none of the others' business, also with a typo. */
 const COMMAND = /^\/(\w+)\b *(.*)$/;
 /** What a shell acts on, also between quotes. A friend chose the name of the group. */
@@ -92,7 +96,7 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
     ...entered,
     news$: follow(dir, { do: 'listen', group }) as Observable<RoomNews>,
     send: (text) => ask(dir, { do: 'say', group, text }),
-    invite: (people, befriend) => ask(dir, { do: 'let-in', group, people, befriend }) as Promise<string>,
+    invite: (options) => ask(dir, { do: 'let-in', group, ...options }) as Promise<string>,
     change: (change) => ask(dir, { do: 'change-group', group, change }) as Promise<readonly string[]>,
     sendFile: (path) => ask(dir, { do: 'send-file', group, path }),
     find: (attachment) => ask(dir, { do: 'find-file', group, attachment }) as Promise<string>,
@@ -207,9 +211,9 @@ class Talk {
           this.#patienceMs,
         ));
       if (this.#shutdown.isRequested) return;
-      const [isInvite, people, guests] = INVITE.exec(text) ?? [];
+      const [isInvite, people = '1', guests, direct] = INVITE.exec(text) ?? [];
       if (isInvite !== undefined)
-        await this.#invite(people === undefined ? undefined : Number(people), !screen.isTerminal, guests !== undefined);
+        await this.#invite(Number(people), !screen.isTerminal, guests !== undefined, direct !== undefined);
       else if (screen.isTerminal && COMMAND.test(text)) void this.#obey(text);
       else if (text !== '') await this.#say(screen.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
       screen.prompt();
@@ -257,15 +261,20 @@ class Talk {
     this.#note(found === undefined ? `There is no file ${path}` : `${path} is not a file.`, 'yellow');
   }
 
-  async #invite(people = 1, isAsked = false, isForGuests = false): Promise<void> {
+  async #invite(people = 1, isAsked = false, isForGuests = false, isDirect = false): Promise<void> {
     try {
-      const link = await this.#room.invite(people === 1 ? undefined : people, isForGuests ? false : undefined);
+      const options: RoomInvite = { ...(people !== 1 && { people }), ...(isForGuests && { befriend: false }) };
+      const shared = isDirect ? undefined : await this.#linkForAnyMember(options);
+      const link = shared ?? (await this.#room.invite(options));
       if (isForGuests) this.#note('Whoever uses this joins the group, and does not become your friend.');
       else if (people > 1)
         this.#note(`${allFriendsText(people)} To avoid that, send what /invite ${people} guests prints.`, 'yellow');
       const [whom, often] = people === 1 ? ['a friend', 'once, '] : [`up to ${people} friends`, ''];
-      this.#note(`Send this line to ${whom}. It works ${often}within 7 days, while you are here:`);
+      const who = namesOthers(link) ? 'you or another member are' : 'you are';
+      this.#note(`Send this line to ${whom}. It works ${often}within 7 days, while ${who} here:`);
       this.#print({ type: 'invite', link }, commandFor(link));
+      if (shared !== undefined)
+        this.#note(`For a friend whose hearsay is too old for it, type ${directInvite(options)}`);
       const page = await inBrowser(link, this.#addresses);
       if (page === undefined) return;
       const where = /^\w+:\/\/(127\.|localhost|\[::1\])/.test(page) ? 'On this computer' : 'In your network';
@@ -276,6 +285,12 @@ class Talk {
       this.#isFine &&= !isAsked;
       this.#note((error as Error).message, 'yellow');
     }
+  }
+
+  /** @returns `undefined` if we are alone, if the group has no room, or if it or the running node is too old */
+  async #linkForAnyMember(options: RoomInvite): Promise<string | undefined> {
+    if (this.#people$.value.length <= 1) return undefined;
+    return this.#room.invite({ ...options, anyMember: true }).catch(() => undefined);
   }
 
   #hear(news: RoomNews): void {
@@ -347,6 +362,11 @@ class Talk {
     if (this.#screen === undefined) write();
     else this.#screen.above(write);
   }
+}
+
+/** The command for the same invite, as only this node honours it. */
+function directInvite({ people, befriend }: RoomInvite): string {
+  return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;
 }
 
 function promptOf(name: string): string {

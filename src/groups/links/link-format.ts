@@ -8,6 +8,7 @@ import { HearsayError } from '../../errors.ts';
 import { ID_BYTES, readHex, writeHex } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
 import { MAX_PEOPLE } from '../../pals/invite-table.ts';
+import { parseInvite } from '../../pals/invite.ts';
 import type { Invite } from '../../pals/invite.ts';
 import { isAddress, isDialable, parseAddress } from '../../transport/address/address.ts';
 import { identityFromSeed, peerIdOf } from '../../transport/identity.ts';
@@ -94,7 +95,8 @@ export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | '
 }
 
 /** Whether a link works while its inviter is offline: any member can honour it, and it names another device. */
-export function namesOthers(invite: Invite): boolean {
+export function namesOthers(link: string): boolean {
+  const invite = parseInvite(link, 0);
   return invite.group !== undefined && readGroupPart(invite).members.some(({ id }) => id !== invite.inviter);
 }
 

@@ -50,6 +50,7 @@ export type ControlRequest =
       readonly group: string;
       readonly people?: number | undefined;
       readonly befriend?: false | undefined;
+      readonly anyMember?: true | undefined;
     }
   /** Answers once the message is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
@@ -89,7 +90,13 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
   z.strictObject({ do: z.literal('pals'), list: text.nullable() }),
   z.strictObject({ do: z.literal('enter'), place: z.string(), as: text.nullable() }),
   z.strictObject({ do: z.literal('listen'), group: text }),
-  z.strictObject({ do: z.literal('let-in'), group: text, people, befriend: z.literal(false).optional() }),
+  z.strictObject({
+    do: z.literal('let-in'),
+    group: text,
+    people,
+    befriend: z.literal(false).optional(),
+    anyMember: z.literal(true).optional(),
+  }),
   z.strictObject({ do: z.literal('say'), group: text, text: z.string() }),
   z.strictObject({
     do: z.literal('change-group'),

@@ -180,7 +180,7 @@ export class RequestHandler {
       case 'find-file':
         return group.file(request.attachment).path();
       case 'let-in':
-        return group.invite({ people: request.people, befriend: request.befriend });
+        return group.invite({ people: request.people, befriend: request.befriend, anyMember: request.anyMember });
       case 'say':
         return group.send(request.text);
     }

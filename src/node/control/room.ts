@@ -27,7 +27,7 @@ export interface Room {
   /** First the latest messages, then the people, then everything new. It fails when the node ends. */
   readonly news$: Observable<RoomNews>;
   send(text: string): Promise<unknown>;
-  invite(people?: number, befriend?: false): Promise<string>;
+  invite(options: RoomInvite): Promise<string>;
   /** See {@link changeGroup}. */
   change(change: RoomChange): Promise<readonly string[]>;
   sendFile(path: string): Promise<unknown>;
@@ -40,6 +40,13 @@ export interface Room {
    * the subscription on. Only where the node ends with the command, and only in groups that have receipts.
    */
   readonly lacking$?: Observable<readonly string[]>;
+}
+
+/** The options of `group.invite`, without defaults: a running node of an earlier release refuses new ones. */
+export interface RoomInvite {
+  readonly people?: number | undefined;
+  readonly befriend?: false | undefined;
+  readonly anyMember?: true | undefined;
 }
 
 /** Muting and leaving hold for all of the user's devices. `remove` refuses while members are away. */
@@ -72,7 +79,7 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
     entered,
     news$: defer(() => newsOf(group)),
     send: (text) => group.send(text),
-    invite: (people, befriend) => group.invite({ people, befriend }),
+    invite: (options) => group.invite(options),
     change: (change) => changeGroup(group, change),
     sendFile: (path) => sendFile(group, path),
     find: (attachment) => group.file(attachment).path(),

@@ -18,6 +18,7 @@ const isCopied = signal(false);
 const isBusy = signal(false);
 /** In place of a group: a friendship alone. No group can be called that. */
 const FRIENDSHIP = '\n';
+const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link that works while you are here.';
 /** The group that the invite is for. "": a new one. */
 const chosen = signal<string | undefined>(undefined);
 /** Next to an app of the user's own, the page makes no groups. */
@@ -35,24 +36,34 @@ const members = computed(() =>
     inside.flatMap(({ id, me }) => (me ? [] : { group: name, key: `${id} ${name}` })),
   ),
 );
+/** Whether the other members may let the friend in, too, if the group has any. */
+const sharesWork = signal(true);
+const hasOthers = computed(() => members.value.some(({ group }) => group === place.value));
+const isForAnyMember = computed(() => sharesWork.value && hasOthers.value);
+/** Counts the user's choices, so that a link for an earlier one is not shown. */
+let requests = 0;
+/** Whether the link waits for a press of its button. */
+const isOnRequest = signal(false);
 
-async function prepare(): Promise<void> {
-  const [group, count, guests] = [place.value, people.value, isForGuests.value];
-  const wanted = `${count} ${guests} ${group}`;
+/** @param isAsked A link for any member takes places in the group, so it is not made at each change of a field. */
+async function prepare(isAsked = false): Promise<void> {
+  const [group, count, guests, anyMember] = [place.value, people.value, isForGuests.value, isForAnyMember.value];
+  const wanted = `${count} ${guests} ${anyMember} ${group}`;
   problem.value = '';
   if (wanted === unused) return;
-  [invitation.value, isCopied.value, unused] = [undefined, false, ''];
+  [invitation.value, isCopied.value, unused, isOnRequest.value] = [undefined, false, '', anyMember && !isAsked];
+  const request = (requests += 1);
+  if (isOnRequest.value) return;
   try {
     const made = (await ask({
       do: 'invite',
       people: count,
-      ...(group !== FRIENDSHIP && { group, befriend: !guests }),
+      ...(group !== FRIENDSHIP && { group, befriend: !guests, anyMember }),
     })) as Invitation;
     // The user may have chosen something else meanwhile.
-    if (group === place.value && count === people.value && guests === isForGuests.value)
-      [invitation.value, unused] = [made, guests ? '' : wanted];
+    if (request === requests) [invitation.value, unused] = [made, guests ? '' : wanted];
   } catch (error) {
-    problem.value = (error as Error).message;
+    problem.value = anyMember ? `${NOT_FOR_ANY_MEMBER} ${(error as Error).message}` : (error as Error).message;
   }
 }
 
@@ -82,8 +93,18 @@ export function Invite(): VNode {
       <Place />
       <People />
       {place.value !== FRIENDSHIP && <Friendship />}
+      {hasOthers.value && <AnyMember />}
+      {isOnRequest.value && (
+        <p>
+          <button class="primary" onClick={() => void prepare(true)}>
+            Make the link
+          </button>
+        </p>
+      )}
       {invitation.value !== undefined && <Offer of={invitation.value} />}
-      {invitation.value === undefined && problem.value === '' && <p class="quiet waits">One moment …</p>}
+      {invitation.value === undefined && !isOnRequest.value && problem.value === '' && (
+        <p class="quiet waits">One moment …</p>
+      )}
       <Accept />
       {problem.value !== '' && (
         <p class="problem" role="alert">
@@ -153,6 +174,22 @@ function Friendship(): VNode {
   );
 }
 
+function AnyMember(): VNode {
+  const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
+    sharesWork.value = currentTarget.checked;
+    void prepare();
+  };
+  return (
+    <p>
+      <label>
+        <input type="checkbox" checked={sharesWork.value} onChange={choose} /> Other members can let them in while I am
+        away
+      </label>{' '}
+      {sharesWork.value && <span class="quiet">Untick this if your friend has an older hearsay.</span>}
+    </p>
+  );
+}
+
 async function write(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text);
   // Pages over plain http from another computer have no `navigator.clipboard`.
@@ -166,7 +203,7 @@ async function write(text: string): Promise<void> {
   if (!isDone) throw new Error('The browser does not copy.');
 }
 
-function Offer({ of: { link, page, isLocal } }: { readonly of: Invitation }): VNode {
+function Offer({ of: { link, page, isLocal, namesOthers } }: { readonly of: Invitation }): VNode {
   const copy = (text: string) => () =>
     void write(text).then(
       () => ([isCopied.value, unused] = [true, '']),
@@ -200,6 +237,14 @@ function Offer({ of: { link, page, isLocal } }: { readonly of: Invitation }): VN
             ? 'It works once, within 7 days, for whoever opens it first. So keep it between you.'
             : `It works within 7 days, for the first ${people.value} people who open it. So keep it between you.`}
         </p>
+        {namesOthers === true && (
+          <p class="quiet">
+            You or another member have to be online when they use it.
+            {page !== undefined &&
+              ' The code and the link for browsers open a page from this computer, so they need you.'}
+          </p>
+        )}
+        {namesOthers !== true && hasOthers.value && <p class="quiet">This one works only while you are here.</p>}
         {page !== undefined && (
           <p class="quiet">
             Does your friend have hearsay?{' '}
