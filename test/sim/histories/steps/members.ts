@@ -7,13 +7,47 @@ import type { Dice } from './step.ts';
 
 const anywhere = (dice: Dice) => dice.inGroup(() => ({}));
 
-async function invite(world: World, open: Open, options: { people?: number; device?: boolean; befriend?: boolean }) {
+/** In one history of seven, links are for any member. That draws no dice, so all other histories stay as they are. */
+const linkKind = ({ world }: Dice): { anyMember?: true } => (world.seed % 7 === 4 ? { anyMember: true } : {});
+
+/** A link that any member can honour: the epoch in which it was taken back, and those in which it was used. */
+interface SharedLink {
+  endedEpoch: number;
+  readonly uses: { readonly device: Device; readonly epoch: number }[];
+}
+
+const sharedLinks = new WeakMap<Invitation, SharedLink>();
+/** Admissions that their inviter need not have seen. */
+const byAnyMember = new WeakSet<Admission>();
+
+async function invite(world: World, open: Open, options: NonNullable<Parameters<Open['group']['invite']>[0]>) {
   const { device: by, name, room, group } = open;
   const made = await world.try(by, () => group.invite(options));
   if (made.is !== 'done') return undefined;
   const { people: places = 1 } = options;
   expectEffect(world, by, 'invite', () => group.placesLeft(made.value) === places);
-  return { link: made.value, by, name, room, places, users: new Set<Device>(), isTakenBack: false };
+  const invitation = { link: made.value, by, name, room, places, users: new Set<Device>(), isTakenBack: false };
+  if (options.anyMember === true) sharedLinks.set(invitation, { endedEpoch: Infinity, uses: [] });
+  return invitation;
+}
+
+/** The device that a newcomer is sure to reach. For a link of any member, it is rather not the inviter. */
+function hostOf({ opens }: World, device: Device, invitation: Invitation): Device {
+  const isHost = (one: Open): boolean =>
+    one.room === invitation.room && one.isMember && one.device !== device && one.device !== invitation.by;
+  return (sharedLinks.has(invitation) ? opens.find(isHost)?.device : undefined) ?? invitation.by;
+}
+
+/** An admission may not last if the inviter has not heard of it, or if somebody else took the same place meanwhile. */
+function doubtSharedUse({ model }: World, admission: Admission, invitation: Invitation): void {
+  const [{ by, room }, { by: device }, link] = [invitation, admission, sharedLinks.get(invitation)];
+  if (link === undefined) return;
+  byAnyMember.add(admission);
+  const rivals = link.uses.filter((use) => use.epoch === model.epoch && use.device !== device);
+  const isHeard = [...by.open.values()].some((open) => open.room === room && open.listed.includes(device));
+  link.uses.push({ device, epoch: model.epoch });
+  for (const rival of rivals) model.cut(rival.device.person, room);
+  if (rivals.length > 0 || !isHeard || invitation.isTakenBack) model.cut(device.person, room);
 }
 
 /** A device whose group is closed may be out without having shown it, and then joins anew. */
@@ -27,7 +61,8 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   const { model } = world;
   const { link, by: inviter, users } = invitation;
   // The inviter's group of that name may have taken the place of the one that the link was made in.
-  const room = inviter.open.get(invitation.name)?.room ?? invitation.room;
+  const shared = sharedLinks.get(invitation);
+  const room = (shared === undefined ? inviter.open.get(invitation.name)?.room : undefined) ?? invitation.room;
   const rooms = new Set([room, invitation.room]);
   const admissions: Admission[] = [...rooms].map((one) => ({ ...model.act(device, one), inviter }));
   for (const admission of admissions) admission.room.admissions.push(admission);
@@ -37,9 +72,10 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   const wasKnown = users.has(device) || model.memoriesOf(device).has(room) || device.parent !== undefined;
   doubtMembership(world, device, room);
   const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
-  const outcome = await world.meet(device, inviter, () =>
+  const outcome = await world.meet(device, hostOf(world, device, invitation), () =>
     world.try(device, () => device.node!.accept<Data>(link, options)),
   );
+  doubtSharedUse(world, admissions[0]!, invitation);
   const isDead = outcome.is === 'refused' && /INVITE_(USED|EXPIRED)/.test(outcome.code);
   if (isDead) for (const admission of admissions) admission.outcome = 'refused';
   if (outcome.is !== 'done' || device.node === undefined) return;
@@ -50,9 +86,18 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   if (!wasKnown) takePlace(world, device, invitation);
 }
 
-function takePlace({ model, devices }: World, device: Device, { by, users, places, isTakenBack }: Invitation): void {
+function takePlace({ model, devices }: World, device: Device, invitation: Invitation): void {
+  const { by, room, users, places, isTakenBack } = invitation;
   const hasOtherWay = model.wasPutBack(by) || devices.some(({ parent }) => parent === device);
-  if ((isTakenBack || users.size >= places) && !hasOtherWay)
+  const link = sharedLinks.get(invitation);
+  // Every member has heard of what happened in an earlier epoch. A use that was in doubt may have freed its place.
+  const isSure = (user: Device): boolean =>
+    !model.wasCut(user, room) && !link?.uses.some((use) => use.device === user && use.epoch === model.epoch);
+  const hasEnded =
+    link === undefined
+      ? isTakenBack || users.size >= places
+      : link.endedEpoch < model.epoch || [...users].filter(isSure).length >= places;
+  if (hasEnded && !hasOtherWay)
     model.broke('links-are-limited', `${device.label} got in by a link of ${by.label} that had ended`);
   users.add(device);
 }
@@ -60,10 +105,11 @@ function takePlace({ model, devices }: World, device: Device, { by, users, place
 /** Whether removing these devices ends every place that their person was given, for all that the remover can know. */
 function coversAll({ model }: World, open: Open, person: string, devices: readonly Device[]): boolean {
   const admissions = open.room.admissionsOf(person);
-  const isSeen = ({ by, epoch, inviter }: Admission): boolean => {
+  const isSeen = (admission: Admission): boolean => {
+    const { by, epoch, inviter } = admission;
     const isOld = epoch < model.epoch && model.memoryOf(open).memberSince < model.epochBegan;
     if (!devices.includes(by)) return isOld && !open.listed.includes(by);
-    return isOld || inviter === open.device || admissions.length === 1;
+    return isOld || (inviter === open.device && !byAnyMember.has(admission)) || admissions.length === 1;
   };
   return person !== open.room.founder && admissions.every(isSeen);
 }
@@ -104,12 +150,17 @@ export const MEMBERS = {
         const isAny = dice.oneIn(4);
         const isNew = ({ person }: Device) => isAny || !open.listed.some((one) => one.person === person);
         const who = dice.user((one) => one !== open.device && isNew(one));
-        return who && { who: who.label, ...(dice.oneIn(2) && { as: dice.oneIn(4) ? dice.groupName() : open.name }) };
+        const as = who && dice.oneIn(2) && { as: dice.oneIn(4) ? dice.groupName() : open.name };
+        return who && { who: who.label, ...as, ...linkKind(dice) };
       }),
-    async (world, open, { who, as }) => {
+    async (world, open, { who, as, anyMember }) => {
       const device = running(world, who);
       if (device === undefined) return false;
-      const invitation = await invite(world, open, device.person === open.device.person ? { device: true } : {});
+      const invitation = await invite(
+        world,
+        open,
+        device.person === open.device.person ? { device: true } : { anyMember },
+      );
       if (invitation !== undefined && device.node !== undefined) await accept(world, device, invitation, as);
       return undefined;
     },
@@ -117,9 +168,9 @@ export const MEMBERS = {
 
   invite: inGroup(
     1,
-    (dice) => dice.inGroup(() => ({ link: dice.number(), people: dice.pick([1, 1, 2, 3]) })),
-    async (world, open, { link, people }) => {
-      const invitation = await invite(world, open, { people, befriend: link % 2 === 0 });
+    (dice) => dice.inGroup(() => ({ link: dice.number(), people: dice.pick([1, 1, 2, 3]), ...linkKind(dice) })),
+    async (world, open, { link, people, anyMember }) => {
+      const invitation = await invite(world, open, { people, befriend: link % 2 === 0, anyMember });
       if (invitation !== undefined) world.invitations.set(link, invitation);
     },
   ),
@@ -139,8 +190,12 @@ export const MEMBERS = {
 
   uninvite: inGroup(0.5, anywhere, async (world, { device, group, name, room }) => {
     if ((await world.try(device, () => group.uninvite())).is !== 'done') return;
-    for (const one of world.invitations.values())
-      if (one.by === device && one.name === name && one.room === room) one.isTakenBack = true;
+    for (const one of world.invitations.values()) {
+      if (one.by !== device || one.name !== name || one.room !== room) continue;
+      one.isTakenBack = true;
+      const link = sharedLinks.get(one);
+      if (link !== undefined) link.endedEpoch = Math.min(link.endedEpoch, world.model.epoch);
+    }
   }),
 
   remove: inGroup(
