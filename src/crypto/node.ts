@@ -17,7 +17,6 @@ import { assert } from '../errors.ts';
 import { keepNewest } from '../keep-newest.ts';
 import { LEAST_BYTES, lend } from '../lent-bytes.ts';
 import type { Primitives } from './primitives.ts';
-import { MAX_SHORT_BYTES, openShort, sealShort, TAG_BYTES } from './short-aead.ts';
 import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
 
 type Curve = 'Ed25519' | 'X25519';
@@ -28,16 +27,12 @@ const { hash } = crypto;
 /** Ed25519 public keys cached as `KeyObject`s: as many as a group has devices. */
 const MAX_AUTHORS = 256;
 const AEAD = 'chacha20-poly1305';
+const TAG_BYTES = 16;
 const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
-/**
- * Short messages that OpenSSL seals or opens before short-aead.ts takes over. That code takes 25 ms to warm up, which a
- * short-lived process would never win back.
- */
-const NATIVE_CALLS = 2_000;
 
-/** These return the same bytes as those of noble.ts. @param nativeCalls another number for tests */
-export function makePrimitives(nativeCalls: number = NATIVE_CALLS): Primitives {
-  return { isSame, ...digests(), ...signatures(), ...agreement(), ...aead(nativeCalls) };
+/** These return the same bytes as those of noble.ts. */
+export function makePrimitives(): Primitives {
+  return { isSame, ...digests(), ...signatures(), ...agreement(), ...aead() };
 }
 
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
@@ -93,13 +88,10 @@ function agreement(): Pick<Primitives, 'x25519PublicKey' | 'x25519'> {
   };
 }
 
-function aead(nativeCalls: number): Pick<Primitives, 'seal' | 'open'> {
-  let calls = 0;
-  const isShort = (bytes: number): boolean => bytes <= MAX_SHORT_BYTES && (calls += 1) > nativeCalls;
+function aead(): Pick<Primitives, 'seal' | 'open'> {
   return {
     seal(key, nonce, plaintext, associated, scratch) {
       const sealed = roomFor(plaintext.length + TAG_BYTES, scratch);
-      if (isShort(plaintext.length + associated.length)) return sealShort(key, nonce, plaintext, associated, sealed);
       const cipher = createCipheriv(AEAD, key, nonce, AEAD_OPTIONS);
       if (associated.length > 0) cipher.setAAD(associated, { plaintextLength: plaintext.length });
       sealed.set(cipher.update(plaintext));
@@ -110,8 +102,6 @@ function aead(nativeCalls: number): Pick<Primitives, 'seal' | 'open'> {
     open(key, nonce, sealed, associated) {
       const length = sealed.length - TAG_BYTES;
       if (length < 0) return undefined;
-      if (isShort(length + associated.length))
-        return openShort(key, nonce, sealed, associated, Buffer.allocUnsafeSlow(length));
       const decipher = createDecipheriv(AEAD, key, nonce, AEAD_OPTIONS);
       decipher.setAuthTag(sealed.subarray(length));
       if (associated.length > 0) decipher.setAAD(associated, { plaintextLength: length });

@@ -7,9 +7,7 @@ import { makePrimitives as nodePrimitives } from '../../src/crypto/node.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
 import { fromHex, testVectors, toHex } from '../vectors.ts';
 
-const node = nodePrimitives(Infinity);
-/** Seals short messages in JavaScript from the first one on. */
-const warmNode = nodePrimitives(0);
+const node = nodePrimitives();
 const noble = noblePrimitives();
 const EMPTY = new Uint8Array(0);
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -52,7 +50,6 @@ type AgreementGroup = { tests: { tcId: number; public: string; private: string; 
 
 describe.each([
   ['node', node],
-  ['node after its warm-up', warmNode],
   ['noble', noble],
 ])('%s', (_name, crypto) => {
   testVectors<Wycheproof<AeadGroup>>(
@@ -211,6 +208,17 @@ describe.each([
     large.set(publicKey, 64);
     expect(crypto.x25519(view.slice(), large.subarray(64))).toEqual(crypto.x25519(view.slice(), publicKey));
   });
+});
+
+test.each([
+  [115, false],
+  [116, true],
+  [200, true],
+])('Node seals 100 bytes into %i scratch bytes only if the result fits', (length, fits) => {
+  const [key, nonce, text] = [new Uint8Array(32).fill(1), new Uint8Array(12), new Uint8Array(100).fill(2)];
+  const scratch = new Uint8Array(length).fill(3);
+  const sealed = node.seal(key, nonce, text, EMPTY, scratch);
+  expect([toHex(sealed), sealed.buffer === scratch.buffer]).toEqual([toHex(noble.seal(key, nonce, text, EMPTY)), fits]);
 });
 
 test('primitives() returns the same object each time', () => {
