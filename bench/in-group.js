@@ -4,7 +4,8 @@
  *
  *   npm run build && node bench/in-group.js [call] [group] [friends]
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, fork } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -81,8 +82,9 @@ function print(what, pairs) {
 }
 
 /**
- * Two members who both add up what the first one writes.
- * @param {string} dir @param {'call' | 'send'} way @param {number} atOnce
+ * Two members who both add up what the first one writes. The parent process asks for each round, and gets the CPU time
+ * so far.
+ * @param {string} dir @param {string} way @param {number} atOnce
  */
 async function members(dir, way, atOnce) {
   const ann = await start(`${dir}-ann`, 'group');
@@ -90,22 +92,45 @@ async function members(dir, way, atOnce) {
   for (const { group, counter } of [ann, bob]) group?.messages$.subscribe(({ data }) => counter.add(data));
   const write = () => (way === 'call' ? ann.app.call.add({ n: 1 }) : ann.group?.send({ n: 1 }));
   let written = 0;
+  const round = async () => {
+    await repeat(ROUND, atOnce, write);
+    written += ROUND;
+    await until(() => ann.counter.sum === written && bob.counter.sum === written);
+    process.send?.(cpuMs());
+  };
+  process.on('message', () => void round());
+  process.send?.(cpuMs());
+  await once(process, 'disconnect');
+  await Promise.all([ann.node.close(), bob.node.close()]);
+}
+
+/**
+ * Runs {@link members} in a process of their own, so that deferred writes and garbage collection count for the way that
+ * caused them.
+ * @param {string} dir @param {'call' | 'send'} way @param {number} atOnce
+ */
+async function membersInNewProcess(dir, way, atOnce) {
+  const child = fork(fileURLToPath(import.meta.url), ['members', dir, way, String(atOnce)]);
+  const answer = async () => Number((await once(child, 'message'))[0]);
+  let spentMs = await answer();
   return {
     async round() {
-      const atMs = cpuMs();
-      await repeat(ROUND, atOnce, write);
-      written += ROUND;
-      await until(() => ann.counter.sum === written && bob.counter.sum === written);
-      return cpuMs() - atMs;
+      const beforeMs = spentMs;
+      child.send('round');
+      spentMs = await answer();
+      return spentMs - beforeMs;
     },
-    close: () => Promise.all([ann.node.close(), bob.node.close()]),
+    async close() {
+      child.disconnect();
+      await once(child, 'exit');
+    },
   };
 }
 
 /** 5,000 of each warm up, and a sample has 1,000. So no chat is evicted. @param {string} dir @param {number} atOnce */
 async function callsBesideMessages(dir, atOnce) {
-  const calls = await members(`${dir}-calls`, 'call', atOnce);
-  const messages = await members(`${dir}-messages`, 'send', atOnce);
+  const calls = await membersInNewProcess(`${dir}-calls`, 'call', atOnce);
+  const messages = await membersInNewProcess(`${dir}-messages`, 'send', atOnce);
   /** @type {[number, number][]} */
   const pairs = [];
   while (pairs.length < 2 * SAMPLES) {
@@ -180,6 +205,7 @@ async function starts(dir, audience) {
 const [first, ...rest] = process.argv.slice(2);
 if (first === 'start')
   console.log(JSON.stringify(await startHere(String(rest[0]), String(rest[1]), Number(rest[2] ?? 0))));
+else if (first === 'members') await members(String(rest[0]), String(rest[1]), Number(rest[2]));
 else {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-bench-'));
   for (const part of first === undefined ? ['call', 'group', 'friends'] : [first, ...rest]) {
