@@ -1,14 +1,19 @@
 /** Links that any member can honour: `group.invite({ anyMember: true })`. */
 import { describe, expect, test } from '@jest/globals';
+import { leave, poke, watch } from '../../src/agent.ts';
 import { systemClock } from '../../src/clock.ts';
 import type { Clock } from '../../src/clock.ts';
 import { insideOf } from '../../src/face.ts';
 import type { GroupHandle } from '../../src/groups/group-handle.ts';
+import { keysFrom, readGroupPart } from '../../src/groups/links/link-format.ts';
 import { GRACE_MS, isOpen, keysIn } from '../../src/groups/links/link-keys.ts';
+import type { Offer } from '../../src/groups/links/link-port.ts';
+import { keyGrantIn, redemption } from '../../src/groups/links/link-statements.ts';
 import type { Membership } from '../../src/groups/membership.ts';
-import type { Group, HearsayNode } from '../../src/index.ts';
+import type { Group, HearsayNode, PeerId } from '../../src/index.ts';
+import { tokenHash } from '../../src/pals/invite-table.ts';
 import { INVITE_LIFE_MS, parseInvite } from '../../src/pals/invite.ts';
-import { newRemains, next } from '../support/nodes.ts';
+import { befriend, newRemains, next } from '../support/nodes.ts';
 import { FIRST, SECOND, versionOf } from '../support/version.ts';
 import { crashed, Friends, history, people } from './friends.ts';
 import type { Friend } from './friends.ts';
@@ -24,6 +29,11 @@ const named = (group: Group<string>, ...all: string[]): Promise<unknown> =>
 /** Resolves once the membership log of a group is like that. */
 async function heard(group: Group<string>, fits: () => boolean): Promise<void> {
   if (!fits()) await next(handleOf(group).news$, fits);
+}
+
+/** Resolves once each of these members counts so many open keys. */
+async function hasKeys(count: number, ...groups: Group<string>[]): Promise<void> {
+  for (const group of groups) await heard(group, () => openKeys(group) === count);
 }
 
 async function mutual(one: HearsayNode, other: HearsayNode): Promise<void> {
@@ -43,6 +53,7 @@ async function annAway(options: Parameters<Group['invite']>[0] = {}) {
   await trip.send('before');
   await history(atBob, (lines) => lines.length === 1);
   const link = await trip.invite({ ...ANY, ...options });
+  await hasKeys(options.people ?? 1, atBob);
   await ann.close();
   return { friends, ann, bob, atBob, link };
 }
@@ -104,7 +115,7 @@ describe('while the inviter is offline', () => {
     await friends.again(bob, 'Bob');
     await named(await cat.accept<string>(link), 'Ann', 'Bob', 'Cat');
     await expect(dan.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: 'unknown-link' });
-    await back(friends, ann, 'Ann');
+    await named((await back(friends, ann, 'Ann'))[1], 'Ann', 'Bob', 'Cat');
     await named(await dan.accept<string>(link), 'Ann', 'Bob', 'Cat', 'Dan');
   });
 
@@ -115,11 +126,12 @@ describe('while the inviter is offline', () => {
     const laptop = await friends.node('laptop', { link: await ann.me.link({ confirm: () => true }) });
     await people(trip, ([me]) => me?.devices.length === 2);
     const link = await trip.invite({ ...ANY, people: 2 });
+    const atLaptop = await laptop.group<string>('trip');
+    await hasKeys(2, atLaptop);
     await ann.close();
     const cat = await friends.node('Cat');
     await cat.accept(link);
     const phone = await friends.node('phone', { link: await cat.me.link({ confirm: () => true }) });
-    const atLaptop = await laptop.group<string>('trip');
     await heard(atLaptop, () => membersOf(atLaptop).isIn(phone.id));
     await phone.accept(link);
     expect([names(atLaptop), openKeys(atLaptop)]).toEqual([['Ann', 'Cat'], 1]);
@@ -140,8 +152,9 @@ describe('another attempt', () => {
 
   test('under another name, at a member who has not heard of the first, is the same use', async () => {
     const friends = new Friends();
-    const [[ann, trip], [bob, atBob], [dan]] = await friends.group('Ann', 'Bob', 'Dan');
+    const [[ann, trip], [bob, atBob], [dan, before]] = await friends.group('Ann', 'Bob', 'Dan');
     const link = await trip.invite({ ...ANY, people: 3 });
+    await hasKeys(3, atBob, before);
     await Promise.all([ann.close(), dan.close()]);
     const cat = await friends.node('Cat');
     // Bob's answer is lost: her node ends as soon as he has admitted her.
@@ -171,9 +184,10 @@ describe('a link is worth nothing', () => {
     const link = await trip.invite({ ...ANY, people: 3 });
     await (await friends.node('Cat')).accept(link);
     await named(trip, 'Ann', 'Bob', 'Cat');
+    await hasKeys(2, atBob);
     await takeBack(ann, trip, link);
     expect(trip.placesLeft(link)).toBe(0);
-    await heard(atBob, () => openKeys(atBob) === 0);
+    await hasKeys(0, atBob);
     await ann.close();
     await expect((await friends.node('Dan')).accept(link)).rejects.toThrow('taken back');
     expect(names(atBob)).toEqual(['Ann', 'Bob', 'Cat']);
@@ -183,6 +197,7 @@ describe('a link is worth nothing', () => {
     const friends = new Friends();
     const [[, trip], [, atBob]] = await friends.group('Ann', 'Bob');
     const [link, other] = [await atBob.invite({ ...ANY, people: 3 }), await atBob.invite(ANY)];
+    await hasKeys(4, trip);
     const cat = await friends.node('Cat');
     await cat.accept(link);
     await named(trip, 'Ann', 'Bob', 'Cat');
@@ -301,7 +316,7 @@ describe('open places', () => {
     await again.close();
     clock.aheadMs += GRACE_MS;
     await (await start('Ann', ann)).group('trip');
-    await heard(atDan, () => openKeys(atDan) === 0);
+    await hasKeys(0, atDan);
     expect(names(atDan)).toEqual(['Ann', 'Bob', 'Cat', 'Dan']);
   });
 });
@@ -342,6 +357,135 @@ test.each([{ anyMember: 'yes' }, { ...ANY, device: true }, { ...ANY, people: 0 }
     await expect(trip.invite(options as never)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG' });
   },
 );
+
+describe('bad input', () => {
+  /** Asks a member as a newcomer would. @returns the answer, or the reason of a refusal */
+  async function asker(node: HearsayNode, member: HearsayNode) {
+    await befriend(member, node);
+    let answered: (answer: unknown) => void;
+    const app = await node.run('asker', {
+      onPoke: ({ mark, data }) => [
+        poke('/show', member.id, 'groups', 'link', (data as unknown[])[1]),
+        watch(`/${mark}`, member.id, 'groups', (data as string[])[0]!),
+      ],
+      onAgent: (wire, sign) => {
+        if (sign.type === 'fact') answered(sign.data);
+        if (sign.type === 'watch-ack' && sign.refused !== undefined) answered(sign.refused);
+        return sign.type === 'fact' ? leave(wire, member.id, 'groups') : undefined;
+      },
+    });
+    let asked = 0;
+    return (path: string, shown: unknown): Promise<unknown> =>
+      new Promise((resolve) => void ((answered = resolve), app.poke(`ask-${(asked += 1)}`, [path, shown])));
+  }
+
+  test('admits nobody: garbage, signatures for another device or name, and the token as that of a plain link', async () => {
+    const friends = new Friends();
+    const [[ann, trip]] = await friends.group('Ann');
+    const invite = parseInvite(await trip.invite(ANY), 0);
+    const [{ id: group, grant }, link] = [readGroupPart(invite), tokenHash(invite.token)];
+    const eve = await friends.node('Eve');
+    const [ask, path] = [await asker(eve, ann), `/link/${group}/${link}/1/2`];
+    const { context } = (await ask(path, { group, link, grant })) as Offer;
+    const signedFor = (device: PeerId, name: string) => {
+      const key = keysFrom(invite.token, 1)[0]!;
+      const statements = redemption(context, keyGrantIn(grant)!, { device, name }, (message) => key.sign(message));
+      return { group, link, key: key.id, name: 'Eve', signatures: statements.map((one) => one.slice(32, 96)) };
+    };
+    const right = signedFor(eve.id, 'Eve');
+    const wrong = [
+      ...[null, 7, [], { group, link, grant: new Uint8Array(3) }, { group, link, signatures: 'none' }],
+      ...[signedFor(ann.id, 'Eve'), signedFor(eve.id, 'Cat'), { ...right, signatures: right.signatures.slice(0, 1) }],
+    ];
+    for (const shown of wrong) expect(await ask(path, shown)).toMatchObject({ grants: [grant] });
+    expect(await ask(`/welcome/${Buffer.from(invite.token).toString('hex')}/Eve/2`, null)).toBe('bad-invite');
+    expect(await ask(`/link/${group}/${'0'.repeat(64)}/1/2`, null)).toBe('unknown-link');
+    expect(await ask(`/link/${group}/${link}/1/1`, null)).toBe('update-hearsay');
+    expect(names(trip)).toEqual(['Ann']);
+    expect(await ask(path, right)).toMatchObject({ isUser: true });
+  });
+
+  test('in the part about the group gets a clear error', async () => {
+    const [[, trip]] = await new Friends().group('Ann');
+    const { addresses, group } = parseInvite(await trip.invite(ANY), 0);
+    const read = (change: object) => () => readGroupPart({ addresses, group: { ...(group as object), ...change } });
+    expect(read({ id: new Uint8Array(32) })().id).toHaveLength(64);
+    expect(read({ rules: 99 })).toThrow('Update hearsay');
+    for (const change of [{ id: 'text' }, { places: 33 }, { places: 0.5 }, { members: [[7]] }, { grant: null }])
+      expect(read(change)).toThrow('does not say which group');
+  });
+});
+
+describe('under group protocol v3', () => {
+  /** Ann owns the group, and has let in Bob and Dan. */
+  async function ranked() {
+    const friends = new Friends();
+    const ann = await friends.node('Ann', { groupProtocol: 3 });
+    const [trip, bob, dan] = [await ann.group<string>('trip'), await friends.node('Bob'), await friends.node('Dan')];
+    const [atBob, atDan] = [
+      await bob.accept<string>(await trip.invite()),
+      await dan.accept<string>(await trip.invite()),
+    ];
+    await named(atBob, 'Ann', 'Bob', 'Dan');
+    return { friends, ann, trip, bob, atBob, dan, atDan };
+  }
+
+  test('a member admits the newcomer, and `uninvite` ends the other places', async () => {
+    const { friends, trip, bob, atBob, atDan } = await ranked();
+    const link = await atBob.invite({ ...ANY, people: 3 });
+    await bob.close();
+    const cat = await friends.node('Cat');
+    await (await cat.accept<string>(link)).send('hello');
+    const [again, atAgain] = await back(friends, bob, 'Bob');
+    await mutual(again, cat);
+    await hasKeys(2, trip, atDan);
+    await atAgain.uninvite(link);
+    await hasKeys(0, trip, atDan);
+    await expect((await friends.node('Eve')).accept(link)).rejects.toThrow('taken back');
+    expect(await history(trip, (lines) => lines.length === 1)).toEqual(['Cat: hello']);
+    expect([names(trip), membersOf(trip).secrets]).toEqual([['Ann', 'Bob', 'Cat', 'Dan'], []]);
+  });
+
+  test('an admin who removes the user of a link ends its other places', async () => {
+    const { friends, trip, bob, atBob, dan, atDan } = await ranked();
+    await trip.setRole(dan.id, 'admin');
+    const link = await atBob.invite({ ...ANY, people: 3 });
+    await hasKeys(3, trip, atDan);
+    await bob.close();
+    const cat = await friends.node('Cat');
+    await cat.accept(link);
+    await hasKeys(2, atDan);
+    await people(atDan, (all) => all.length === 4 && all.some(({ role }) => role === 'admin'));
+    await atDan.remove(cat.id);
+    expect(openKeys(atDan)).toBe(0);
+  });
+
+  test.each(['is a reader', 'is no admin, and only admins invite'])('nobody gets in if the inviter %s', async (why) => {
+    const { friends, trip, bob, atBob, dan } = await ranked();
+    const link = await atBob.invite(ANY);
+    await hasKeys(1, trip);
+    await Promise.all([bob.close(), dan.close()]);
+    await (why === 'is a reader' ? trip.setRole(bob.id, 'reader') : trip.setInviters('admins'));
+    const cat = await friends.node('Cat');
+    await expect(cat.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED', value: 'may-not-invite' });
+    expect([cat.groups, names(trip)]).toEqual([[], ['Ann', 'Bob', 'Dan']]);
+  });
+
+  test('two people who use one place at members who are apart are both out, and the key rotates', async () => {
+    const { friends, ann, trip, bob, dan } = await ranked();
+    const link = await trip.invite(ANY);
+    await Promise.all([ann.close(), dan.close()]);
+    const cat = await friends.node('Cat');
+    await cat.accept(link);
+    await Promise.all([bob.close(), cat.close()]);
+    const [, atDan] = await back(friends, dan, 'Dan');
+    await (await friends.node('Eve')).accept(link);
+    await back(friends, bob, 'Bob');
+    await named(atDan, 'Ann', 'Bob', 'Dan');
+    await atDan.send('among us');
+    expect(membersOf(atDan).secrets.length).toBeGreaterThan(0);
+  });
+});
 
 describe('earlier releases', () => {
   const old = async (friends: Friends, commit: string): Promise<HearsayNode> =>

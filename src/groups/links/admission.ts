@@ -75,7 +75,7 @@ export class Admission {
     const offer = offerOf(members, link, Number(places), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
-    return fact([], 'link', { name, id, rules, context: contextOf(saved), grants } satisfies Offer);
+    return fact([], 'link', { name, id, context: contextOf(saved), grants } satisfies Offer);
   }
 
   /** Only members and holders of a link know the id of a group. */

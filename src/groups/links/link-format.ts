@@ -5,7 +5,7 @@
 import { concat } from '../../concat.ts';
 import { primitives } from '../../crypto/index.ts';
 import { HearsayError } from '../../errors.ts';
-import { ID_BYTES, readHex, writeHex } from '../../ids.ts';
+import { ID_BYTES, readHex } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
 import { MAX_PEOPLE } from '../../pals/invite-table.ts';
 import { parseInvite } from '../../pals/invite.ts';
@@ -13,8 +13,9 @@ import type { Invite } from '../../pals/invite.ts';
 import { isAddress, isDialable, parseAddress } from '../../transport/address/address.ts';
 import { identityFromSeed, peerIdOf } from '../../transport/identity.ts';
 import type { Identity } from '../../transport/identity.ts';
-import { RULES } from '../credentials.ts';
+import { NEWEST_RULES } from '../credentials.ts';
 import type { Contact } from '../directory-agent.ts';
+import { bytesOf } from './link-statements.ts';
 
 export interface GroupPart {
   /** See `idOfGroup`. */
@@ -77,7 +78,7 @@ export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite
 /** @throws HearsayError `HEARSAY_BAD_INVITE` */
 export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | 'group'>): GroupPart {
   const { id, rules, places, grant, isGuest, members } = (group ?? {}) as Readonly<Record<string, unknown>>;
-  if (typeof rules === 'number' && rules > RULES)
+  if (typeof rules === 'number' && rules > NEWEST_RULES)
     throw bad('This group needs a newer version than yours. Update hearsay, then use the same link again.');
   const list: readonly unknown[] = Array.isArray(members) ? members.slice(0, MAX_CONTACTS) : [];
   const contacts = list.flatMap((one, i): readonly Contact[] => {
@@ -98,12 +99,6 @@ export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | '
 export function namesOthers(link: string): boolean {
   const invite = parseInvite(link, 0);
   return invite.group !== undefined && readGroupPart(invite).members.some(({ id }) => id !== invite.inviter);
-}
-
-export function bytesOf(hex: string): Uint8Array {
-  const bytes = new Uint8Array(hex.length / 2);
-  writeHex(hex, bytes, 0, bytes.length);
-  return bytes;
 }
 
 function bad(message: string): HearsayError {

@@ -11,7 +11,7 @@ import { parseInvite } from '../../pals/invite.ts';
 import type { Invite } from '../../pals/invite.ts';
 import { refusalError } from '../../pals/invites.ts';
 import type { Identity } from '../../transport/identity.ts';
-import { idOfGroup, RULES } from '../credentials.ts';
+import { idOfGroup, NEWEST_RULES } from '../credentials.ts';
 import { LINK_PATH } from '../directory-agent.ts';
 import type { Contact, InvitedTo, SavedGroup, Welcome } from '../directory-agent.ts';
 import { answerOf, isInvitedTo, isWelcome } from '../inviter.ts';
@@ -32,6 +32,7 @@ type Standing = InvitedTo & Partial<Record<keyof Offer | keyof Admitted, unknown
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   withdrawn: ['HEARSAY_BAD_INVITE', 'This invite was taken back, or two people have used it. Ask for a new one.'],
   'inviter-gone': ['HEARSAY_NOT_A_MEMBER', 'The inviter is no longer in the group. Ask somebody else for an invite.'],
+  'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
   'invite-expired': ['HEARSAY_INVITE_EXPIRED', 'This invite has expired by the clock of a member. Ask for a new one.'],
   'update-hearsay': [
     'HEARSAY_BAD_INVITE',
@@ -39,7 +40,13 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ],
 };
 /** After these refusals we ask nobody else. A member who has not heard yet would admit us only to see it undone. */
-const FINAL: ReadonlySet<unknown> = new Set(['invite-used', 'withdrawn', 'inviter-gone', 'update-hearsay']);
+const FINAL: ReadonlySet<unknown> = new Set([
+  'invite-used',
+  'withdrawn',
+  'inviter-gone',
+  'may-not-invite',
+  'update-hearsay',
+]);
 
 export class LinkHolder implements Entrance {
   readonly hash: string;
@@ -87,11 +94,10 @@ export class LinkHolder implements Entrance {
     let standing = await this.#ask(member, { grant: this.#part.grant });
     // Another newcomer may take the key that we chose. If that key is offered again, the member could not admit us.
     while (standing.welcome === undefined) {
-      const { context, grants, rules } = standing;
+      const { context, grants } = standing;
       const offered = isBytes(context) && Array.isArray(grants) ? this.#genuine(context, grants) : [];
       const [grant, key] = this.#choose(offered, keys, member) ?? [];
-      if (grant === undefined || typeof rules !== 'number' || offered.some((one) => tried.has(one.key)))
-        throw refusalError('failed');
+      if (grant === undefined || offered.some((one) => tried.has(one.key))) throw refusalError('failed');
       tried.add(grant.key);
       const name = await this.#noteAttempt(key!);
       const signatures: Uint8Array[] = [];
@@ -115,7 +121,8 @@ export class LinkHolder implements Entrance {
 
   /**
    * Two newcomers who use one key at two members are both out. So each member of the link has keys that come first
-   * there. The key of an earlier attempt comes before all, since that attempt may have worked.
+   * there. Key 0 is not among the inviter's, since other members may know no other. The key of an earlier attempt
+   * comes before all, since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: Contact): [KeyGrant, Identity] | undefined {
     const { members, places } = this.#part;
@@ -123,7 +130,7 @@ export class LinkHolder implements Entrance {
     const earlier = this.#port.directory.attempts[this.hash]?.key;
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
-      const lane = key.id === earlier ? 0 : index % lanes === members.indexOf(at) % lanes ? 1 : 2;
+      const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
       // Newcomers at one member spread over its keys, and so rarely have to choose again.
       const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
       return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
@@ -149,7 +156,7 @@ export class LinkHolder implements Entrance {
 
   async #ask({ id }: Contact, shown: Omit<Shown, 'group' | 'link'>): Promise<Standing> {
     const { directory, node } = this.#port;
-    const path = `${LINK_PATH}/${this.groupId}/${this.#link}/${this.#part.places}/${RULES}`;
+    const path = `${LINK_PATH}/${this.groupId}/${this.#link}/${this.#part.places}/${NEWEST_RULES}`;
     const asked = directory.ask(id, path, { group: this.groupId, link: this.#link, ...shown } satisfies Shown);
     const { refused, said } = await answerOf(asked, node.clock, () => refusalError('unreachable'));
     if (refused === undefined && isInvitedTo(said) && said.id === this.groupId) return said;
@@ -200,7 +207,7 @@ function nobodyError(errors: readonly HearsayError[]): HearsayError {
   const why =
     refusal === undefined
       ? 'No member of the group answers.'
-      : 'The members who are online cannot let you in: they have not heard of this link, have left, or need to update hearsay.';
+      : 'The members who are online cannot let you in: they do not know this link, have left, or need to update hearsay.';
   return new HearsayError('HEARSAY_UNREACHABLE', {
     field: 'link',
     message: `${why} Ask the inviter or another member to start the app, then try again with the same link.`,

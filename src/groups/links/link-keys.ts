@@ -14,7 +14,8 @@ export interface LinkKey extends KeyGrant {
 }
 
 /** Why a member does not honour a link. */
-export type LinkRefusal = 'unknown-link' | 'inviter-gone' | 'invite-used' | 'withdrawn' | 'invite-expired';
+export type LinkRefusal =
+  'unknown-link' | 'inviter-gone' | 'may-not-invite' | 'invite-used' | 'withdrawn' | 'invite-expired';
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** How long after its expiry a link may still be honoured: the clocks of linked nodes differ by at most this much. */
@@ -49,7 +50,14 @@ export function isOpen({ grant }: LinkKey): boolean {
 /** The keys of one link that can admit somebody, whatever the time is. */
 export function freeKeys(members: Membership, link: string): readonly LinkKey[] {
   if (isSpoiled(members, link)) return [];
-  return keysOf(members, link).filter((key) => isOpen(key) && key.users.length === 0 && members.mayRead(key.inviter));
+  const isBacked = ({ inviter }: LinkKey): boolean => members.mayRead(inviter) && mayInvite(members, inviter);
+  return keysOf(members, link).filter((key) => isOpen(key) && key.users.length === 0 && isBacked(key));
+}
+
+/** A key has the rights that its inviter has now. */
+function mayInvite({ roles }: Membership, inviter: PeerId): boolean {
+  const role = roles?.roleOf(inviter);
+  return role === 'member' ? roles!.inviters === 'members' : role !== 'reader';
 }
 
 export function keysOf(members: Membership, link: string): readonly LinkKey[] {
@@ -79,15 +87,21 @@ export function offerOf(
   const unused = keys.filter(({ users }) => users.length === 0);
   if (unused.length === 0 && keys.length >= Math.max(1, places)) return 'invite-used';
   if (keys.some(({ inviter }) => members.members.has(inviter) && !members.isIn(inviter))) return 'inviter-gone';
+  if (unused.some((key) => isOpen(key) && !mayInvite(members, key.inviter))) return 'may-not-invite';
   return unused.some(({ grant }) => grant?.isOpen === false) ? 'withdrawn' : 'unknown-link';
 }
 
-/** The open keys that were signed by this device's person, or with `orBelow` also by people whom it may remove. */
+/** The open keys that were signed by this device's person, or with `orBelow` all that it may end. */
 export function keysUnder(members: Membership, our: PeerId, orBelow: boolean): readonly LinkKey[] {
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
-  const isOurs = (grant: Grant | undefined): boolean =>
-    grant !== undefined && (people.includes(grant.person) || (orBelow && isOurs(grant.under)));
-  return keysIn(members).filter((key) => isOpen(key) && isOurs(key.grant!.under));
+  const isAbove = (grant: Grant | undefined): boolean =>
+    grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
+  // Without roles, the right follows from who admitted whom, and `mayRemove` knows only members.
+  const mayEnd = ({ key, grant }: LinkKey): boolean =>
+    members.roles === undefined ? isAbove(grant) : members.mayRemove(key);
+  return keysIn(members).filter(
+    (key) => isOpen(key) && (orBelow ? mayEnd(key) : people.includes(key.grant!.under!.person)),
+  );
 }
 
 export function spoiled(members: Membership, keys: readonly LinkKey[]): readonly LinkKey[] {

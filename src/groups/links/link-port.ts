@@ -27,7 +27,6 @@ export interface Shown {
 
 /** A member's answer to a device that is not in the group. */
 export interface Offer extends InvitedTo {
-  readonly rules: number;
   /** Stands before everything that is signed in the group. It is a hash, and no secret. */
   readonly context: Uint8Array;
   /** The signed grants of the keys that can still admit somebody. */

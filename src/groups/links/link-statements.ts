@@ -1,9 +1,10 @@
 /**
- * The statements behind a link that any member can honour, as group protocol v2 encodes them. Each place of a link is
- * a key with a grant of its own. A key admits one device, and ends itself with a goodbye. Pure.
+ * The statements behind a link that any member can honour, in the encodings of group protocol v2 and v3. Each place of
+ * a link is a key with a grant of its own. A key admits one device, and ends itself with a goodbye. Pure.
  */
 import { concat } from '../../concat.ts';
-import { ID_BYTES, isPeerId, readHex } from '../../ids.ts';
+import { primitives } from '../../crypto/index.ts';
+import { ID_BYTES, isPeerId, readHex, writeHex } from '../../ids.ts';
 import type { PeerId } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
 import type { Membership } from '../membership.ts';
@@ -25,6 +26,8 @@ export interface KeyGrant {
   readonly link: string;
   readonly expiresMs: number;
   readonly count: number;
+  /** Set in v3, where every `add` names a reign, and ids are 32 bytes and no text. */
+  readonly reign: Uint8Array | undefined;
   readonly signed: Uint8Array;
 }
 
@@ -32,17 +35,20 @@ export interface KeyGrant {
 const KEY_NAME = 'link';
 /** Far more than a grant has, in bytes. Longer statements are not decoded. */
 const MAX_GRANT_BYTES = 1_024;
-/** Grants that one removal can end. */
+/** Grants that one removal can end in v2. In v3 it ends one. */
 const MAX_ENDS = 64;
 
 /** Check the signature as well. @returns `undefined` for any other statement, and for garbage */
 export function keyGrantIn(bytes: unknown): KeyGrant | undefined {
   if (!isBytes(bytes) || bytes.length > MAX_GRANT_BYTES) return undefined;
-  const { type, isKey, isOwn, device, link, expiresMs, count } = (bodyOf(bytes) ?? {}) as Record<string, unknown>;
-  const isGrant = type === 'add' && isKey === true && isOwn === false && isPeerId(device) && isCount(count);
-  if (!isGrant || !isBytes(link) || link.length !== ID_BYTES || !isCount(expiresMs)) return undefined;
-  const id = shortHash(bytes);
-  return { id, inviter: authorOf(bytes), key: device, link: readHex(link, 0), expiresMs, count, signed: bytes };
+  const body = (bodyOf(bytes) ?? {}) as Readonly<Record<string, unknown>>;
+  const { type, isKey, isOwn, device, link, expiresMs, count } = body;
+  const reign = isId(device) && isBytes(body['reign']) ? body['reign'] : undefined;
+  const key = reign === undefined ? device : readHex(device as Uint8Array, 0);
+  const isGrant = type === 'add' && isKey === true && isOwn === false && isPeerId(key) && isCount(count);
+  if (!isGrant || !isId(link) || !isCount(expiresMs)) return undefined;
+  const id = idOf(bytes, reign);
+  return { id, inviter: authorOf(bytes), key, link: readHex(link, 0), expiresMs, count, reign, signed: bytes };
 }
 
 /** The statement by which this device grants a key. */
@@ -58,26 +64,50 @@ export function* granting(members: Membership, key: PeerId, terms: Terms, nowMs:
  */
 export function redemption(
   context: Uint8Array,
-  { id: place, key, count }: KeyGrant,
-  newcomer: { readonly device: PeerId; readonly name: string },
+  grant: KeyGrant,
+  { device, name }: { readonly device: PeerId; readonly name: string },
   sign: (message: Uint8Array) => Uint8Array,
 ): readonly Uint8Array[] {
+  const { key, count, reign } = grant;
   const say = (body: object): Uint8Array => signed(key, (message) => sign(concat([context, message])), body);
-  const add = say({ type: 'add', place, count: count + 1, device: newcomer.device, isOwn: false, name: newcomer.name });
-  const keeps = [shortHash(add)];
-  return [add, say({ type: 'remove', place, count: count + 2, device: key, ends: [place], keeps, upTo: 0 })];
+  const encoded = (hex: string): string | Uint8Array => (reign === undefined ? hex : bytesOf(hex));
+  const place = encoded(grant.id);
+  const add = say({ type: 'add', place, count: count + 1, device: encoded(device), isOwn: false, name, reign });
+  return [add, say({ ...ending([grant], [idOf(add, reign)]), place, count: count + 2 })];
 }
 
 /** The statements by which this device ends the grants of keys. Devices that a key has admitted stay. */
 export function* withdrawal(members: Membership, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
-  for (let from = 0; from < keys.length; from += MAX_ENDS) {
-    const ends = keys.slice(from, from + MAX_ENDS).map(({ id }) => id);
-    const keeps = members.grants.flatMap(({ id, under }) => (ends.includes(under?.id ?? '') ? id : []));
-    const device = keys[from]!.key;
+  const step = keys[0]?.reign === undefined ? MAX_ENDS : 1;
+  for (let from = 0; from < keys.length; from += step) {
+    const some = keys.slice(from, from + step);
+    const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
     // An `add` has the same origin as any other statement that this device would sign now.
-    const [{ place, count }] = members.letIn(device, false, KEY_NAME, nowMs) as [{ place: string; count: number }];
-    yield { type: 'remove', place, count, device, ends, keeps, upTo: 0 };
+    const [{ place, count }] = members.letIn(some[0]!.key, false, KEY_NAME, nowMs) as [Record<string, unknown>];
+    yield { ...ending(some, keeps), place, count };
   }
+}
+
+/** A removal of keys, without its origin. @param keeps the ids of their statements that still count */
+function ending(keys: readonly KeyGrant[], keeps: readonly string[]): object {
+  const { id, key, reign } = keys[0]!;
+  return reign === undefined
+    ? { type: 'remove', device: key, ends: keys.map((one) => one.id), keeps, upTo: 0 }
+    : { type: 'remove', grant: bytesOf(id), keeps: keeps.map(bytesOf), last: 0 };
+}
+
+function idOf(statement: Uint8Array, reign: KeyGrant['reign']): string {
+  return reign === undefined ? shortHash(statement) : primitives().sha256Hex(statement);
+}
+
+export function bytesOf(hex: string): Uint8Array {
+  const bytes = new Uint8Array(hex.length / 2);
+  writeHex(hex, bytes, 0, bytes.length);
+  return bytes;
+}
+
+function isId(value: unknown): value is Uint8Array {
+  return isBytes(value) && value.length === ID_BYTES;
 }
 
 function isCount(value: unknown): value is number {

@@ -17,11 +17,11 @@ import type { GroupCore } from '../group-core.ts';
 import type { LinkOptions } from '../handle-port.ts';
 import type { AnyHandle } from '../open-groups.ts';
 import { refusalOf } from '../refusals.ts';
-import { bytesOf, contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
+import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
 import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, spoiled } from './link-keys.ts';
 import type { LinkKey } from './link-keys.ts';
 import type { LinkPort } from './link-port.ts';
-import { granting, withdrawal } from './link-statements.ts';
+import { bytesOf, granting, withdrawal } from './link-statements.ts';
 import type { Terms } from './link-statements.ts';
 
 interface Upkeep {
@@ -215,7 +215,7 @@ function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[]
 function noRoomError(name: string, places: number): HearsayError {
   return new HearsayError('HEARSAY_OVERLOADED', {
     field: 'people',
-    message: `There is no room in "${name}" for ${places} more. Each open place of such a link counts among the 32 devices that you can let in, and among the 128 invites that this device can sign. Free some with uninvite(), or invite without \`anyMember\`.`,
+    message: `There is no room in "${name}" for ${places} more. Each open place of such a link counts as a device that you have let in. Free some with uninvite(), or invite without \`anyMember\`.`,
     value: 'full',
   });
 }
