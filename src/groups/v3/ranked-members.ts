@@ -187,8 +187,10 @@ export class RankedMembers extends Roster<RankedCensus> {
       this.census.isOpen(one)
         ? (devices.get(one.device) ?? 0)
         : Math.min(...endsOf(one).map((end) => lastOf(end, one.device)));
-    const isUnusedKey = ({ id }: Said): boolean =>
-      tree.grants.get(id)?.isKey === true && this.census.isOpen(tree.grants.get(id)!);
+    const isUnusedKey = ({ id }: Said): boolean => {
+      const key = tree.grants.get(id);
+      return key?.isKey === true && this.census.isOpen(key) && !key.said.some((one) => counted.has(one.id));
+    };
     const withKeys = tree.targetsOf({ ends: [grant.id], ...(isWhole && { last: new Map() }) });
     const seen = withKeys.flatMap(({ said }) => said.filter((one) => counted.has(one.id) && !isUnusedKey(one)));
     // A confirmation leaves the backups alone that the removal before it has kept.
