@@ -126,6 +126,19 @@ export const CHECKERS = {
       for (const members of membersByRoom(world)) yield* differences(members, peopleAt);
     },
   },
+  'same-roles': {
+    promise: 'Members who follow one owner see the same roles, and a reader sends nothing',
+    *always({ model }) {
+      for (const { said } of model.reads)
+        if (said.isByReader && said.kind !== 'status' && said.kind !== 'item' && said.outcome === 'done')
+          yield `${about(said)} was sent by a reader`;
+    },
+    *settled(world) {
+      const rolesAt = ({ group }: Open): string =>
+        `${group.people.map(({ devices, role }) => `${labelsOf(world, devices)}: ${role}`).sort()}; ${group.inviters}`;
+      for (const members of world.hasRoles ? membersByRoom(world) : []) yield* differences(members, rolesAt);
+    },
+  },
   'members-stay': {
     promise: 'Whoever was let in is a member until somebody removes them',
     *settled({ model, opens }) {
@@ -340,7 +353,7 @@ function tipsAt({ tips }: Device): readonly string[] {
  */
 function membersByRoom({ opens, devices }: World): Iterable<readonly Open[]> {
   const isAnyGone = devices.some(({ isGone }) => isGone);
-  const left = new Set(opens.filter(({ isMember }) => isMember));
+  const left = new Set(opens.filter(({ isMember, room }) => isMember && !room.isContested));
   const all: Open[][] = [];
   for (const first of left) {
     const members = [first];

@@ -139,6 +139,7 @@ export class Device {
       listen: this.address,
       transports: [],
       direct: false,
+      ...(world.hasRoles && { groupProtocol: 3 }),
       keep: this.traits.keeps ?? this.traits.isKeeper ?? false,
       clock: {
         now: () => clock.now() + this.clockAheadMs,

@@ -2,20 +2,17 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, expect, test } from '@jest/globals';
 import { ROOT, run } from './expect-to-hold.ts';
+import { FIRST_V3_SEED } from './steps/roles.ts';
 import type { Result } from './worker.ts';
 
+/** The seeds in this order. One of five has groups of protocol v3. */
+const seedAt = (i: number): number => (i % 5 === 4 ? FIRST_V3_SEED + (i - 4) / 5 : i + 1 - Math.floor(i / 5));
 /** About 30 s on one core. `node scripts/histories.js` runs more. */
-const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: 45 }, (_, i) => seedAt(i));
 
 /** Public members that no history uses, and why. */
 const EXCUSED: Readonly<Record<string, string>> = {
   'node.nearby$': 'It needs multicast DNS, which the simulated network lacks. test/nearby has its own simulation.',
-  ...Object.fromEntries(
-    ['setRole', 'inviters', 'setInviters', 'handOver', 'takeOver', 'proposals', 'follow'].map((name) => [
-      `group.${name}`,
-      'It needs group protocol v3, which the histories do not draw yet. test/groups/roles runs it on whole nodes.',
-    ]),
-  ),
   'file.file': 'A copy of a field of the attachment.',
   'file.key': 'A copy of a field of the attachment.',
 };
@@ -30,8 +27,8 @@ const drawn = (name: string): boolean => [...results, ...further].some(({ counts
 
 /** The names that no history draws. A rare one may need more seeds, and any change of the sources changes which. */
 async function neverDrawn(names: readonly string[]): Promise<readonly string[]> {
-  while (!names.every(drawn) && further.length < 2 * SEEDS.length)
-    further.push(await run({ seed: SEEDS.at(-1)! + further.length + 1 }));
+  while (!names.every(drawn) && further.length < 3 * SEEDS.length)
+    further.push(await run({ seed: seedAt(SEEDS.length + further.length) }));
   return names.filter((name) => !drawn(name));
 }
 

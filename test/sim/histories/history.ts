@@ -12,13 +12,14 @@ import { FRIENDS } from './steps/friends.ts';
 import { GROUP_APPS } from './steps/group-apps.ts';
 import { MEMBERS } from './steps/members.ts';
 import { MESSAGES } from './steps/messages.ts';
+import { hasRoles, ROLES } from './steps/roles.ts';
 import { SETTLING } from './steps/settling.ts';
 import { Dice } from './steps/step.ts';
 import type { Kind } from './steps/step.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
-const KINDS = { ...WEIGHTED, ...GROUP_APPS };
+const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...ROLES };
 type Kinds = typeof KINDS;
 type Name = keyof Kinds;
 
@@ -60,6 +61,8 @@ const PAUSES_MS: readonly (readonly number[])[] = [
 ];
 /** Without these, little else can happen. */
 const BASICS: readonly string[] = ['send', 'open', 'join', 'start', 'freeDisk'];
+
+const ROLE_STEPS = Object.entries(ROLES).flatMap(([name, { weight }]) => Array<Name>(weight).fill(name as Name));
 
 /** What a history is mostly about. Its lists are what it draws from, in place of the usual ones. */
 interface Theme {
@@ -190,6 +193,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     if (args !== undefined) yield [name, args, from.pick(pauses)] as Step;
   };
   const apps = hasGroupApps(world.seed) ? new Dice(world, seededRandom(`apps ${world.seed}`)) : undefined;
+  const roles = hasRoles(world.seed) ? new Dice(world, seededRandom(`roles ${world.seed}`)) : undefined;
   if (apps !== undefined) yield* drawn('runInGroups', apps);
   yield* opening(dice, theme);
   const length = done.length + MIN_STEPS + dice.below(11);
@@ -199,6 +203,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     let left = (dice.below(2 ** 30) / 2 ** 30) * total;
     yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
     if (apps?.oneIn(3) === true) yield* drawn(apps.oneIn(6) ? 'restartInGroup' : 'callInGroup', apps);
+    if (roles?.oneIn(10) === true) yield* drawn(roles.pick(ROLE_STEPS)!, roles);
   }
   if (world.isApart || 'absence' in theme.favours || dice.oneIn(6)) yield* drawn('takeTurns');
   yield ['settle', { n: 100_000 }];

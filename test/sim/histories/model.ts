@@ -90,6 +90,8 @@ export interface Said extends Act {
   readonly atMs: number;
   /** The author's name for the group. */
   readonly name: string;
+  /** Its author's device showed that it was a reader. */
+  readonly isByReader: boolean;
   /** The bars that its author had heard of. */
   readonly bars: readonly Bar[];
   /** The messages that its author had. */
@@ -118,6 +120,8 @@ export class Room {
   readonly marked = new Map<string, Set<Said>>();
   /** Its last member has left, so nobody can tell those who are out and do not know it. */
   isAbandoned = false;
+  /** Its devices may follow different owners, and then need not agree on anything. */
+  isContested = false;
   /** Devices that have left or were removed, and have not come back by a link. */
   readonly leavers = new Set<Device>();
 
@@ -168,6 +172,7 @@ export class Model {
   /** For each device, the steps whose effects an old copy of its directory has undone. */
   readonly #undone = new Map<Device, (readonly [from: number, to: number])[]>();
   readonly #cuts: Cut[] = [];
+  readonly #roleChanges: Act[] = [];
   /** The step at which each key first sealed something. */
   readonly #keys = new Map<number, number>();
   #lastSaid: Said | undefined;
@@ -207,6 +212,7 @@ export class Model {
       token: tokenOf(number),
       atMs: this.world.nowMs,
       name,
+      isByReader: group.people.some(({ me, role }) => me && role === 'reader'),
       bars: room.bars.filter((bar) => this.hasHeard(open, bar)),
       after: group.history.flatMap((message) => this.messageOf(message) ?? []),
       keptAt: new Map(),
@@ -219,6 +225,11 @@ export class Model {
   cut(whom: string | Device, room?: Room, by?: Device): void {
     const hits = (device: Device): boolean => device === whom || device.person === whom;
     this.#cuts.push({ hits, room, by, step: this.step, epoch: this.epoch });
+  }
+
+  /** A change of roles may overrule whatever another device does in the same epoch. */
+  changeRoles(room: Room, by: Device): void {
+    this.#roleChanges.push(this.act(by, room));
   }
 
   bar(act: Act, kind: Bar['kind'], whom: string | Device, listed: readonly Device[]): Bar {
@@ -287,8 +298,11 @@ export class Model {
     });
     group.events$.subscribe((event) => {
       this.log(`${device.label} in "${name}": ${event.name}, ${event.reason}`);
+      // Two devices of the owner can hand over at once, or one can while the other removes it.
+      const isRival = open.group.proposals.length > 0;
+      open.room.isContested ||= isRival;
       const isFalse =
-        (event.name === 'two-faced' && this.#undone.size === 0) ||
+        (event.name === 'two-faced' && this.#undone.size === 0 && !isRival) ||
         (event.name === 'stopped' && !device.disk.isFull) ||
         ['bad-file', 'invalid', 'too-large'].includes(event.name);
       if (isFalse) this.broke('no-false-alarm', `${device.label} says ${event.name}: ${event.reason}`);
@@ -360,6 +374,8 @@ export class Model {
    */
   stands({ by, room, step, epoch, outcome }: Act, outlivesAuthor: boolean = false): boolean {
     if (outcome !== 'done' || this.#undone.get(by)?.some(([from, to]) => from < step && step < to)) return false;
+    if (room.isContested || this.#roleChanges.some((one) => one.room === room && one.epoch === epoch && one.by !== by))
+      return false;
     const line = [...this.#lineOf(by, room)];
     const cuts = this.#cuts.filter((cut) => !outlivesAuthor || cut.by === undefined || cut.step < step);
     return !cuts.some(

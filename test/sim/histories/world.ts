@@ -9,6 +9,7 @@ import type { ExemptionName } from './exemptions.ts';
 import { machine } from './machine/machine.ts';
 import { Model } from './model.ts';
 import type { BackupFile, Invitation } from './model.ts';
+import { hasRoles } from './steps/roles.ts';
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;
@@ -55,6 +56,11 @@ export class World {
       20 * (1 + (mix32(seed + 64 * Math.min(a, b) + Math.max(a, b)) % 4));
     this.wires = new Wires(machine.time, latency);
     this.wires.isCut = (a, b) => !this.connects(this.devices[a]!, this.devices[b]!);
+  }
+
+  /** Whether its groups have protocol v3. */
+  get hasRoles(): boolean {
+    return hasRoles(this.seed);
   }
 
   get nowMs(): number {

@@ -2,6 +2,7 @@
 import type { Device, Open } from '../device.ts';
 import type { Admission, Data, Invitation, Room } from '../model.ts';
 import type { World } from '../world.ts';
+import { successorAt } from './roles.ts';
 import { expectEffect, inGroup, kind, onDevice, running } from './step.ts';
 import type { Dice } from './step.ts';
 
@@ -247,7 +248,7 @@ export const MEMBERS = {
       for (const one of options.everywhere ? ours : [device]) room.leavers.add(one);
       room.isAbandoned ||= isMember && open.listed.every((one) => room.leavers.has(one));
       model.cut(device.person, room, device);
-      act.outcome = (await world.try(device, () => group.leave(options))).is;
+      act.outcome = (await world.try(device, () => group.leave({ ...options, ...successorAt(world, open) }))).is;
       if (isMember && isPlain) model.bar(act, 'leave', isWhole ? device.person : device, isWhole ? ours : [device]);
       model.memoriesOf(device).delete(room);
       // A group of a sibling may take the name at once.
