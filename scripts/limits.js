@@ -34,7 +34,7 @@ const ELSEWHERE = {
       'groups/app-log.ts MAX_HOLES',
       'groups/app-entries.ts MAX_ASKED',
     ],
-    ['Invites, and removals, that one device can sign in a group', 'groups/statements.ts MAX_SAID'],
+    ['Invites, and removals, that one device can sign in a group without roles', 'groups/statements.ts MAX_SAID'],
     ['Take-backs that members remember after the history has dropped them', 'groups/retractions.ts MAX_RETRACTIONS'],
     ['Live messages of a group whose ids a member holds in RAM, whatever `keep` says', 'topic/spread.ts MAX_MESSAGES'],
     ['Taken-back attachments of a group that `send` still refuses', 'groups/taken-back-files.ts MAX_SPENT'],
@@ -52,6 +52,25 @@ const ELSEWHERE = {
     ],
     ['One value in a document. A larger one stays on its device.', 'yjs/document.ts MAX_VALUE_BYTES'],
     ['A difference of your own shared data', 'groups/replicas.ts MAX_PACKED_BYTES'],
+  ],
+  'Groups with roles': [
+    [
+      'Devices and open places of links, and admissions on record. A node invites up to half of the second.',
+      'groups/v3/ranked-members.ts MAX_OPEN',
+      'groups/v3/census.ts MAX_GRANTS',
+    ],
+    ['Devices and backups of one person on record. A node links up to half of them.', 'groups/v3/census.ts MAX_CLAIMS'],
+    [
+      'Admissions, and removals, that one device has on record',
+      'groups/v3/turn.ts QUOTAS.add',
+      'groups/v3/turn.ts QUOTAS.remove',
+    ],
+    ['Readers that one device has made, and has on record', 'groups/v3/turn.ts QUOTAS.restrict'],
+    [
+      'Former members of one inviter whose messages stay, and the same from 1,024 admissions on',
+      'groups/v3/forgetting.ts MAX_FORMER_AUTHORS',
+      'groups/v3/forgetting.ts MIN_FORMER_AUTHORS',
+    ],
   ],
   'Names and data': [
     ['The name of a person, a group, a topic, an agent, a mark or a label', 'marks/names.ts MAX_NAME_BYTES'],
@@ -71,6 +90,7 @@ const ELSEWHERE = {
       'pals/invite.ts INVITE_LIFE_MS',
       'pals/invites.ts MAX_INVITE_LIFE_MS',
     ],
+    ['Devices that a link for any member names', 'groups/links/link-format.ts MAX_CONTACTS'],
     ['Invites of one node. Past it, the one that expires first ends.', 'pals/invite-table.ts MAX_INVITES'],
   ],
   Files: [
@@ -101,6 +121,15 @@ const ELSEWHERE = {
       'Calls of an object between two snapshots, and newest calls that a snapshot leaves out',
       'wrapper/object/replica.ts SNAPSHOT_EVERY',
       'wrapper/object/replica.ts SNAPSHOT_LAG',
+    ],
+    [
+      'Calls that a start replays before it saves the state behind them, and the largest such state',
+      'wrapper/object/replica.ts TIP_AFTER',
+      'wrapper/object/replica.ts MAX_TIP_BYTES',
+    ],
+    [
+      'New messages after which an app writes a checkpoint of its log when it starts or closes',
+      'host/rumors/agent-rumors.ts CHECKPOINT_AT_REST',
     ],
     ['Hops of a message', 'limits.ts MAX_HOPS'],
     ['Messages of one app that its node can still pass on', 'host/rumors/agent-rumors.ts MAX_RUMORS'],
