@@ -5,15 +5,13 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from './child.js';
-import { lineOf, numberOf, sendLines } from './lines.js';
+import { DEFERRED_MS, lineOf, numberOf, sendLines } from './lines.js';
 import { median } from './statistics.js';
 
 /** @import { Chat, ChatMember, Invite } from './types.d.mts' */
 
 /** Time for links, gossipsub's mesh and autobase's writers to come up. All systems get the same. */
 const SETTLE_MS = 2_500;
-/** Receipts and deferred writes follow a message. They count if they come within this time, or without a pause. */
-const TAIL_MS = 1_200;
 /** A process that uses less CPU than this in {@link QUIET_MS} has finished its work. */
 const QUIET_CPU_MS = 10;
 const QUIET_MS = 250;
@@ -58,16 +56,23 @@ class ChatWorker {
     return this.#cost(() => Promise.all(Array.from({ length: window }, lane)));
   }
 
-  /** Members take turns to send at a steady pace. @param {{ count: number, everyMs: number }} load */
-  pace({ count, everyMs }) {
-    return this.#cost(async () => {
-      const said = [this.#say()];
-      while (said.length < count) {
-        await sleep(everyMs);
+  /**
+   * Members take turns to send at a steady pace. With `isSteady`, they have done so for a while when the count begins,
+   * and it covers `count` periods. So it has the deferred work of earlier messages in place of that of its last ones.
+   * @param {{ count: number, everyMs: number, isSteady?: boolean }} load
+   */
+  async pace({ count, everyMs, isSteady = false }) {
+    /** @type {Promise<unknown>[]} */
+    const said = [];
+    const sayAll = async (/** @type {number} */ times) => {
+      for (let i = 0; i < times; i += 1) {
         said.push(this.#say());
+        await sleep(everyMs);
       }
       await Promise.all(said);
-    });
+    };
+    if (isSteady) await sayAll(Math.ceil(DEFERRED_MS / everyMs));
+    return this.#cost(() => sayAll(count), !isSteady);
   }
 
   /** The first member sends all messages in one turn of the event loop. @param {number} count */
@@ -78,7 +83,7 @@ class ChatWorker {
   /** The first member writes a history for newcomers. @param {number} count */
   async write(count) {
     await sendLines((line) => this.#member(0).send(line), count);
-    await quiet();
+    await sleep(DEFERRED_MS).then(quiet);
   }
 
   invite() {
@@ -162,14 +167,13 @@ class ChatWorker {
     message.arrived();
   }
 
-  /** @param {() => Promise<unknown>} work */
-  async #cost(work) {
+  /** @param {() => Promise<unknown>} work @param {boolean} hasTail whether the work that it defers counts, too */
+  async #cost(work, hasTail = true) {
     this.#delays = [];
     const [cpuBefore, writesBefore, beganMs] = [cpuMs(), writes(), performance.now()];
     await work();
     const elapsedMs = performance.now() - beganMs;
-    await sleep(TAIL_MS);
-    await quiet();
+    if (hasTail) await sleep(DEFERRED_MS).then(quiet);
     return { cpuMs: cpuMs() - cpuBefore, writes: writes() - writesBefore, elapsedMs, delayMs: median(this.#delays) };
   }
 

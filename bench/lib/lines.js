@@ -38,3 +38,6 @@ export async function sendLines(send, count) {
 export function groupNames(count) {
   return Array.from({ length: count }, (_, i) => `group ${i}`);
 }
+
+/** Receipts and writes follow a message within this time, in ms. hearsay's database is written every 5 s. */
+export const DEFERRED_MS = 5_500;

@@ -12,7 +12,7 @@ const LONE_MS = 1_500;
 /** @type {Scenario} */
 export const scenario = {
   name: 'chat',
-  about: `The members of a group share one process, and take turns to send ${LINE_BYTES} bytes of text. CPU is that of all members and all threads, with the receipts and writes that follow a message. "Busy" has ${WINDOW} messages in flight, after a warm-up. "Steady" is ten messages a second, and "lone" one in ${LONE_MS / 1000} s. "Writes" are system calls, and "delay" is the median time to another member's app. In the "burst", one member sends half as many messages as in "busy" in one turn of the event loop, and the time runs until all members have them.`,
+  about: `The members of a group share one process, and take turns to send ${LINE_BYTES} bytes of text. CPU is that of all members and all threads, with the receipts and writes that follow a message. "Busy" has ${WINDOW} messages in flight, after a warm-up. "Steady" is ten messages a second, and "lone" one in ${LONE_MS / 1000} s, both counted once the pace has held for a while. "Writes" are system calls, and "delay" is the median time to another member's app. In the "burst", one member sends half as many messages as in "busy" in one turn of the event loop, and the time runs until all members have them.`,
   folder: 'chats',
   systems: CHATS,
   headline: 'loneMs',
@@ -28,14 +28,15 @@ export const scenario = {
   measure: (system, setting, { seconds = 5, profile }) =>
     inChatProcess(async (group) => {
       const [members, count] = [Number(setting['members']), Number(setting['messages'])];
-      const [steadyCount, loneCount] = [Math.ceil((seconds * 1000) / STEADY_MS), Math.ceil(seconds)];
+      // By default, both cover whole periods of hearsay's heartbeats and writes: 10 s and 30 s.
+      const [steadyCount, loneCount] = [Math.ceil((2 * seconds * 1000) / STEADY_MS), Math.ceil(4 * seconds)];
       await group.ask('start', { system, members });
       await group.ask('busy', { count: count / 2, window: WINDOW });
       const busy = await group.ask('busy', { count, window: WINDOW });
       // Single messages take other paths than batches, and the compiler has to see those, too.
       await group.ask('pace', { count: 2 * steadyCount, everyMs: 10 });
-      const steady = await group.ask('pace', { count: steadyCount, everyMs: STEADY_MS });
-      const lone = await group.ask('pace', { count: loneCount, everyMs: LONE_MS });
+      const steady = await group.ask('pace', { count: steadyCount, everyMs: STEADY_MS, isSteady: true });
+      const lone = await group.ask('pace', { count: loneCount, everyMs: LONE_MS, isSteady: true });
       const burst = await group.ask('burst', count / 2);
       return {
         busyMicros: (1000 * busy.cpuMs) / count / (members - 1),

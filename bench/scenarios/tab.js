@@ -1,7 +1,7 @@
 /** Measures what it costs a browser tab to get the history of a group. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startAuthor } from '../lib/chat-process.js';
-import { LINE_BYTES } from '../lib/lines.js';
+import { DEFERRED_MS, LINE_BYTES } from '../lib/lines.js';
 import { openTab } from '../lib/tab.js';
 
 /** @import { ChatProcess } from '../lib/chat-process.js' */
@@ -16,7 +16,7 @@ const MAX_QUIET_WAITS = 20;
 /** @type {Scenario<ChatProcess>} */
 export const scenario = {
   name: 'tab',
-  about: `A member in Node has written messages of ${LINE_BYTES} bytes. A Chromium tab with an empty profile has loaded its script, joins, and stores them in IndexedDB. CPU is that of all processes of the browser, from the first call until the app has all messages and the browser is idle again. Needs Linux.`,
+  about: `A member in Node has written messages of ${LINE_BYTES} bytes. A Chromium tab with an empty profile has loaded its script, joins, and stores them in IndexedDB. CPU is that of all processes of the browser, from the first call until the app has all messages, deferred writes are done and the browser is idle again. Needs Linux.`,
   folder: 'chats',
   systems: ['hearsay', 'automerge', 'y-websocket'],
   hasBaseline: false,
@@ -38,6 +38,7 @@ export const scenario = {
       const invite = await author.ask('invite');
       const before = await whenIdle(tab.cpuMs);
       const elapsedMs = await tab.call('catchUp', invite, Number(setting['messages']));
+      await sleep(DEFERRED_MS);
       return { cpuMs: (await whenIdle(tab.cpuMs)) - before, elapsedMs };
     } finally {
       await tab.close();
