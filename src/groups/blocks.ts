@@ -21,27 +21,48 @@ export interface BlocksPort {
   joined?(author: PeerId, index: number): void;
 }
 
+/** The messages of one block that came one by one. */
+interface Singles {
+  readonly author: PeerId;
+  readonly index: number;
+  count: number;
+  bytes: number;
+  /** The numbers that wait for {@link Blocks.flush}. */
+  readonly unsaved: Set<number>;
+}
+
 export class Blocks {
   readonly #port: BlocksPort;
-  /** How many messages of each block came one by one, and their bytes. */
-  readonly #singles = new Map<string, { count: number; bytes: number }>();
+  /** By the key of their block. */
+  readonly #singles = new Map<string, Singles>();
+  /** Those that the last message joined, which spares the next one a key. */
+  #last: Singles | undefined;
+  readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
   /** Blocks whose messages are all here, and not too large. */
-  #whole: (readonly [author: PeerId, index: number])[] = [];
+  readonly #whole: Singles[] = [];
 
   constructor(port: BlocksPort) {
     this.#port = port;
   }
 
+  /** Whether messages wait for {@link flush}. */
+  get hasUnsaved(): boolean {
+    return this.#unsaved.size > 0;
+  }
+
   /** A message is on disk. */
   found(author: PeerId, number: number, bytes: number): void {
     const index = indexOf(number);
-    const key = blockKey(author, index);
-    const singles = this.#singles.get(key) ?? { count: 0, bytes: 0 };
-    this.#singles.set(key, singles);
+    if (this.#last?.index !== index || this.#last.author !== author) {
+      const key = blockKey(author, index);
+      this.#last = this.#singles.get(key) ?? { author, index, count: 0, bytes: 0, unsaved: new Set() };
+      this.#singles.set(key, this.#last);
+    }
+    const singles = this.#last;
     singles.count += 1;
     singles.bytes += bytes;
-    if (singles.count === BLOCK && singles.bytes <= MAX_BYTES) this.#whole.push([author, index]);
+    if (singles.count === BLOCK && singles.bytes <= MAX_BYTES) this.#whole.push(singles);
   }
 
   /** A block is on disk. */
@@ -49,20 +70,37 @@ export class Blocks {
     this.#blocks.add(blockKey(author, index));
   }
 
-  save(author: PeerId, number: number, message: SavedMessage): void {
-    this.#port.save(messageKey(author, number), message);
-    this.found(author, number, message[1].length);
+  /** A message is new. {@link flush} saves it alone, unless it has joined a block or was dropped by then. */
+  save(author: PeerId, number: number, bytes: number): void {
+    this.found(author, number, bytes);
+    this.#last!.unsaved.add(number);
+    this.#unsaved.add(this.#last!);
+  }
+
+  /** Call it at the end of each event. */
+  flush(): void {
+    for (const { author, unsaved } of this.#unsaved) {
+      for (const number of unsaved) {
+        const message = this.#port.get(author, number);
+        if (message !== undefined) this.#port.save(messageKey(author, number), [message.seenAt, message.signed]);
+      }
+      unsaved.clear();
+    }
+    this.#unsaved.clear();
   }
 
   /** Makes blocks of messages that are all here. */
   join(): void {
-    for (const [author, index] of this.#whole.splice(0, AT_ONCE)) {
-      const key = blockKey(author, index);
+    if (this.#whole.length === 0) return;
+    this.#last = undefined;
+    for (const { author, index, unsaved } of this.#whole.splice(0, AT_ONCE)) {
+      const [key, numbers] = [blockKey(author, index), numbersOf(index)];
       this.#singles.delete(key);
-      const messages = numbersOf(index).flatMap((number) => this.#port.get(author, number) ?? []);
-      if (messages.length < BLOCK) continue;
-      const saved = messages.map(({ seenAt, signed }) => [seenAt, signed]);
-      for (const number of numbersOf(index)) this.#port.save(messageKey(author, number), undefined);
+      const messages = numbers.map((number) => this.#port.get(author, number));
+      if (messages.includes(undefined)) continue;
+      const saved = messages.map((message) => [message!.seenAt, message!.signed]);
+      for (const number of numbers) if (!unsaved.has(number)) this.#port.save(messageKey(author, number), undefined);
+      unsaved.clear();
       this.#port.save(key, saved);
       this.#blocks.add(key);
       this.#port.joined?.(author, index);
@@ -86,7 +124,7 @@ export class Blocks {
     this.#blocks.delete(blockKey(author, index));
     for (const number of numbersOf(index)) {
       const message = this.#port.get(author, number);
-      if (message !== undefined) this.save(author, number, [message.seenAt!, message.signed]);
+      if (message !== undefined) this.save(author, number, message.signed.length);
     }
   }
 }

@@ -107,7 +107,7 @@ export class GroupCore {
 
   /** Whether the last event changed anything that has to be on disk. */
   get hasChanged(): boolean {
-    return this.#parts.event.outcome.saves.length > 0;
+    return this.#parts.event.outcome.saves.length > 0 || this.#parts.kept.blocks.hasUnsaved;
   }
 
   /** Everything that the app has to know at its start. */

@@ -139,7 +139,7 @@ export class KeptMessages {
     if (!this.#log.add(entry, hasRoom)) return false;
     if (!hasRoom) return true;
     if (this.#log.hasLater && !hasLater) this.#save(HAS_LATER, true);
-    this.blocks.save(author, number, [nowMs, bytes]);
+    this.blocks.save(author, number, bytes.length);
     if (isOfApp(entry)) this.apps.added(entry);
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
     if (this.#rules === 1 && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
@@ -158,8 +158,9 @@ export class KeptMessages {
     return dropped;
   }
 
-  /** Tells the app what came with this event. */
+  /** Saves what came with this event, and tells the app. */
   tell(): void {
+    this.blocks.flush();
     this.apps.tell();
     if (this.#fresh.length > 0) this.#outcome().news.push({ type: 'messages', entries: this.#fresh.splice(0) });
   }

@@ -348,7 +348,7 @@ export class MessageLog {
 
   /**
    * The messages that somebody with that summary lacks, oldest first for each author. At least one, then as many as
-   * fit.
+   * fit. A cut falls on the end of a block if that keeps half of them, so that the receiver saves none singly.
    * @param isFirst without those that the first version cannot read
    */
   missing(theirs: unknown, maxBytes: number, isFirst: boolean = false): readonly Entry[] {
@@ -361,7 +361,10 @@ export class MessageLog {
       for (const entry of this.entriesBy(author, Math.min(line.high, ...line.gaps.map(([from]) => from - 1)))) {
         if (has(line, entry.number) || (isFirst && entry.isLater === true)) continue;
         bytes += entry.signed.length;
-        if (bytes > maxBytes && found.length > 0) return found;
+        if (bytes > maxBytes && found.length > 0) {
+          const end = 1 + found.findLastIndex((one) => one.author === author && one.number % BLOCK === 0);
+          return 2 * end >= found.length ? found.slice(0, end) : found;
+        }
         found.push(entry);
       }
     }

@@ -3,11 +3,12 @@ import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
 import { isOfApp } from './app-log.ts';
 import type { ClosedBlock } from './app-log.ts';
-import { BLOCK, indexOf, messageKey, numbersOf, savedMessage } from './blocks.ts';
+import { BLOCK, indexOf, messageKey, savedMessage } from './blocks.ts';
 import type { Blocks } from './blocks.ts';
 import type { Entry, MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
 import { SavedEntry } from './saved-entry.ts';
+import type { SavedPlace } from './saved-entry.ts';
 import type { Keyring } from './seal.ts';
 import { entryOf } from './wire.ts';
 
@@ -28,6 +29,18 @@ export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${author}`;
 
 type Found = Entry | ClosedBlock<Entry>;
+
+/** A block, or a message that lies alone. */
+interface Place extends SavedPlace {
+  readonly first: number;
+  readonly count: number;
+}
+
+/** All entries of an author share one string as its id, which makes them fast to compare. */
+interface Line {
+  readonly author: PeerId;
+  readonly places: Place[];
+}
 
 /** What is on disk, by key. It may know how many bytes the values have without reading them. */
 export interface SavedValues extends ReadonlyMap<string, unknown> {
@@ -54,39 +67,55 @@ export function restore(
     if (entry !== undefined) return Object.assign(entry, { seenAt });
     return { author, number, at: 0, order: 0, seenAt, data: undefined, link: '', signed, isUnreadable: true };
   };
-  const entries = new Map<PeerId, Found[]>();
-  const entriesOf = (by: PeerId): Found[] => entries.get(by) ?? entries.set(by, []).get(by)!;
-  let [author, prefix, found]: [PeerId | undefined, string, Found[]] = [undefined, '', []];
+  const authors = new Map<string, Line>();
+  const lineOf = (by: string): Line =>
+    authors.get(by) ?? authors.set(by, { author: by as PeerId, places: [] }).get(by)!;
+  let [line, prefix]: [Line | undefined, string] = [undefined, ''];
   for (const [key, length] of saved.lengths?.() ?? lengthsIn(saved)) {
     // The messages of one author are side by side. This is half of what an app waits for when it starts.
-    if (author === undefined || !key.startsWith(prefix)) {
-      const [kind, name, index] = key.split('/');
+    if (line === undefined || !key.startsWith(prefix)) {
+      const [kind, name = '', index] = key.split('/');
       if (kind === 'floor') log.restoreFloor(name as PeerId, saved.get(key) as number);
       if (kind === 'map') map.push(saved.get(key) as Uint8Array);
       if (kind === 'block') {
-        const place = { author: name as PeerId, size: Math.ceil(length / BLOCK), read };
-        blocks.foundBlock(place.author, Number(index));
-        const open = (): Entry[] => numbersOf(Number(index)).map((number) => new SavedEntry(place, number));
-        const before = Number(index) * BLOCK;
-        const isClosed =
-          (saved.get(closedBlocksKey(place.author)) as readonly number[] | undefined)?.includes(Number(index)) ===
-            true && before + BLOCK <= (members.members.get(place.author)?.upTo ?? 0);
-        entriesOf(place.author).push(...(isClosed ? [{ number: before + 1, size: place.size * BLOCK, open }] : open()));
+        const { author, places } = lineOf(name);
+        blocks.foundBlock(author, Number(index));
+        places.push({ author, size: Math.ceil(length / BLOCK), read, first: Number(index) * BLOCK + 1, count: BLOCK });
       }
       if (kind !== 'm') continue;
-      author = name as PeerId;
-      prefix = messageKey(author, '');
-      found = entriesOf(author);
+      line = lineOf(name);
+      prefix = messageKey(line.author, '');
     }
-    const number = Number(key.slice(prefix.length));
-    blocks.found(author, number, length);
-    found.push(new SavedEntry({ author, size: length, read }, number));
+    const first = Number(key.slice(prefix.length));
+    blocks.found(line.author, first, length);
+    line.places.push({ author: line.author, size: length, read, first, count: 1 });
   }
-  for (const [by, all] of entries) {
-    all.sort((a, b) => a.number - b.number);
-    log.restore(by, all, saved.has(HAS_LATER), appTestOf(saved, by, all.at(-1)!));
+  for (const { author, places } of authors.values()) {
+    const closed = new Set(saved.get(closedBlocksKey(author)) as readonly number[] | undefined);
+    const all = foundIn(places, closed, members.members.get(author)?.upTo ?? 0);
+    log.restore(author, all, saved.has(HAS_LATER), appTestOf(saved, author, all.at(-1)!));
   }
   return map;
+}
+
+/**
+ * Lists an author's entries by number. It sorts places and not entries, since a full group has 40 and 10,000.
+ * @param closed the indexes of the blocks that may stay closed @param upTo the author's last number that counts
+ */
+function foundIn(places: Place[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
+  const all: Found[] = [];
+  for (const place of places.sort((a, b) => a.first - b.first)) {
+    const { first, count, size } = place;
+    if (count === BLOCK && closed.has(indexOf(first)) && first + BLOCK - 1 <= upTo)
+      all.push({ number: first, size: size * BLOCK, open: () => openInto<Entry[]>([], place) });
+    else openInto(all, place);
+  }
+  return all;
+}
+
+function openInto<List extends Found[]>(list: List, place: Place): List {
+  for (let i = 0; i < place.count; i += 1) list.push(new SavedEntry(place, place.first + i));
+  return list;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Blocks, savedMessage } from '../../src/groups/blocks.ts';
+import { MessageLog } from '../../src/groups/log.ts';
 import { LaterCircle } from './circle.ts';
 import { idOf } from './members.ts';
 
@@ -10,26 +11,35 @@ const startOf = (key: string): string => key.split('/')[0]!;
 class Shelf {
   readonly saved = new Map<string, unknown>();
   reads = 0;
+  /** The reads before the first flush. */
+  readonly joinReads: number;
+  writes = 0;
   readonly messages = new Map<number, { readonly seenAt: number; readonly signed: Uint8Array }>();
   readonly blocks: Blocks = new Blocks({
     get: (_author, number) => {
       this.reads += 1;
       return this.messages.get(number);
     },
-    save: (key, value) => (value === undefined ? this.saved.delete(key) : this.saved.set(key, value)),
+    save: (key, value) => {
+      this.writes += 1;
+      return value === undefined ? this.saved.delete(key) : this.saved.set(key, value);
+    },
   });
 
   constructor(count: number, bytes = 10) {
     for (let number = 1; number <= count; number += 1) {
       this.messages.set(number, { seenAt: number, signed: new Uint8Array(bytes) });
-      this.blocks.save(ann, number, [number, new Uint8Array(bytes)]);
+      this.blocks.save(ann, number, bytes);
     }
     this.blocks.join();
+    this.joinReads = this.reads;
+    this.blocks.flush();
   }
 
   drop(from: number, to: number, areOldest: boolean): void {
     for (let number = from; number <= to; number += 1) this.messages.delete(number);
     for (let number = from; number <= to; number += 1) this.blocks.drop(ann, number, areOldest);
+    this.blocks.flush();
   }
 
   /** How many keys there are of each kind. */
@@ -46,9 +56,23 @@ test('256 messages of an author become one value, and each can still be read', (
   for (const number of [1, 256, 257, 512, 513, 600]) expect(savedMessage(shelf.saved, ann, number)[0]).toBe(number);
 });
 
+test('messages that join a block in the event that brings them are never saved alone', () => {
+  expect(new Shelf(600).writes).toBe(2 + 88);
+});
+
+test('a difference that does not fit ends with a block, unless that would halve it', () => {
+  const log = new MessageLog(() => Infinity);
+  for (let number = 1; number <= 1_000; number += 1)
+    log.add({ author: ann, number, at: 0, order: number, data: null, link: '', signed: new Uint8Array(1) });
+  const lastOf = (after: number, maxBytes: number): number =>
+    log.missing({ [ann]: [0, after] }, maxBytes).at(-1)!.number;
+  expect([lastOf(0, 700), lastOf(250, 100), lastOf(0, 100), lastOf(0, 1_000)]).toEqual([512, 350, 100, 1_000]);
+  expect(log.summaryAfter({}, 700)).toEqual({ [ann]: [0, 512] });
+});
+
 test('large messages stay alone, and are not read to find that out', () => {
   const shelf = new Shelf(256, 2_000);
-  expect([shelf.kinds, shelf.reads]).toEqual([{ m: 256 }, 0]);
+  expect([shelf.kinds, shelf.joinReads]).toEqual([{ m: 256 }, 0]);
 });
 
 test('a block stays until its last message is dropped', () => {
