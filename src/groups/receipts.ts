@@ -64,7 +64,8 @@ export class Receipts {
 
   /** The people who have that message of ours. */
   of(author: PeerId, number: number): readonly PeerId[] {
-    const people = [...this.#got].flatMap(([person, numbers]) => ((numbers[author] ?? 0) >= number ? [person] : []));
+    const people: PeerId[] = [];
+    for (const [person, numbers] of this.#got) if ((numbers[author] ?? 0) >= number) people.push(person);
     if (people.length !== this.#last.length || people.some((person, i) => person !== this.#last[i]))
       this.#last = people;
     return this.#last;

@@ -34,6 +34,11 @@ const MAX_KEYS = 16;
 const MAX_BODY_BYTES: number = 2 ** 20 + 1_024;
 
 const encoder = new TextEncoder();
+const ASSOCIATED: Readonly<Record<Use, Uint8Array>> = {
+  said: encoder.encode('said'),
+  now: encoder.encode('now'),
+  sync: encoder.encode('sync'),
+};
 
 export function newSecret(): Uint8Array {
   return new Uint8Array(primitives().randomBytes(SECRET_BYTES));
@@ -167,7 +172,7 @@ export class Keyring {
     const key = use === 'sync' ? this.#forSync : this.#current;
     if (key === undefined) return undefined;
     const nonce = primitives().randomBytes(NONCE_BYTES);
-    const sealed = primitives().seal(key.secret, nonce, content, encoder.encode(use));
+    const sealed = primitives().seal(key.secret, nonce, content, ASSOCIATED[use]);
     const bytes = new Uint8Array(SEALED_AT + sealed.length);
     bytes.set(key.id);
     bytes.set(nonce, KEY_ID_BYTES);
@@ -183,7 +188,7 @@ export class Keyring {
       key.secret,
       bytes.subarray(KEY_ID_BYTES, SEALED_AT),
       bytes.subarray(SEALED_AT),
-      encoder.encode(use),
+      ASSOCIATED[use],
     );
   }
 

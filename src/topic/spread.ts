@@ -26,6 +26,7 @@ import { HALF_ID_BYTES, readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import type { PeerMetrics } from '../metrics.ts';
+import { Slab } from '../slab.ts';
 import {
   DELIVERED,
   deliveredBody,
@@ -156,6 +157,8 @@ export class Spread {
   /** Messages with a record, oldest first. */
   readonly #recent: Message[] = [];
   #recentBytes = 0;
+  /** For received records, which are evicted in the order in which they came. */
+  readonly #slab = new Slab();
   #lastReceiptMs = -Infinity;
 
   constructor(port: SpreadPort) {
@@ -359,15 +362,17 @@ export class Spread {
       near.counts.heard += 1;
       near.lastId = id;
       this.#wanted.delete(id);
-      this.#add(id, record.slice(), travels ? hops - 1 : -1, false, [from, ...(wanted?.from ?? [])]);
+      this.#add(id, record, travels ? hops - 1 : -1, false, [from, ...(wanted?.from ?? [])]);
     }
   }
 
   #add(id: string, record: Uint8Array, hops: number, isOurs: boolean, at: readonly PeerId[] = []): void {
     const author = at.length === 1 ? at[0] : undefined;
-    const message: Message = { record: hops < 0 ? undefined : record, hops, isOurs, author, at: new Set(at) };
+    const kept = hops < 0 ? undefined : isOurs ? record : this.#slab.copy(record);
+    const message: Message = { record: kept, hops, isOurs, author, at: new Set(at) };
     this.#messages.set(id, message);
-    if (this.#messages.size > MAX_MESSAGES) keepNewest(this.#messages, MAX_MESSAGES);
+    // Many at once, since each look for the oldest key of a map passes all that were deleted.
+    if (this.#messages.size > MAX_MESSAGES + MAX_RECORDS) keepNewest(this.#messages, MAX_MESSAGES);
     if (hops < 0) return;
     this.#recentBytes += record.length;
     if (this.#recent.push(message) > MAX_NEWS) this.#evictRecord();
