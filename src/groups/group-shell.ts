@@ -29,6 +29,7 @@ import type { News } from './news.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
 import { protocolOf } from './protocol.ts';
 import { ReceiptSender } from './receipt-sender.ts';
+import { loadSchemaCode } from './schema-loader.ts';
 
 /** The mark of what neighbours tell each other. */
 const SYNC = 'sync';
@@ -76,7 +77,7 @@ export async function runGroup(
     },
   };
   await protocolOf(saved).load?.();
-  if (isCodeLocal) await loadKeeperCode();
+  if (isCodeLocal) await Promise.all([loadKeeperCode(), loadSchemaCode()]);
   const group = new GroupShell(port, saved, profile, keep);
   group.topic = await port.open(group.name, (values) => group.begin(values));
   group.findKeepers();

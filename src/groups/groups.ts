@@ -1,5 +1,5 @@
 /** `node.group` and `node.accept`. */
-import { nextTurn } from '#platform';
+import { isCodeLocal, nextTurn } from '#platform';
 import { flagsOf } from '../arguments.ts';
 import { HearsayError } from '../errors.ts';
 import { faceOf } from '../face.ts';
@@ -22,7 +22,8 @@ import { offlineText } from './offline-text.ts';
 import { noGroupError } from './refusals.ts';
 import { RunningGroups } from './running-groups.ts';
 import type { RunningPort } from './running-groups.ts';
-import { SchemaFaces } from './schema-faces.ts';
+import type { SchemaFaces } from './schema-faces.ts';
+import { loadSchemaCode, schemaCode } from './schema-loader.ts';
 
 const loadLinks = /* @__PURE__ */ lazily(() => import('./links/any-member.ts'));
 
@@ -164,6 +165,7 @@ export class Groups {
     expectName('name', name);
     const options = groupOptionsOf(given);
     const { create } = flagsOf(options, { create: true });
+    if (lacksCodeFor(options)) await loadForSchema();
     return this.#handOut(await this.#open(name, create, options), create, options);
   }
 
@@ -188,9 +190,11 @@ export class Groups {
       await earlier;
       if (!this.running.isEnding(handle)) {
         handle.use(options);
-        const faces = this.#faces.get(handle) ?? new SchemaFaces();
+        const face = faceOf<Group>(handle, GROUP);
+        if (schemaCode === undefined) return face as Group<T>;
+        const faces = this.#faces.get(handle) ?? new schemaCode.SchemaFaces();
         this.#faces.set(handle, faces);
-        return faces.for(handle, faceOf<Group>(handle, GROUP), options.schema) as Group<T>;
+        return faces.for(handle, face, options.schema) as Group<T>;
       }
       handle = await this.#open(handle.name, create, options);
     }
@@ -212,6 +216,7 @@ export class Groups {
     const keep = this.#keep(options);
     // An expired link still opens the group of a member.
     const invite = parseInvite(link, 0);
+    if (lacksCodeFor(options)) await loadForSchema();
     const inviter =
       invite.group === undefined
         ? new Inviter(link, invite, this.#port, this.directory)
@@ -241,4 +246,12 @@ export class Groups {
   #keep<T>(options: GroupOptions<T>): Keep {
     return keepOf(options, Math.floor(this.#port.limits.maxSavedBytes / 2));
   }
+}
+
+/** Beside the code of groups, so that a schema costs no second round trip. */
+const loadForSchema = (): Promise<unknown> => Promise.all([loadSchemaCode(), import('./group-code.ts')]);
+
+/** Whether a page has yet to fetch the code for schemas. Node loads it with its first group. */
+function lacksCodeFor({ schema }: Pick<GroupOptions, 'schema'>): boolean {
+  return !isCodeLocal && schema !== undefined && schemaCode === undefined;
 }

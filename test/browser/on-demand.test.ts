@@ -142,6 +142,26 @@ const inBrowser = (): void => {
     await tab.close();
   });
 
+  test('a page fetches the code for schemas with its first one, and applies that to what it sends', async () => {
+    const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
+    await tab.run(async () => {
+      // The prefetch never begins.
+      const real = setTimeout;
+      Object.assign(globalThis, { setTimeout: (run: () => void, ms: number) => ms === 2_000 || real(run, ms) });
+      Object.assign(globalThis, { node: await hearsay.createNode({ dir: 'schemas' }), setTimeout: real });
+      await (await node.group('trip')).send('plain');
+    });
+    expect(server.requested.join()).not.toMatch(/schema-code/);
+    const outcomes = await tab.run(async () => {
+      const validate = (value: unknown) => (typeof value === 'string' ? { value } : { issues: [{ message: 'text' }] });
+      const trip = await node.group('trip', { schema: { '~standard': { version: 1, vendor: '', validate } } });
+      const sent = await Promise.allSettled([trip.send('checked'), trip.send(5 as never)]);
+      return sent.map((one) => (one.status === 'fulfilled' ? 'sent' : (one.reason as { code: string }).code));
+    });
+    expect(outcomes).toEqual(['sent', 'HEARSAY_BAD_DATA']);
+    await tab.close();
+  });
+
   test('a page verifies live messages of a group with WebCrypto, which rejects the probes', async () => {
     await using ann = await createNode({
       identity: createIdentity(),
