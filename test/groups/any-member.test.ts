@@ -485,6 +485,24 @@ describe('under group protocol v3', () => {
     await atDan.send('among us');
     expect(membersOf(atDan).secrets.length).toBeGreaterThan(0);
   });
+
+  test('the inviter forgets the keys of a link that has ended, and none of one that is open', async () => {
+    const friends = new Friends();
+    const trip = await (await friends.node('Ann', { groupProtocol: 3 })).group<string>('trip');
+    const open = await trip.invite({ ...ANY, people: 2 });
+    await (await (await friends.node('Cat')).accept(open)).leave();
+    await named(trip, 'Ann');
+    const ended = await trip.invite({ ...ANY, people: 32 });
+    await trip.uninvite(ended);
+    await handleOf(trip).command((core) => core.tick());
+    expect(
+      keysIn(membersOf(trip))
+        .map(({ users }) => users.length)
+        .sort(),
+    ).toEqual([0, 1]);
+    await expect((await friends.node('Dan')).accept(ended)).rejects.toMatchObject({ value: 'unknown-link' });
+    expect(names(trip)).toEqual(['Ann']);
+  });
 });
 
 describe('earlier releases', () => {

@@ -2,6 +2,7 @@
  * Garbage collection of the membership log: finds the statements that a device can forget, so that a group has no limit
  * on its lifetime (docs/protocol/membership.md, "What a node signs"). Pure.
  */
+import { isBytes } from '../../is-bytes.ts';
 import type { Said } from '../statements.ts';
 import type { RankedCensus } from './census.ts';
 import { groupBy } from './grant-tree.ts';
@@ -27,8 +28,11 @@ export function keepsToForget(census: RankedCensus, grant: GrantNode): readonly 
     for (const one of found) found.push(...(children.get(one) ?? []));
     return found;
   };
-  const gone = own
-    .filter(({ id, statement }) => statement.type === 'add' && !pinned.has(id))
+  const adds = own.filter(({ statement }) => statement.type === 'add');
+  // Members refuse the open keys of a link once a user of it is removed, so they have to remember its users.
+  const openLinks = new Set(adds.filter(({ id }) => census.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
+  const gone = adds
+    .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
     .filter((add) => below(add).every((one) => !census.isOpen(one)));
   const authors = gone.filter((add) => below(add).some((one) => census.admits(one, 1)));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
@@ -46,6 +50,11 @@ export function keepsToForget(census: RankedCensus, grant: GrantNode): readonly 
   for (const one of lasting) dropped.delete(one);
   const keeps = new Set([...own.filter((one) => !dropped.has(one)), ...lasting].map(({ id }) => id));
   return dropped.size < FORGET_BATCH ? undefined : [...keeps];
+}
+
+/** The invite link whose key this grant is for, if any. */
+function linksOf({ statement }: Said): readonly string[] {
+  return 'link' in statement && isBytes(statement.link) ? [statement.link.join()] : [];
 }
 
 /** Whether a statement about another grant has no effect any more. */
