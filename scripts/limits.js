@@ -257,7 +257,7 @@ const TIMES = [
 /** @returns a value as people read it. The end of its name is the unit */
 function shown(name, value) {
   if (/seconds$/i.test(name)) return shown('ms', value * 1_000);
-  const units = /bytes/i.test(name) ? BYTES : /ms$/i.test(name) ? TIMES : undefined;
+  const units = /bytes/i.test(name) ? BYTES : /(^ms|Ms|_MS)$/.test(name) ? TIMES : undefined;
   const [from, unit, size = from] = units?.find(([least]) => value >= least) ?? [1, ''];
   if (/share$/i.test(name)) return `${value * 100} %`;
   return `${(value / size).toLocaleString('en-US')} ${unit}${/PerSecond$/.test(name) ? ' a second' : ''}`.trim();
