@@ -90,7 +90,16 @@ const ELSEWHERE = {
       'pals/invite.ts INVITE_LIFE_MS',
       'pals/invites.ts MAX_INVITE_LIFE_MS',
     ],
-    ['Devices that a link for any member names', 'groups/links/link-format.ts MAX_CONTACTS'],
+    [
+      'Devices that a link for any member names, and their ids and addresses',
+      'groups/links/link-format.ts MAX_CONTACTS',
+      'groups/links/link-format.ts MAX_CONTACT_BYTES',
+    ],
+    [
+      'How long such a link keeps its places after it has expired, unless the inviter needs them',
+      'groups/links/link-keys.ts GRACE_MS',
+    ],
+    ['Such links whose attempts a newcomer remembers', 'groups/links/link-holder.ts MAX_ATTEMPTS'],
     ['Invites of one node. Past it, the one that expires first ends.', 'pals/invite-table.ts MAX_INVITES'],
   ],
   Files: [
