@@ -67,6 +67,12 @@ test('two friends share a list, and the one who was away gets the changes', asyn
   await end(annAgain, bob);
 });
 
+test('a founder names an admin, and hands the group over', async () => {
+  const program = start('roles');
+  expect(await program.line()).toBe('Ann: admin, Bob: owner');
+  expect([await program.ended, program.errors]).toEqual([{ code: 0, signal: null }, '']);
+});
+
 test('a friend sends a photo, and a page shows it', async () => {
   const photo = join(mkdtempSync(join(dir, 'photos-')), 'view.jpg');
   writeFileSync(photo, 'not really a photo');

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { attachmentOf } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import { peerId } from '../ids.ts';
+import { roleChange } from '../node/control/role-schema.ts';
 import type { Command } from './lines.ts';
 
 /** Characters: a long paragraph. */
@@ -46,7 +47,8 @@ export const command: z.ZodType<Command, unknown> = z.discriminatedUnion('do', [
   }),
   z.strictObject({ do: z.literal('may-remove'), group: inGroup, peer }),
   z.strictObject({ do: z.literal('mute'), group: inGroup, peer, on: z.boolean() }),
-  z.strictObject({ do: z.literal('leave'), group: inGroup }),
+  z.strictObject({ do: z.literal('leave'), group: inGroup, successor: peer.nullish() }),
+  z.strictObject({ do: z.literal('roles'), group: inGroup, change: roleChange }),
   z.strictObject({ do: z.literal('revoke'), id }),
   z.strictObject({ do: z.literal('rename'), name: z.string().trim().min(1).max(MAX_NAME) }),
   z.strictObject({ do: z.enum(['backup', 'link']) }),

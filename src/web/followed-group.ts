@@ -5,6 +5,7 @@ import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { Group, GroupEvent, Message as Said, Person as Member } from '../groups/group.ts';
 import { offlineText } from '../groups/offline-text.ts';
+import { rolesOf } from '../node/control/role-changes.ts';
 import { eventText } from './group-words.ts';
 import type { Fate, GroupView, Message } from './lines.ts';
 import type { Picture } from './picture.ts';
@@ -58,10 +59,18 @@ export class FollowedGroup {
   }
 
   #view(people: readonly Member[]): GroupView {
-    const offline = offlineText(this.#group);
+    const [offline, roles] = [offlineText(this.#group), rolesOf(this.#group)];
     return {
       name: this.#group.name,
-      people: people.map(({ id, name, me, online, muted }) => ({ id, name, me, online, ...(muted && { muted }) })),
+      people: people.map(({ id, name, me, online, muted, role }) => ({
+        id,
+        name,
+        me,
+        online,
+        ...(muted && { muted }),
+        ...(roles && { role }),
+      })),
+      ...(roles && { roles }),
       ...(offline !== undefined && { offline }),
     };
   }

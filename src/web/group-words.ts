@@ -11,15 +11,19 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
     case 'removed':
       return 'Somebody removed you. You keep what is here, and get nothing new.';
     case 'unheard':
-      return `Some members were away when you removed ${who}. What only they had seen of that person is gone.`;
+      return `Some members are away, so what only they have seen of ${who} is gone.`;
+    case 'proposal':
+      return `You are asked whether ${who} should be the owner.`;
     case 'revoked':
+      if (found?.role === 'reader')
+        return `Some messages of ${who} are gone: they came too late, since ${who} can only read now.`;
       return `A removal also took away messages or a device of ${who}, which the remover had not seen. Anybody who is out by mistake needs a new invite.`;
     case 'removal-undone':
-      return `The member who removed ${who} was removed first, so that person is listed again for now, and gets nothing new.`;
+      return `The member who removed ${who} had been removed, or was no admin any more. If that person stays on the list, somebody has to remove them again.`;
     case 'lost-device':
       return `A device that ${person === undefined || found?.me === true ? 'you have' : `${who} has`} lost can still read along. Ask the member who let it in to remove it.`;
     case 'not-linked':
-      return 'Another device of yours could not be let in, so it does not get these messages.';
+      return 'Another device of yours could not be let in, so it does not get these messages. Its hearsay may need an update.';
     default:
       return undefined;
   }

@@ -6,7 +6,9 @@ import type { PeerExplanation } from '../explanation.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { FileProgress, GroupFile } from '../files/port.ts';
 import type { FileSource } from '../files/file-store.ts';
+import type { Role } from '../groups/group.ts';
 import type { Device, Me as User, Newcomer } from '../me/me.ts';
+import type { RoleChange, ShownRoles } from '../node/control/role-changes.ts';
 import type { GossipConfig } from '../wrapper/config.ts';
 
 /**
@@ -96,7 +98,10 @@ export interface GroupView {
     readonly me: boolean;
     readonly online: boolean;
     readonly muted?: true;
+    /** Only in a group with {@link GroupView.roles}. */
+    readonly role?: Role;
   }[];
+  readonly roles?: ShownRoles;
   /** Whether the others get our messages while we are offline, in a sentence. */
   readonly offline?: string;
 }
@@ -195,8 +200,10 @@ export type Command =
   | { readonly do: 'may-remove'; readonly group: string; readonly peer: string }
   /** Hides somebody's messages on all of the user's devices, or shows them again. */
   | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
-  /** Leaves a group with all of the user's devices. */
-  | { readonly do: 'leave'; readonly group: string }
+  /** Leaves a group with all of the user's devices. Its owner names a `successor`, or `null` for none. */
+  | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
+  /** Answers as `remove` does. */
+  | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }
   /** Ends a backup. Answers with the groups in which it still works. */
   | { readonly do: 'revoke'; readonly id: string }
   /** What the user wants to be called. */

@@ -12,6 +12,7 @@ import type { FileSource } from '../files/file-store.ts';
 import type { PeerId } from '../ids.ts';
 import type { Newcomer } from '../me/me.ts';
 import { removeMember } from '../node/control/removal.ts';
+import { changeRole, leaveGroup } from '../node/control/role-changes.ts';
 import type { HearsayNode } from '../node/hearsay-node.ts';
 import { parseInvite } from '../pals/invite.ts';
 import type { Friend } from '../pals/pals-handle.ts';
@@ -201,7 +202,13 @@ export class NodeSource implements Source {
         return group.mute(command.peer as PeerId, command.on, { everywhere: true });
       case 'leave':
         // A device that was removed can only delete its own copy.
-        return group.leave({ everywhere: group.people.some(({ me }) => me) });
+        return leaveGroup(
+          group,
+          group.people.some(({ me }) => me),
+          command.successor,
+        );
+      case 'roles':
+        return changeRole(group, command.change);
     }
   }
 

@@ -4,6 +4,7 @@ import { expect, test } from '@jest/globals';
 import { createNode } from '../../src/index.ts';
 import { run } from './command.ts';
 import { complains, end, hearsay, newDir } from './processes.ts';
+import { people } from '../groups/friends.ts';
 import { spawnModule } from '../support/child.ts';
 import type { Running } from '../support/child.ts';
 import { buildPages } from '../web/support.ts';
@@ -115,7 +116,7 @@ test('in a group with others, /invite prints a line that works without the invit
   await complains(cat, /once, within 7 days, while you are here:$/m);
   await end(cat);
   await expect(eve.accept(direct)).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
-  expect((await eve.accept(link)).people).toHaveLength(3);
+  await people(await eve.accept<string>(link), (all) => all.length === 3);
 });
 
 test('a chat shows what a friend changes and takes back', async () => {

@@ -24,6 +24,7 @@ function follows(name: string, people: readonly object[]) {
     name,
     people,
     people$: new BehaviorSubject(people),
+    protocol: {},
     keepers: [],
     keepers$: new BehaviorSubject([]),
     history: [],

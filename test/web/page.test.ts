@@ -492,6 +492,51 @@ const inBrowser = (): void => {
     await sees(ann, '.stage', 'Nobody else is in yet.');
   });
 
+  test('two people change roles, take over, hand over, and the owner is asked for a successor', async () => {
+    const ann = await open((await start('Ann', '--group-protocol', '3', '--dir', join(dir, 'roles'))).url);
+    const bob = await befriend(ann, 'Bob');
+    const looksAtTheOther = async (tab: Tab): Promise<void> => {
+      await sees(tab, '.who[role=button]');
+      await focuses(tab, '.who[role=button]');
+      await tab.press('Enter');
+    };
+    const opensYou = (tab: Tab, name: string): Promise<void> => clicks(tab, `You: ${name}`);
+    await looksAtTheOther(ann);
+    await clicks(ann, 'Let Bob only read');
+    await sees(ann, '.explain', 'Bob can only read.');
+    await sees(bob, '#say[readonly]');
+    await expectAccessible(ann);
+    await clicks(ann, 'Make Bob an admin');
+    await sees(bob, '#say:not([readonly])');
+    await looksAtTheOther(bob);
+    await sees(bob, '.explain', 'Nobody can remove Ann');
+
+    await opensYou(bob, 'Bob');
+    await clicks(bob, 'Offer to carry on as the owner');
+    await clicks(bob, 'Yes, do it');
+    await sees(ann, 'summary', 'Bob offers to carry on as the owner');
+    await ann.run(() => document.querySelector('.timeline summary').click());
+    await expectAccessible(ann);
+    await clicks(ann, 'Accept Bob as the owner');
+    await clicks(ann, 'Yes, do it');
+    await sees(ann, '.explain', 'Bob owns the group.');
+    await clicks(bob, 'Hand the group over to Ann');
+    await clicks(bob, 'Yes, do it');
+    await sees(ann, '.explain', 'Bob is an admin.');
+
+    await opensYou(ann, 'Ann');
+    await clicks(ann, 'Let only admins invite');
+    await sees(ann, 'dialog[open]', 'Only the owner and the admins can invite.');
+    await clicks(ann, 'Leave it');
+    await clicks(ann, 'Yes, leave for good');
+    await sees(ann, 'dialog[open] .problem', 'first choose who owns it after you');
+    await expectAccessible(ann);
+    await choose(ann, '#successor', 'nobody');
+    await clicks(ann, 'Yes, leave for good');
+    // A conversation without a name goes with its last other member.
+    await sees(bob, '.timeline:not(:has(.places))');
+  });
+
   test('one checkbox invites a guest who is no friend, and another ends a friendship with a removal', async () => {
     const home = join(dir, 'guests');
     const ann = await open((await follow(spawnFixture('web/fixtures/trip', [home]))).url);

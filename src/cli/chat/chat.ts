@@ -7,7 +7,7 @@ import type { GroupEvent, Message, Person } from '../../groups/group.ts';
 import { namesOthers } from '../../groups/links/link-format.ts';
 import { enter } from '../../node/control/room.ts';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
-import type { Room, RoomInvite, RoomNews } from '../../node/control/room.ts';
+import type { Room, RoomInvite, RoomNews, RoomPeople } from '../../node/control/room.ts';
 import { createNode } from '../../node/create-node.ts';
 import { allFriendsText, eventText } from '../../web/group-words.ts';
 import { HOME } from '../arguments.ts';
@@ -21,6 +21,7 @@ import type { Style, Terminal } from '../terminal.ts';
 import { encodingWarning, expectWholeLine } from '../text-file.ts';
 import { ReceivedFiles, textOf } from './files.ts';
 import { MemberCommands } from './members.ts';
+import { ROLE_COMMANDS, RoleCommands } from './roles.ts';
 import { Screen } from './screen.ts';
 import { whenOf } from './when.ts';
 
@@ -114,6 +115,7 @@ class Talk {
   readonly #terminal: Terminal;
   readonly #files: ReceivedFiles;
   readonly #members: MemberCommands;
+  readonly #roles: RoleCommands;
   readonly #shutdown: Shutdown;
   readonly #people$ = new BehaviorSubject<readonly Person[]>([]);
   /** Lines that were sent and have not come back yet. */
@@ -138,6 +140,7 @@ class Talk {
     this.#addresses = addresses;
     this.#files = new ReceivedFiles(room);
     this.#members = new MemberCommands(room);
+    this.#roles = new RoleCommands(room);
     this.#patienceMs = patienceMs;
     this.#dir = dir;
     this.#json = json;
@@ -222,6 +225,7 @@ class Talk {
 
   async #say(text: string): Promise<void> {
     this.#members.forgetQuestion();
+    this.#roles.forgetQuestion();
     this.#sent$.next([...this.#sent$.value, text]);
     try {
       expectWholeLine(text);
@@ -240,14 +244,17 @@ class Talk {
   async #obey(text: string): Promise<void> {
     const [, command = '', about = ''] = COMMAND.exec(text)!;
     try {
-      const answer = await this.#members.obey(command, about, this.#people$.value);
+      // Both get each command, since any other one ends a question.
+      const answers = [this.#members.obey(command, about, this.#people$.value), this.#roles.obey(command, about)];
+      const answer = (await Promise.all(answers)).find((one) => one !== undefined);
+      if (answer === '') return;
       if (answer !== undefined) this.#note(answer);
       else if (command === 'file' && about !== '') await this.#sendFile(resolve(unquoted(about)));
       else if (command === 'save')
         await this.#files.save('.', (line, isTrouble) => this.#note(line, isTrouble === true ? 'yellow' : undefined));
       else
         this.#note(
-          'There are only /invite, /file PATH, /save, /mute NAME, /unmute NAME, /remove NAME, /unfriend NAME and /leave, and Ctrl-C ends the chat. To say it anyway, begin with a space.',
+          `There are only /invite, /file PATH, /save, /who, /mute NAME, /unmute NAME, /remove NAME, /unfriend NAME${this.#roles.hasRoles ? `, /leave, ${ROLE_COMMANDS}` : ' and /leave'}, and Ctrl-C ends the chat. To say it anyway, begin with a space.`,
         );
       if (command === 'leave' && this.#members.isLeaving) this.#shutdown.request();
     } catch (error) {
@@ -294,7 +301,7 @@ class Talk {
   }
 
   #hear(news: RoomNews): void {
-    if (news.type === 'people') return this.#notice(news.people);
+    if (news.type === 'people') return this.#notice(news);
     if (news.type === 'event') return this.#warn(news.event);
     const { from, data } = news;
     if (news.type !== 'message') return this.#correct(news);
@@ -313,7 +320,8 @@ class Talk {
     // These two also mean that something is missing here.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
-    if (text !== undefined && !this.#members.isLeaving) this.#note(text, 'yellow');
+    // The news about people say more of a proposal.
+    if (text !== undefined && event.name !== 'proposal' && !this.#members.isLeaving) this.#note(text, 'yellow');
   }
 
   /** What stands on the screen stays there. */
@@ -332,8 +340,10 @@ class Talk {
     if (Math.abs(at - lastMs) > GAP_MS) this.#note(whenOf(at, Date.now()));
   }
 
-  /** Tells who comes and goes. */
-  #notice(people: readonly Person[]): void {
+  /** Tells who comes and goes, and whose role has changed. */
+  #notice(news: RoomPeople): void {
+    const { people } = news;
+    for (const line of this.#roles.hear(news)) if (!this.#members.isLeaving) this.#note(line);
     const before = new Set(this.#people$.value.filter(isHere).map(({ id }) => id));
     for (const person of people)
       if (isHere(person) !== before.has(person.id)) this.#note(`${person.name} is ${isHere(person) ? 'here' : 'gone'}`);

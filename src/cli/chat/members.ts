@@ -2,9 +2,7 @@
 import type { Person } from '../../groups/group.ts';
 import type { Room } from '../../node/control/room.ts';
 import { unheardText } from '../../web/group-words.ts';
-
-/** Digits of an id that tell people of one name apart. */
-const ID_DIGITS = 8;
+import { personIn } from './person-in.ts';
 
 export class MemberCommands {
   /** True from the moment at which the user has confirmed `/leave`. */
@@ -26,7 +24,7 @@ export class MemberCommands {
   async obey(command: string, about: string, people: readonly Person[]): Promise<string | undefined> {
     const asked = this.#asked;
     this.#asked = undefined;
-    if (command === 'leave') return this.#leave(asked?.about === 'leave');
+    if (command === 'leave') return this.#leave(asked?.about, about.trim(), people);
     if (command !== 'mute' && command !== 'unmute' && command !== 'remove' && command !== 'unfriend') return undefined;
     const person = personIn(people, about.trim());
     if (typeof person === 'string') return person;
@@ -55,29 +53,24 @@ export class MemberCommands {
     return `${unheardText(name, away)} To do it anyway, type the same again.`;
   }
 
-  async #leave(isSure: boolean): Promise<string> {
-    if (!isSure) {
-      this.#asked = { about: 'leave', isWarned: false };
-      return `All your devices would lose "${this.#room.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type /leave again. Ctrl-C only ends this chat.`;
+  /** @param typed for an owner: who is the next one */
+  async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
+    const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
+    if (isOwner && typed === '')
+      return 'You own this group. Who should own it after you? Type /leave with a name, or /leave nobody.';
+    const heir = !isOwner ? undefined : typed === 'nobody' ? null : personIn(people, typed);
+    if (typeof heir === 'string') return heir;
+    const successor = heir && heir.id;
+    if (asked !== `leave ${successor}`) {
+      this.#asked = { about: `leave ${successor}`, isWarned: false };
+      const [next, again] = isOwner ? [`${heir?.name ?? 'Nobody'} would own the group. `, 'the same'] : ['', '/leave'];
+      return `${next}All your devices would lose "${this.#room.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type ${again} again. Ctrl-C only ends this chat.`;
     }
     this.isLeaving = true;
-    await this.#room.change({ type: 'leave' }).catch((error: unknown) => {
+    await this.#room.change({ type: 'leave', ...(isOwner && { successor }) }).catch((error: unknown) => {
       this.isLeaving = false;
       throw error;
     });
     return `You have left "${this.#room.name}".`;
   }
-}
-
-/** @param typed a name, or the start of an id @returns the person, or what to tell the user */
-function personIn(people: readonly Person[], typed: string): Person | string {
-  const plain = (name: string): string => name.normalize('NFKC').trim().toLowerCase();
-  const others = people.filter(({ me }) => !me);
-  // Ids first, since a member can take the id of another as a name.
-  const byId = others.filter(({ id }) => typed.length >= ID_DIGITS && id.startsWith(typed));
-  const found = byId.length > 0 ? byId : others.filter(({ name }) => plain(name) === plain(typed));
-  if (found.length === 1) return found[0]!;
-  const choice = (found.length > 0 ? found : others).map(({ id, name }) => `${name} (${id.slice(0, ID_DIGITS)})`);
-  if (choice.length === 0) return 'Nobody else is in this group.';
-  return `Who do you mean? Add a name, or what stands in the brackets: ${choice.join(', ')}`;
 }

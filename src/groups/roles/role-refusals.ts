@@ -2,7 +2,7 @@
 import type { Refusals } from '../refusals.ts';
 
 export const REFUSALS: Refusals = {
-  reader: ['HEARSAY_REFUSED', 'You can only read in "$". The owner or an admin can change that with setRole().'],
+  reader: ['HEARSAY_REFUSED', 'You can only read in "$". Ask the owner or an admin to make you a member.'],
   'may-not-invite': ['HEARSAY_REFUSED', 'Your role in "$" does not allow inviting. Ask the owner or an admin.'],
   'owner-only': [
     'HEARSAY_REFUSED',

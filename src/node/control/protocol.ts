@@ -9,6 +9,7 @@ import type { ErrorCode } from '../../errors.ts';
 import { attachmentOf } from '../../files/attachment.ts';
 import type { Attachment } from '../../files/attachment.ts';
 import type { LinkAnswer } from './linking.ts';
+import { roleChange } from './role-schema.ts';
 import type { RoomChange } from './room.ts';
 
 /** A peer id, a topic or a label. The node checks the rest. */
@@ -107,7 +108,8 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
         person: text,
         unfriend: z.literal(true).optional(),
       }),
-      z.strictObject({ type: z.literal('leave') }),
+      z.strictObject({ type: z.literal('leave'), successor: text.nullish() }),
+      roleChange,
     ]),
   }),
   z.strictObject({ do: z.literal('backups'), revoke: text.optional() }),

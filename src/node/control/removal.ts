@@ -4,14 +4,19 @@ import type { Group } from '../../groups/group.ts';
 import type { PeerId } from '../../ids.ts';
 
 /** @returns the names of the members who are away, if that prevented it. Empty: the person is removed */
-export async function removeMember(
+export function removeMember(
   group: Pick<Group, 'remove'>,
   person: PeerId,
   now: boolean,
   unfriend = false,
 ): Promise<readonly string[]> {
+  return orAway(group.remove(person, { now, ...(unfriend && { unfriend }) }));
+}
+
+/** @returns the names of the members who are away, if that made the call fail. Empty: it is done */
+export async function orAway(call: Promise<void>): Promise<readonly string[]> {
   try {
-    await group.remove(person, { now, ...(unfriend && { unfriend }) });
+    await call;
     return [];
   } catch (error) {
     const names = error instanceof HearsayError && error.code === 'HEARSAY_UNREACHABLE' ? error.value : undefined;

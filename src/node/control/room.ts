@@ -12,6 +12,8 @@ import { peerId } from '../../ids.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { isMeantAsLink } from './place.ts';
 import { removeMember } from './removal.ts';
+import { changeRole, leaveGroup, rolesOf } from './role-changes.ts';
+import type { RoleChange, ShownRoles } from './role-changes.ts';
 
 /** Stored messages that come first (our choice: a screen). */
 const LATEST = 20;
@@ -56,11 +58,19 @@ export type RoomChange =
       readonly person: string;
       readonly unfriend?: true | undefined;
     }
-  | { readonly type: 'leave' };
+  | { readonly type: 'leave'; readonly successor?: string | null | undefined }
+  | RoleChange;
+
+/** Who is in a group. A running node of an earlier release sends only `people`, without their roles. */
+export interface RoomPeople {
+  readonly people: readonly Person[];
+  /** Absent in a group without roles. */
+  readonly roles?: ShownRoles;
+}
 
 /** `taken-back` and `changed` are about one of the latest messages. */
 export type RoomNews =
-  | { readonly type: 'people'; readonly people: readonly Person[] }
+  | ({ readonly type: 'people' } & RoomPeople)
   | { readonly type: 'event'; readonly event: GroupEvent }
   | ({ readonly type: 'message' | 'changed' | 'taken-back' } & Message);
 
@@ -93,10 +103,12 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
 
 /** @returns the names of the members who are away, if that prevented a removal. Empty: it is done */
 export async function changeGroup(group: Group, change: RoomChange): Promise<readonly string[]> {
-  if (change.type === 'leave') await group.leave({ everywhere: true });
+  if (change.type === 'leave') await leaveGroup(group, true, change.successor);
   else if (change.type === 'mute' || change.type === 'unmute')
     await group.mute(peerId(change.person), change.type === 'mute', { everywhere: true });
-  else return removeMember(group, peerId(change.person), change.type === 'remove-now', change.unfriend);
+  else if (change.type === 'remove' || change.type === 'remove-now')
+    return removeMember(group, peerId(change.person), change.type === 'remove-now', change.unfriend);
+  else return changeRole(group, change as RoleChange);
   return [];
 }
 
@@ -127,14 +139,14 @@ export async function sendFile(group: Pick<Group, 'attach' | 'send'>, path: stri
   await group.send({ text: file.name, files: [file] });
 }
 
-export function newsOf({
-  people$,
-  messages$,
-  history,
-  history$,
-  events$,
-}: Pick<Group, 'events$' | 'people$' | 'messages$' | 'history' | 'history$'>): Observable<RoomNews> {
-  const listed = people$.pipe(map((people): RoomNews => ({ type: 'people', people })));
+export function newsOf(group: Group): Observable<RoomNews> {
+  const { people$, messages$, history, history$, events$ } = group;
+  const listed = people$.pipe(
+    map((people): RoomNews => {
+      const roles = rolesOf(group);
+      return { type: 'people', people, ...(roles && { roles }) };
+    }),
+  );
   const said = messages$.pipe(
     skip(Math.max(0, history.length - LATEST)),
     map((message): RoomNews => ({ type: 'message', ...message })),

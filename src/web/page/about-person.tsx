@@ -1,10 +1,12 @@
 /** Somebody's details, and first of all: did they hear the message? */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
+import type { Role } from '../../groups/group.ts';
 import { unheardText } from '../group-words.ts';
 import type { Person } from '../lines.ts';
 import { talkSince } from '../talk.ts';
 import { reasonOf } from './reasons.ts';
+import { myRole, RoleOf } from './roles.tsx';
 import { all, ask, attempt, beyond, groups, isUp, look, message, nameOf, place, problem } from './state.ts';
 import { remove } from './undo.tsx';
 import { WhyNot } from './why-not.tsx';
@@ -74,6 +76,7 @@ export function AboutPerson({ of }: { readonly of: Person }): VNode {
         <button onClick={() => void attempt({ do: 'meet', peer: id })}>Let {name} hear you</button>
       )}
       <Mute of={of} />
+      <RoleOf key={`role ${place.value} ${id}`} devices={of.devices} name={of.name} />
       <Membership key={`${place.value} ${id}`} of={of} />
     </section>
   );
@@ -87,6 +90,7 @@ export function AboutMember({ id }: { readonly id: string }): VNode {
       <Header name={of.name} />
       <p>{of.name} is in this group, and is not your friend.</p>
       <Mute of={of} />
+      <RoleOf key={`role ${place.value} ${id}`} devices={of.devices} name={of.name} />
       <Membership key={`${place.value} ${id}`} of={of} />
     </section>
   );
@@ -131,13 +135,13 @@ function Membership({ of: { devices, name, relation } }: { readonly of: Member }
   useEffect(() => {
     if (group === undefined || member === undefined) return;
     ask({ do: 'may-remove', group: group.name, peer: member.id }).then(allow, () => undefined);
-  }, [member?.id]);
+  }, [member?.id, member?.role, myRole.value]);
   if (group === undefined || member === undefined || isAllowed === undefined) return null;
   const title = talkSince(group.name) === undefined ? group.name : 'this conversation';
   if (isAllowed === false)
     return (
       <p class="quiet">
-        Only those who let {name} in can remove {name} from {title}.
+        {whoRemoves(name, member.role)} can remove {name} from {title}.
       </p>
     );
   if (!isSure)
@@ -193,6 +197,12 @@ function Membership({ of: { devices, name, relation } }: { readonly of: Member }
       </button>
     </div>
   );
+}
+
+function whoRemoves(name: string, role: Role | undefined): string {
+  if (role === undefined) return `Only those who let ${name} in`;
+  if (role === 'owner') return 'Nobody';
+  return role === 'admin' ? 'Only the owner' : `Only the owner, the admins and those who let ${name} in`;
 }
 
 function wayTo(of: Person): string {

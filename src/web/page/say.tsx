@@ -5,6 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Message } from '../lines.ts';
 import { messagesIn, titleOf } from './places.ts';
+import { myRole } from './roles.tsx';
 import { attach, attempt, beyond, config, drafts, place, problem } from './state.ts';
 import type { Draft } from './state.ts';
 import { bytes, times } from './words.ts';
@@ -75,6 +76,11 @@ async function send(group: string, text: string, files: readonly File[], changes
   }
 }
 
+function hint(): string {
+  if (beyond.value !== undefined) return 'Say something, watch it go';
+  return myRole.value === 'reader' ? 'You can only read here' : `Write to ${titleOf(place.value)}`;
+}
+
 export function Say(): VNode {
   const field = useRef<HTMLTextAreaElement>(null);
   useEffect(() => {
@@ -102,7 +108,7 @@ export function Say(): VNode {
     event.preventDefault();
     add(files);
   };
-  const hint = beyond.value !== undefined ? 'Say something, watch it go' : `Write to ${titleOf(place.value)}`;
+  const isReader = myRole.value === 'reader';
   return (
     <form
       class="say"
@@ -112,21 +118,22 @@ export function Say(): VNode {
       }}
     >
       <Chosen />
-      {place.value !== '' && <Choose />}
+      {place.value !== '' && !isReader && <Choose />}
       <textarea
         id="say"
         ref={field}
         rows={1}
         autocomplete="off"
         enterkeyhint="send"
-        aria-label={hint}
-        placeholder={hint}
+        aria-label={hint()}
+        placeholder={hint()}
+        readOnly={isReader}
         value={text}
         onInput={({ currentTarget: { value } }) => write({ text: value })}
         onKeyDown={onKeyDown}
         onPaste={onPaste}
       />
-      <button class="primary" disabled={isBusy.value}>
+      <button class="primary" disabled={isBusy.value || isReader}>
         {isBusy.value ? 'One moment …' : changes === undefined ? 'Say it' : 'Change it'}
       </button>
       {problem.value !== '' && (

@@ -5,6 +5,7 @@ import { Files } from './files.tsx';
 import { Pips } from './pips.tsx';
 import { messagesIn, newIn, open, othersIn, talks, titleOf } from './places.ts';
 import { show, shown, speakerOf } from './playback.ts';
+import { Proposals } from './roles.tsx';
 import { attempt, beyond, groups, home, nameOf, person, place } from './state.ts';
 import { day, list, time } from './words.ts';
 
@@ -20,6 +21,7 @@ export function Talk(): VNode {
   return (
     <section class="timeline" aria-label="What was said">
       {talks.value.length > 0 && <Places />}
+      <Proposals />
       {said.length > 0 && (
         // Another conversation begins at its end, too.
         <div class="rows" key={place.value}>

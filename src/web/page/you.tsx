@@ -8,8 +8,9 @@ import { stillThereText } from '../group-words.ts';
 import type { SavedBackup } from '../lines.ts';
 import { Devices } from './devices.tsx';
 import { Dialog } from './dialog.tsx';
-import { titleOf } from './places.ts';
-import { ask, me, place } from './state.ts';
+import { othersIn, titleOf } from './places.ts';
+import { myRole, Roles } from './roles.tsx';
+import { ask, me, nameOf, place } from './state.ts';
 import { day, time } from './words.ts';
 
 export const isYouOpen: Signal<boolean> = signal(false);
@@ -35,7 +36,7 @@ export function You(): VNode {
       <Name />
       <Devices attempt={attempt} isBusy={isBusy.value} />
       <Backup />
-      <Leave />
+      <Conversation key={place.value} />
       {problem.value !== '' && (
         <p class="problem" role="alert">
           {problem.value}
@@ -120,17 +121,39 @@ function Backups(): VNode {
   );
 }
 
-function Leave(): VNode | null {
+/** In place of a person's id: the group goes on without an owner. */
+const NOBODY = 'nobody';
+
+function Conversation(): VNode | null {
+  const [chosen, choose] = useState('');
   const group = place.value;
   if (group === '') return null;
+  const heirs = myRole.value === 'owner' ? othersIn(group) : [];
+  const successor = chosen === NOBODY ? null : heirs.find((id) => id === chosen);
+  const leave = () => ask({ do: 'leave', group, ...(successor !== undefined && { successor }) });
   return (
     <section class="part">
       <h3>{titleOf(group)}</h3>
+      <Roles />
       <p>
         If you leave this conversation, it is gone from all your devices. So is anything that you wrote on another one
         and that has not arrived here. To come back, you need an invite.
       </p>
-      <Sure key={group} question="Leave it" answer="Yes, leave for good" work={() => ask({ do: 'leave', group })} />
+      {heirs.length > 0 && (
+        <p class="place">
+          <label for="successor">Who owns it if you leave?</label>{' '}
+          <select id="successor" value={chosen} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+            <option value="">Choose somebody</option>
+            {heirs.map((id) => (
+              <option key={id} value={id}>
+                {nameOf(id)}
+              </option>
+            ))}
+            <option value={NOBODY}>Nobody</option>
+          </select>
+        </p>
+      )}
+      <Sure question="Leave it" answer="Yes, leave for good" work={leave} />
     </section>
   );
 }

@@ -1,0 +1,76 @@
+/** Changes roles for the page and the chat, and says in everyday words why a change was refused. */
+import { HearsayError } from '../../errors.ts';
+import { shownGroupOf } from '../../groups/group-internals.ts';
+import type { Group, Inviters } from '../../groups/group.ts';
+import { peerId } from '../../ids.ts';
+import { orAway } from './removal.ts';
+
+export type RoleChange =
+  /** With `now: false`, nobody becomes a reader while members are away. */
+  | {
+      readonly type: 'role';
+      readonly person: string;
+      readonly role: 'admin' | 'member' | 'reader';
+      readonly now: boolean;
+    }
+  | { readonly type: 'inviters'; readonly inviters: Inviters }
+  | { readonly type: 'hand-over' | 'follow'; readonly person: string }
+  | { readonly type: 'take-over' };
+
+export type ShownRoles = Pick<Group, 'inviters' | 'proposals'>;
+
+/** The library's own texts name functions. */
+const REFUSALS: ReadonlyMap<unknown, string> = new Map([
+  [
+    'no-roles',
+    'In this group everybody is equal: it has no owner and no admins. For a new group that has them, start hearsay with --group-protocol 3.',
+  ],
+  ['owner-only', 'Only the owner of the group can do that.'],
+  ['officers-only', 'Only the owner and the admins can do that.'],
+  ['owner-stays', 'The owner stays the owner until they hand the group over.'],
+  ['needs-successor', 'You own this group, so first choose who owns it after you.'],
+  ['no-proposal', 'That person has not offered to carry on the group.'],
+  ['nobody', 'That person is no longer in the group.'],
+]);
+
+/** @returns `undefined` for a group without roles */
+export function rolesOf(group: Group): ShownRoles | undefined {
+  const { inviters, proposals } = group;
+  return shownGroupOf(group).protocol.roles && { inviters, proposals };
+}
+
+/** @returns the names of the members who are away, if that prevented it. Empty: it is done */
+export function changeRole(group: Group, change: RoleChange): Promise<readonly string[]> {
+  return inEverydayWords(orAway(perform(group, change)));
+}
+
+/** @param successor the next owner, or `null` for none. Only an owner needs it */
+export function leaveGroup(group: Group, everywhere: boolean, successor: string | null | undefined): Promise<void> {
+  return inEverydayWords(
+    group.leave({ everywhere, successor: typeof successor === 'string' ? peerId(successor) : successor }),
+  );
+}
+
+async function perform(group: Group, change: RoleChange): Promise<void> {
+  switch (change.type) {
+    case 'role':
+      return group.setRole(peerId(change.person), change.role, { now: change.now });
+    case 'inviters':
+      return group.setInviters(change.inviters);
+    case 'hand-over':
+      return group.handOver(peerId(change.person));
+    case 'follow':
+      return group.follow(peerId(change.person));
+    case 'take-over':
+      return group.takeOver();
+  }
+}
+
+async function inEverydayWords<T>(call: Promise<T>): Promise<T> {
+  try {
+    return await call;
+  } catch (error) {
+    if (!(error instanceof HearsayError) || !REFUSALS.has(error.value)) throw error;
+    throw new HearsayError(error.code, { field: 'group', message: REFUSALS.get(error.value)!, value: error.value });
+  }
+}

@@ -1,0 +1,12 @@
+/** Checks a change of roles that comes from a page, or through the control socket. */
+import * as z from 'zod';
+import type { RoleChange } from './role-changes.ts';
+
+const person = z.string().regex(/^[0-9a-f]{64}$/);
+
+export const roleChange: z.ZodType<RoleChange, unknown> = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('role'), person, role: z.enum(['admin', 'member', 'reader']), now: z.boolean() }),
+  z.strictObject({ type: z.literal('inviters'), inviters: z.enum(['members', 'admins']) }),
+  z.strictObject({ type: z.enum(['hand-over', 'follow']), person }),
+  z.strictObject({ type: z.literal('take-over') }),
+]);
