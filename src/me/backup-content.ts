@@ -24,7 +24,6 @@ import { SavedView } from '../topic/saved-view.ts';
 import type { Identity } from '../transport/identity.ts';
 import type { BackedUpApp } from './backup-apps.ts';
 import { ME } from './me-agent.ts';
-import { rulesOf } from './noted-groups.ts';
 
 /** The disk and the key of a node, which does not have to run. */
 export interface NodeOnDisk {
@@ -97,7 +96,7 @@ const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_
  * silently. So content with such a group has a form that makes that release ask for an update.
  */
 export function payloadOf(all: Content): Uint8Array {
-  const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => rulesOf(group)));
+  const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, { rules = 1 }]) => rules));
   return encodePayload(groupProtocol > RULES ? { groupProtocol, content: all } : all, Infinity);
 }
 

@@ -3,11 +3,10 @@
  * readers from writing. A refusal undoes the whole event, so no half of a change remains.
  */
 import type { PeerId } from '../../ids.ts';
-import type { CoreParts } from '../core-parts.ts';
 import type { Inviters } from '../group.ts';
-import type { Said } from '../log.ts';
-import type { Role, Roles } from '../membership.ts';
-import type { KnownPerson } from '../news.ts';
+import type { MessageLog, Said } from '../log.ts';
+import type { Membership, Role, Roles } from '../membership.ts';
+import type { KnownPerson, News } from '../news.ts';
 import { peopleIn } from '../people.ts';
 import { openProposalsOf } from './proposals.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
@@ -15,17 +14,26 @@ import type { RoleState } from './role-events.ts';
 import { VoidFilter } from './void-filter.ts';
 import { voidsOf } from './voids.ts';
 
-type Port = Pick<CoreParts, 'our' | 'event' | 'members' | 'membership' | 'log' | 'keepers' | 'author'>;
+/** The parts of the core that roles need. `protocol.ts` loads this file, so it cannot import their types. */
+export interface CoreRolesPort {
+  readonly our: PeerId;
+  readonly members: Membership;
+  readonly log: MessageLog;
+  readonly event: { readonly nowMs: number; tell(news: News): void; refuse(reason: string): void };
+  readonly membership: { readonly isIn: boolean; say(statements: Iterable<object>): boolean; introduce(): void };
+  readonly keepers: { run(work: (keeping: { hurry(nowMs: number, name: string): void }) => void): void };
+  readonly author: { readonly numbers: { next(order: number): { readonly number: number } } };
+}
 
 export class CoreRoles {
   readonly voids: VoidFilter;
-  readonly #port: Port;
+  readonly #port: CoreRolesPort;
   readonly #roles: Roles;
   /** As of the last event. */
   #state: RoleState;
   #lastOwner: PeerId | undefined;
 
-  constructor(port: Port) {
+  constructor(port: CoreRolesPort) {
     this.#port = port;
     this.#roles = port.members.roles!;
     this.#state = stateOf(port.members);

@@ -3,15 +3,13 @@ import { flagsOf } from '../../arguments.ts';
 import { expect, HearsayError } from '../../errors.ts';
 import { peerId } from '../../ids.ts';
 import type { PeerId } from '../../ids.ts';
-import type { Departures } from '../departures.ts';
-import type { GroupCore } from '../group-core.ts';
 import type { Group, GroupEvent, Inviters } from '../group.ts';
 import type { CoreRoles } from './core-roles.ts';
 
 /** The part of a group's handle that these calls need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
-  readonly departures: Pick<Departures, 'unheard'>;
-  command(run: (core: GroupCore) => void): Promise<void>;
+  readonly departures: { unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> };
+  command(run: (core: { readonly roles: CoreRoles | undefined }) => void): Promise<void>;
   warn(event: GroupEvent): void;
 }
 

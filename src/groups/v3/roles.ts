@@ -2,7 +2,7 @@
 import type { PeerId } from '../../ids.ts';
 import type { Proposal, Role, Roles } from '../membership.ts';
 import { lastOf as lastMessageIn } from '../rules.ts';
-import type { Inviters, Positions, Statement } from '../statements.ts';
+import type { Inviters, Positions, Said, Statement, Succession } from '../statements.ts';
 import type { Terms } from './authority.ts';
 import type { RankedCensus } from './census.ts';
 import type { GrantNode } from './grant-tree.ts';
@@ -46,11 +46,12 @@ export class RankedRoles implements Roles {
 
   get proposals(): readonly Proposal[] {
     const { tree, counted } = this.#census;
-    const followed = counted.get(this.#terms.reign);
+    const followed = counted.get(this.#terms.reign) as Said<Succession> | undefined;
     return proposalsIn(this.#census).flatMap((one) => {
       const { id, by, statement } = one;
       const owner = tree.claimedBy(tree.grants.get(statement.owner)!).find((grant) => this.#census.isOpen(grant));
-      const isRival = followed !== undefined && tree.placeOf(followed).person === tree.placeOf(one).person;
+      const isRival =
+        followed?.statement.reign === statement.reign && tree.placeOf(followed).person === tree.placeOf(one).person;
       return owner === undefined ? [] : { id, by, owner: owner.device, isRival };
     });
   }

@@ -123,6 +123,14 @@ test('after a handover the former owner is an admin, and the new one can demote 
   expect([rolesAt(ann), cat.events]).toEqual(['Ann: reader, Bob: owner, Cat: member', []]);
 });
 
+test('a former owner who proposes herself again has signed no rival handover', async () => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  await done(world, ann.trip.handOver(bob.id));
+  await done(world, ann.trip.takeOver());
+  expect([bob.eventNames, bob.trip.proposals]).toMatchObject([['proposal'], [{ person: ann.id, isRival: false }]]);
+});
+
 test('a member who was away follows many handovers', async () => {
   const world = new Timed();
   const [ann, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
