@@ -84,6 +84,8 @@ export async function bundle(home = root) {
     format: 'esm',
     platform: 'node',
     target: 'node20',
+    // Less to parse. Names and line breaks stay, for stack traces.
+    minifySyntax: true,
     // No app ever sees our zod, which is a hundred files.
     external: Object.keys({ ...dependencies, ...peerDependencies })
       .filter((name) => name !== 'zod' && name !== 'rxjs')
