@@ -162,6 +162,10 @@ export class KeptMessages {
   tell(): void {
     this.blocks.flush();
     this.apps.tell();
+    this.#tellFresh();
+  }
+
+  #tellFresh(): void {
     if (this.#fresh.length > 0) this.#outcome().news.push({ type: 'messages', entries: this.#fresh.splice(0) });
   }
 
@@ -205,6 +209,8 @@ export class KeptMessages {
   /** @param forGood they must not come back */
   #drop(entries: readonly Entry[], forGood: boolean): void {
     if (entries.length === 0) return;
+    // One event can bring more messages than the log holds. The app still gets each of them before it is pruned.
+    if (forGood && entries.some((entry) => this.#fresh.includes(entry))) this.#tellFresh();
     for (const { author, number } of entries) {
       // A block may hold app entries, which outlive the chat around them.
       this.blocks.drop(author, number, forGood && !this.#log.apps.lines.has(author));

@@ -37,6 +37,31 @@ describe('the sends of one turn', () => {
     expect([seen, bob.texts]).toEqual([[...texts, 'now'], texts]);
   });
 
+  test('all reach `messages$` if they are more than the log holds', async () => {
+    const world = new Timed();
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const texts = Array.from({ length: 30 }, (_, i) => `${i}`);
+    const seen: unknown[][] = [[], []];
+    for (const [i, { node, trip }] of [ann, bob].entries()) {
+      await world.until(node.group('trip', { keep: { messages: 10 } }));
+      trip.messages$.subscribe(({ data }) => seen[i]!.push(data));
+    }
+    await world.until(Promise.all(texts.map((text) => ann.trip.send(text))));
+    await world.settle(1_000);
+    expect([...seen, ann.texts, bob.texts]).toEqual([texts, texts, texts.slice(20), texts.slice(20)]);
+  });
+
+  test('keep their receipts if the node closes at once', async () => {
+    const world = new Timed();
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await world.until(ann.trip.send('hello'));
+    await world.settle(600);
+    await bob.stop();
+    await ann.stop();
+    await ann.start();
+    expect(ann.trip.history.map(({ reached }) => reached)).toEqual([[bob.id]]);
+  });
+
   test('succeed or fail one by one if the disk has no room for one of them', async () => {
     const world = new Timed();
     const [ann, bob] = await world.group('Ann', 'Bob');

@@ -6,6 +6,14 @@ import { Device, settle } from './device.ts';
 const SEEDS = Number(process.env['SEEDS'] ?? 25);
 const ROLES = ['admin', 'admin', 'member', 'reader', 'owner'] as const;
 
+const mayReturn = ({ log }: Device, { id, person }: Device) => person === id && !log.isIn(id) && log.roles.mayInvite;
+
+function remove(seed: number, by: Device, targets: Device[]): void {
+  if (targets.length === 0 || !targets.every(({ id }) => by.log.mayRemove(id))) return;
+  by.remove(...targets.sort((a, b) => Number(a === by) - Number(b === by)));
+  expect([seed, targets.filter(({ id }) => by.log.isIn(id)).length]).toEqual([seed, 0]);
+}
+
 function history(seed: number): readonly Device[] {
   const dice = seededRandom(`honest ${seed}`);
   const pick = <T>(list: readonly T[]): T => list[dice.below(list.length)]!;
@@ -18,12 +26,9 @@ function history(seed: number): readonly Device[] {
     const mayAdd = devices.length < 8 && log.mayAdd();
     if (choice < 2 && mayAdd && log.roles.mayInvite) devices.push(by.invite(`D${devices.length}`));
     else if (choice === 2 && mayAdd) devices.push(by.link(`D${devices.length}`));
-    else if (choice === 3 && theirs.length > 0) {
-      const targets = other.person === by.person && dice.below(2) === 0 ? theirs.slice(0, 1) : theirs;
-      if (!targets.every(({ id }) => log.mayRemove(id))) continue;
-      by.remove(...targets.sort((a, b) => Number(a === by) - Number(b === by)));
-      expect([seed, targets.filter(({ id }) => log.isIn(id)).length]).toEqual([seed, 0]);
-    } else if (choice === 4 && !log.isIn(other.id) && log.roles.mayInvite && other.person === other.id) by.admit(other);
+    else if (choice === 3)
+      remove(seed, by, other.person === by.person && dice.below(2) === 0 ? theirs.slice(0, 1) : theirs);
+    else if (choice === 4 && mayReturn(by, other)) by.admit(other);
     else if ([5, 6].includes(choice) && log.roles.refusalToSet([other.id], role) === undefined) {
       by.setRole(other, role);
       expect([seed, by.names, log.roles.roleOf(other.id)]).toEqual([seed, names, role]);
