@@ -22,7 +22,9 @@ const EVERYTHING = {
 
 async function mutant(mutation: Mutation): Promise<typeof simulate> {
   const simulation = 'test/exchange/support/simulate.ts';
-  return (await mutantOf<{ simulate: typeof simulate }>(simulation, 'exchange', mutation)).simulate;
+  return (
+    await mutantOf<{ simulate: typeof simulate }>(simulation, 'exchange', mutation, ['test/exchange/support/disk.ts'])
+  ).simulate;
 }
 
 function isSound(run: typeof simulate, seed: string, diskMs?: number): boolean {

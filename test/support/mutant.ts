@@ -21,17 +21,24 @@ export interface Mutation {
 }
 
 /**
- * @param simulation the file to import, which imports nothing but sources
+ * @param simulation the file to import, which imports nothing but sources and `helpers`
  * @param room the folder in `src` that is changed. All others are the real ones
+ * @param helpers files beside the simulation
  */
-export async function mutantOf<Simulation>(simulation: string, room: string, mutation: Mutation): Promise<Simulation> {
+export async function mutantOf<Simulation>(
+  simulation: string,
+  room: string,
+  mutation: Mutation,
+  helpers: readonly string[] = [],
+): Promise<Simulation> {
   const copy = mkdtempSync(join(tmpdir(), 'hearsay-mutant-'));
   copies.push(copy);
   mkdirSync(join(copy, 'src'));
   mkdirSync(join(copy, dirname(simulation)), { recursive: true });
   for (const name of ['node_modules', 'package.json', ...readdirSync(join(ROOT, 'src')).map((each) => `src/${each}`)])
     if (name !== `src/${room}`) symlinkSync(join(ROOT, name), join(copy, name));
-  for (const part of [simulation, `src/${room}`]) cpSync(join(ROOT, part), join(copy, part), { recursive: true });
+  for (const part of [simulation, ...helpers, `src/${room}`])
+    cpSync(join(ROOT, part), join(copy, part), { recursive: true });
   for (let change: Mutation | undefined = mutation; change !== undefined; change = change.also)
     apply(change, room, join(copy, 'src', room, change.file));
   return (await import(pathToFileURL(join(copy, simulation)).href)) as Simulation;
