@@ -4,9 +4,10 @@ import type { World } from '../world.ts';
 import { expectEffect, inGroup } from './step.ts';
 import type { Dice } from './step.ts';
 
-/** Seeds above this number create their groups under protocol v3. */
-export const FIRST_V3_SEED = 100_001;
-export const hasRoles = (seed: number): boolean => seed >= FIRST_V3_SEED;
+/** Blocks of this many seeds create their groups under protocol v2 and v3 in turn. */
+const BLOCK = 100_000;
+export const FIRST_V3_SEED = BLOCK + 1;
+export const hasRoles = (seed: number): boolean => Math.floor((seed - 1) / BLOCK) % 2 === 1;
 
 const personOf = ({ group }: Open, device: Device | undefined) =>
   group.people.find(({ devices }) => devices.includes(device?.id as never));
