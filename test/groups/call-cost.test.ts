@@ -96,3 +96,18 @@ test('the calls of a turn that the disk refuses all fail, and leave the object a
   const after = await listAt(world, await ann.start());
   for (const { items } of [list, after]) expect(items).toEqual(['kept', 'later']);
 });
+
+test.each([1, 5])('a message gets its receipt if %i calls follow it', async (calls) => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const atAnn = await listAt(world, ann);
+  for (const text of ['one', 'two']) await world.until(ann.trip.send(text));
+  await world.settle(1_000);
+  await bob.stop();
+  await world.until(ann.trip.send('three'));
+  await atAnn.addAll(numbers(calls));
+  expect(ann.trip.history.at(-1)!.reached).toEqual([]);
+  await bob.start();
+  await world.settle();
+  expect(ann.trip.history.at(-1)!.reached).toEqual([bob.id]);
+});
