@@ -24,7 +24,7 @@ export async function layers(options, folder) {
   const reachedFrom = (tops) => {
     const reached = new Set(tops);
     for (const file of reached)
-      for (const { kind, external, path } of inputs[file].imports)
+      for (const { kind, external, path } of inputs[file]?.imports ?? [])
         if (kind === 'import-statement' && !external) reached.add(path);
     return reached;
   };

@@ -1,6 +1,6 @@
 /** A group that runs: connects its core with its topic, with keepers, with the disk and with the app. Shell. */
 import { isCodeLocal } from '#platform';
-import { defer, merge, of, Subject } from 'rxjs';
+import { defer, merge, of, Subject, takeWhile } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Clock } from '../clock.ts';
 import { HearsayError } from '../errors.ts';
@@ -145,7 +145,8 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   findKeepers(): void {
     const { keepers } = this.#port;
     const ends = [keepers.onFriends(() => this.#befriend()), keepers.onLetters((...letter) => this.#opens(...letter))];
-    const code = keeperCode$.subscribe((loaded) => {
+    // The subject outlives the node, which ends its groups without closing each shell.
+    const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
       if (loaded !== undefined) this.#core.keepers.attach(loaded.Keeping);
       this.#befriend();
     });

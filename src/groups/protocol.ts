@@ -85,14 +85,15 @@ const V2: GroupProtocol = {
 };
 
 let roleCode: typeof RoleCode;
+const loadRoleCode = /* @__PURE__ */ lazily(async () => {
+  roleCode = await import('./roles/role-code.ts');
+});
 
 const V3: GroupProtocol = {
   ...V2,
   version: 3,
   invitePurpose: 'group-v3',
-  load: /* @__PURE__ */ lazily(async () => {
-    roleCode = await import('./roles/role-code.ts');
-  }),
+  load: loadRoleCode,
   get roles() {
     return roleCode;
   },
