@@ -10,11 +10,18 @@ let taken = 0;
 let last = 0;
 /** The calls that wait for that. `undefined` between turns. */
 let waiting: (() => void)[] | undefined;
+/** Whether they wait for one more turn. */
+let isPostponed = false;
 
 /** Calls `run` when the work of {@link takeTurn} is done. If none is running, with the next turn of the event loop. */
 export function atTurnEnd(run: () => void): void {
   if (waiting === undefined) nextTurn(run);
   else waiting.push(run);
+}
+
+/** The running turn has caused work whose messages have to leave together with its own. */
+export function postponeTurnEnd(): void {
+  isPostponed = waiting !== undefined;
 }
 
 /** Calls `work` with the next turn of the event loop. */
@@ -28,7 +35,9 @@ export function takeTurn(work: () => void): void {
     } finally {
       if (number >= last) {
         waiting = undefined;
-        for (const run of calls) run();
+        const end = isPostponed ? nextTurn : (run: () => void): void => run();
+        isPostponed = false;
+        for (const run of calls) end(run);
       }
     }
   });

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { atTurnEnd, takeTurn } from '../src/turn-end.ts';
+import { atTurnEnd, postponeTurnEnd, takeTurn } from '../src/turn-end.ts';
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
@@ -26,4 +26,18 @@ test('between turns, a call waits for the next turn of the event loop', async ()
   expect(log).toEqual([]);
   await nextTurn();
   expect(log).toEqual(['sent']);
+});
+
+test('a postponed turn sends after the work that it has caused, and the next one sends at once', async () => {
+  const log: string[] = [];
+  takeTurn(() => {
+    atTurnEnd(() => log.push('bye'));
+    takeTurn(() => log.push('kick'));
+    postponeTurnEnd();
+  });
+  await nextTurn();
+  await nextTurn();
+  takeTurn(() => atTurnEnd(() => log.push('news')));
+  await nextTurn();
+  expect(log).toEqual(['kick', 'bye', 'news']);
 });
