@@ -29,6 +29,8 @@ interface Gate {
   /** Its letters for us, from then on. */
   letters: RemoteWatch | undefined;
   asks: (() => void) | undefined;
+  /** Whether the keeper has told the state of a shelf. */
+  isTold?: boolean;
   readonly waiting: Set<() => void>;
 }
 
@@ -81,6 +83,9 @@ export class KeeperLinks extends ShelfLinks {
   }
 
   palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
+    // A keeper tells its name only to friends, so one that has just added us is asked again.
+    const gate = type === 'near' && !this.#names.has(peer) ? this.#gates.get(peer) : undefined;
+    if (gate?.isTold === true) for (const start of [...gate.followers]) start();
     if (type !== 'meet' && type !== 'part') return;
     if (type === 'meet') this.#friends.add(peer);
     else this.#friends.delete(peer);
@@ -100,8 +105,13 @@ export class KeeperLinks extends ShelfLinks {
     let end: (() => void) | undefined;
     const start = (): void => {
       gate.asks ??= start;
+      if (end !== undefined) {
+        end();
+        events.lost();
+      }
       end = super.follow(keeper, shelf, {
         told: (state) => {
+          gate.isTold = true;
           if (isPersonName(state.name)) this.#names.set(keeper, state.name);
           events.told(state);
         },

@@ -5,6 +5,7 @@ import { openDoc } from '../../src/yjs.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { Friends, history } from './friends.ts';
 import type { Friend } from './friends.ts';
+import { Timed } from './timed.ts';
 
 const hasAll = (group: Group<string>): Promise<unknown> =>
   next(group.keepers$, (keepers) => keepers.length === 1 && keepers[0]!.hasAll);
@@ -80,6 +81,21 @@ describe('a friend who is not in the group', () => {
     await visit(bob, 'Bob', 'Ann: hello', 'one');
     await visit(ann, 'Ann', 'Bob: one', 'two');
     await visit(bob, 'Bob', 'Ann: two', 'three');
+  });
+
+  test('is named if it adds us only after we have asked for its shelf', async () => {
+    const world = new Timed();
+    const [ann] = await world.group('Ann', 'Bob');
+    const cat = await world.device('Cat', { keep: true });
+    await cat.befriend(ann);
+    await world.until(cat.node.pals.part(ann.id));
+    await ann.stop();
+    await ann.start();
+    await world.settle();
+    await world.until(cat.node.pals.meet(ann.id));
+    await world.until(ann.trip.send('hello'));
+    await world.settle();
+    expect(ann.trip.keepers.map(({ name }) => name)).toEqual(['Cat']);
   });
 
   test('is named to people who want to go offline', async () => {
