@@ -139,7 +139,7 @@ export class Device {
       listen: this.address,
       transports: [],
       direct: false,
-      ...(world.hasRoles && { groupProtocol: 3 }),
+      groupProtocol: world.hasRoles ? 3 : 2,
       keep: this.traits.keeps ?? this.traits.isKeeper ?? false,
       clock: {
         now: () => clock.now() + this.clockAheadMs,
