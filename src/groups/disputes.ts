@@ -19,8 +19,12 @@ interface Case extends Claim {
   counts?: boolean;
 }
 
-/** @param claims who wins a circle comes first @returns the ids of those that count */
-export function settle(claims: readonly Claim[]): ReadonlySet<string> {
+/**
+ * @param claims the winner of a circle comes first
+ * @param pick finds the next winner among the undecided claims, in place of the first
+ * @returns the ids of those that count
+ */
+export function settle(claims: readonly Claim[], pick?: (undecided: readonly Claim[]) => Claim): ReadonlySet<string> {
   const cases = new Map<string, Case>(
     claims.map((claim) => [claim.id, { ...claim, needing: [], excluding: [], threats: 0 }]),
   );
@@ -55,9 +59,11 @@ export function settle(claims: readonly Claim[]): ReadonlySet<string> {
   };
   for (const one of cases.values()) one.threats = one.excluding.length;
   for (const one of cases.values()) decideIfSafe(one);
-  for (const first of cases.values()) {
+  for (let open = [...cases.values()]; ;) {
     for (let next = decided.pop(); next !== undefined; next = decided.pop()) follow(next);
-    if (first.counts !== undefined || !isCarried(first)) continue;
+    open = open.filter(({ counts }) => counts === undefined);
+    const first = open.length > 0 && pick ? cases.get(pick(open).id) : open.find(isCarried);
+    if (first === undefined) break;
     for (const one of first.excluding) decide(one, false);
     decide(first, true);
   }

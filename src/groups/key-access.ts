@@ -26,6 +26,8 @@ export interface Secrets {
 export interface KeyRules {
   /** The stored removals of a grant by people with authority over it, whether they count or not. */
   removalsOf(grant: string): readonly Said<Removal>[];
+  /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
+  isOverruled?(grant: string): boolean;
   /** Whether the author of a current secret may have known that this grant is gone, although it names no removal. */
   isWithheld?(place: Place): boolean;
   /** Ids of grants that do not count, although their devices may have been welcomed. */
@@ -42,18 +44,23 @@ export class KeyAccess {
   readonly suspended: readonly PeerId[];
   /** Open grants that the current key excludes, although their removal, which may keep nothing, has not arrived. */
   readonly #announced: ReadonlySet<Place>;
+  /** Those of them whose removal may never arrive, since it was overruled. The next key includes them again. */
+  readonly #overruled: readonly Place[];
   readonly #places: readonly Place[];
   /** Tags of grants that the key of a link signed and that do not count. Their devices may have been welcomed. */
   readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
-  /** True if somebody who is out may still have every part of the current key. */
+  /** True if somebody who is out may still have every part of the current key, or it excludes somebody who is back. */
   readonly isStale: boolean;
 
   /** @param witnessed ids of grants that this device has seen ended */
   constructor(rules: KeyRules, census: Census, secrets: Secrets, witnessed: ReadonlySet<string>) {
     const { places } = census;
     const open = places.filter(({ ends }) => ends.length === 0);
-    const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.current)];
+    // The target of a removal could otherwise name the same secret again, without `out`.
+    const isInUse = ({ statement }: Said<NewSecret>): boolean =>
+      secrets.current.some((one) => one.statement.hash === statement.hash);
+    const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
     // A removed member can sign removals at will. They matter only if this device or a key's author saw them count.
     const doubtful = open.filter((place) => named.has(tagOf(place)) || witnessed.has(place.add));
     const isByOtherPerson = (place: Place, { statement }: Said): boolean =>
@@ -68,6 +75,7 @@ export class KeyAccess {
     this.#announced = new Set(
       doubtful.filter((place) => namedNow.has(tagOf(place)) && rules.removalsOf(place.add).length === 0),
     );
+    this.#overruled = [...this.#announced].filter(({ add }) => rules.isOverruled?.(add) === true);
     this.#places = places;
     this.#voided = [...new Set([...voidedIn(census), ...(rules.refused ?? [])])].map(voidTagOf);
     const isAnnounced = (place: Place): boolean =>
@@ -77,7 +85,7 @@ export class KeyAccess {
     this.suspended = [...devicesOf(open.filter((place) => this.#isUndone(place) && !this.#readers.has(place.device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
     const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
-    this.isStale = [...out, ...this.#voided].some((tag) => !excluded.has(tag));
+    this.isStale = this.#overruled.length > 0 || [...out, ...this.#voided].some((tag) => !excluded.has(tag));
   }
 
   /** Whether that device may get keys, messages and shared data. */
@@ -91,8 +99,8 @@ export class KeyAccess {
    * @param by the grant of the secret's author
    */
   outFor(by: Place | undefined): Uint8Array | undefined {
-    const above = new Set(lineOf(by));
-    const places = [...this.#ended, ...[...this.#announced].filter((place) => !above.has(place))];
+    const cleared = new Set([...lineOf(by), ...this.#overruled]);
+    const places = [...this.#ended, ...[...this.#announced].filter((place) => !cleared.has(place))];
     const out = [...places.map(tagOf), ...this.#voided];
     const bytes = new Uint8Array(out.length * TAG_BYTES);
     for (const [i, tag] of out.entries()) writeHex(tag, bytes, i * TAG_BYTES, TAG_BYTES);

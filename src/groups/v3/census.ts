@@ -44,6 +44,8 @@ export class RankedCensus implements Census {
   /** The ids of the statements that count because a succession or a charter keeps them. */
   readonly pinned: Set<string> = new Set<string>();
   readonly voids: Set<string> = new Set<string>();
+  /** The valid successions that a member stands behind, and that this node has not followed. */
+  readonly proposals: readonly Said<Succession>[];
   authority: Authority;
   readonly #discarded = new Set<string>();
   /** What counts, by the id of the grant or the restriction that it concerns. */
@@ -68,6 +70,7 @@ export class RankedCensus implements Census {
     for (const person of tree.people.keys())
       if (!this.authority.isOfficer(person) && this.exists(person)) this.#takeTurn(person);
     this.places = this.#listPlaces();
+    this.proposals = this.#listProposals();
     this.stored = this.#listStored();
   }
 
@@ -108,13 +111,11 @@ export class RankedCensus implements Census {
     return !this.coveredOf(grant).some(([after, upTo]) => number > after && number <= upTo);
   }
 
-  /** The stored removals of a grant whose authors have the role for it, also those that a cut has undone. */
+  /** The stored removals of a grant, whether they count or not. */
   removalsOf(grant: string): readonly Said<Removal>[] {
-    const { tree, authority } = this;
     return [...this.stored.values()]
       .filter(isRemoval)
-      .filter(({ id }) => !this.voids.has(id))
-      .filter((one) => tree.targetsOf(one.statement).some(({ id }) => id === grant) && authority.allows(one));
+      .filter(({ statement }) => this.tree.targetsOf(statement).some(({ id }) => id === grant));
   }
 
   /** Takes the admins and the rule for invites from the live charters, or else from the succession. */
@@ -210,7 +211,24 @@ export class RankedCensus implements Census {
     return [...places.values()];
   }
 
+  #listProposals(): readonly Said<Succession>[] {
+    const { tree, counted, pinned, voids } = this;
+    // A handover stops counting if its author's device is removed concurrently. Members may have followed it by then.
+    const backed = [...counted.values()].flatMap((one) => {
+      const { id, statement } = one;
+      const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;
+      return named === undefined || named === CREATION || !this.isOpen(tree.placeOf(one)) ? [] : named;
+    });
+    return [...new Set(backed)]
+      .filter((id) => !pinned.has(id) && !voids.has(id))
+      .flatMap((id) => tree.statements.get(id) ?? [])
+      .filter((one): one is Said<Succession> => pinsOf(tree, one) !== undefined);
+  }
+
   #listStored(): ReadonlyMap<string, Said> {
+    // A proposal is valid only together with the lines that it pins, whoever has forgotten them.
+    for (const { id, statement } of this.proposals)
+      for (const kept of [id, ...statement.keeps]) this.#discarded.delete(kept);
     const stored = new Map<string, Said>();
     let [idle, bytes] = [0, 0];
     // A reader gets each statement after the `add` of its place.

@@ -1,6 +1,6 @@
 /**
  * Garbage collection of the membership log: finds the statements that a device can forget, so that a group has no limit
- * on its lifetime (docs/protocol/membership.md, "What a node signs"). Pure.
+ * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Pure.
  */
 import { isBytes } from '../../is-bytes.ts';
 import type { Said } from '../statements.ts';

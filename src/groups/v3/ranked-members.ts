@@ -1,6 +1,6 @@
 /**
  * The members of a group under protocol v3, and the grants, removals and secrets that a member can sign
- * (docs/protocol/membership.md, "What a node signs"). `roles.ts` has the statements about roles. Pure.
+ * (docs/protocol/membership.md, "Rules for signing"). `roles.ts` has the statements about roles. Pure.
  */
 import type { PeerId } from '../../ids.ts';
 import { lineOf } from '../key-access.ts';
@@ -66,7 +66,13 @@ export class RankedMembers extends Roster<RankedCensus> {
     const isRefused = (one: Said): boolean =>
       one.statement.type === 'add' && !census.counted.has(one.id) && census.isOpen(census.tree.placeOf(one));
     const refused = this.statements.filter(isRefused).map(({ id }) => id);
-    return { removalsOf: (grant) => census.removalsOf(grant), isWithheld, refused };
+    const hasAuthority = (one: Said): boolean => !census.voids.has(one.id) && census.authority.allows(one);
+    return {
+      removalsOf: (grant) => census.removalsOf(grant).filter(hasAuthority),
+      isOverruled: (grant) => !census.removalsOf(grant).every(hasAuthority),
+      isWithheld,
+      refused,
+    };
   }
 
   /** The count of the newest stored `forget` at each place. */

@@ -4,7 +4,6 @@ import { byAge, CREATION } from '../statements.ts';
 import type { Said, Succession } from '../statements.ts';
 import { pinsOf, RankedCensus } from './census.ts';
 import type { GrantTree } from './grant-tree.ts';
-import { proposalsIn } from './terms.ts';
 
 /** The reign that a device has recorded, or was admitted into. `undefined` if no grant names the device. */
 export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
@@ -41,7 +40,7 @@ function handoverIn({ counted, tree, voids, authority: { terms } }: RankedCensus
 function siblingsChoiceIn(census: RankedCensus, device: PeerId): Said<Succession> | undefined {
   const { tree, counted, authority } = census;
   const { reign } = authority.terms;
-  const onward = proposalsIn(census).filter(({ statement }) => reign === CREATION || statement.keeps.includes(reign));
+  const onward = census.proposals.filter(({ statement }) => reign === CREATION || statement.keeps.includes(reign));
   if (onward.length === 0) return undefined;
   const ours = tree.grantsOf(device).filter((grant) => census.isOpen(grant));
   const chosen = ours

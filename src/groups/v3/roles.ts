@@ -8,7 +8,7 @@ import type { RankedCensus } from './census.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { RankedMembers } from './ranked-members.ts';
 import { bodyFor } from './statement-wire.ts';
-import { proposalsIn, withTerms } from './terms.ts';
+import { withTerms } from './terms.ts';
 import { kindOf, QUOTAS } from './turn.ts';
 
 type LastOf = (device: PeerId) => number;
@@ -47,7 +47,7 @@ export class RankedRoles implements Roles {
   get proposals(): readonly Proposal[] {
     const { tree, counted } = this.#census;
     const followed = counted.get(this.#terms.reign) as Said<Succession> | undefined;
-    return proposalsIn(this.#census).flatMap((one) => {
+    return this.#census.proposals.flatMap((one) => {
       const { id, by, statement } = one;
       const owner = tree.claimedBy(tree.grants.get(statement.owner)!).find((grant) => this.#census.isOpen(grant));
       const isRival =

@@ -1,11 +1,10 @@
 /**
  * Writes charters and successions so that new roles change nothing that has happened (docs/protocol/membership.md,
- * "What a node signs"). Pure.
+ * "Rules for signing"). Pure.
  */
-import { CREATION } from '../statements.ts';
 import type { Charter, Said, Succession } from '../statements.ts';
 import type { Terms } from './authority.ts';
-import { pinsOf, RankedCensus } from './census.ts';
+import { RankedCensus } from './census.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 
@@ -17,21 +16,6 @@ const DRAFT = 'draft';
 type Draft =
   | Omit<Charter, 'admins' | 'inviters' | 'keeps' | 'voids'>
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
-
-/** The valid successions that a member stands behind, and that this node has not followed. */
-export function proposalsIn(census: RankedCensus): readonly Said<Succession>[] {
-  const { tree, counted, pinned, voids } = census;
-  // A handover stops counting if its author's device is removed concurrently. Members may have followed it by then.
-  const backed = [...counted.values()].flatMap((one) => {
-    const { id, statement } = one;
-    const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;
-    return named === undefined || named === CREATION || !census.isOpen(tree.placeOf(one)) ? [] : named;
-  });
-  return [...new Set(backed)]
-    .filter((id) => !pinned.has(id) && !voids.has(id))
-    .flatMap((id) => tree.statements.get(id) ?? [])
-    .filter((one): one is Said<Succession> => pinsOf(tree, one) !== undefined);
-}
 
 /** Completes a charter or a succession that brings these terms. */
 export function withTerms(census: RankedCensus, draft: Draft, terms: Terms): Charter | Succession {
@@ -57,7 +41,7 @@ export function withTerms(census: RankedCensus, draft: Draft, terms: Terms): Cha
   }
   const voids = new Set([
     ...[...census.voids].filter((id) => tree.statements.has(id)),
-    ...proposalsIn(census).map(({ id }) => id),
+    ...census.proposals.map(({ id }) => id),
     ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);

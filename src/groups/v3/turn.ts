@@ -61,11 +61,31 @@ export function standingOf(tree: GrantTree, candidates: ReadonlyMap<string, read
     const { place } = one.statement;
     return { id: one.id, ...(ids.has(place) && { needs: place }), excludes: new Set(attackedBy(one)) };
   });
-  if (claims.every(({ excludes }) => excludes.size === 0)) return ids;
-  // A statement on which nothing depends must not decide a circle: its device may have removed nobody.
-  const needed = new Set(claims.map(({ needs }) => needs));
-  const isParty = ({ id, excludes }: Claim): boolean => excludes.size > 0 || needed.has(id);
-  return settle([...claims.filter(isParty), ...claims.filter((one) => !isParty(one))]);
+  return claims.every(({ excludes }) => excludes.size === 0) ? ids : settle(claims, firstOfCircle);
+}
+
+/**
+ * The first claim of a circle that depends on no claim outside it: a source of the graph's condensation. A claim that
+ * only waits for a circle must not decide it, since its device may have removed nobody.
+ */
+function firstOfCircle(undecided: readonly Claim[]): Claim {
+  const needing = groupBy(undecided, ({ needs }) => needs);
+  const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
+  let root = undecided[0]!;
+  // No earlier search reaches the root of the last one, so all that the root depends on also depends on the root.
+  for (root of unreached.values()) {
+    const reached = [root];
+    const reach = (id: string): void => {
+      if (unreached.has(id)) reached.push(unreached.get(id)!);
+      unreached.delete(id);
+    };
+    unreached.delete(root.id);
+    for (const { id, excludes } of reached) {
+      excludes.forEach(reach);
+      for (const one of needing.get(id) ?? []) reach(one.id);
+    }
+  }
+  return root;
 }
 
 /** Whether a `forget` that does not keep this statement discards it. */

@@ -279,8 +279,6 @@ test('a person is back if the admin who removed them had been demoted, and those
   await done(world, bob.trip.remove(cat.id));
   expect(dan.people).toEqual(['Ann: 1', 'Bob: 1', 'Dan: 1']);
   await startAll(world, ann, cat);
-  // The key excludes Cat, until her device makes a new one.
-  await world.settle(21 * 60_000);
   for (const one of [bob, dan])
     expect(one.events.filter(({ name }) => name === 'removal-undone')).toMatchObject([{ person: cat.id }]);
   await dan.say('welcome back');

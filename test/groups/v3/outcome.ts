@@ -3,7 +3,6 @@ import { CREATION } from '../../../src/groups/statements.ts';
 import { RankedCensus } from '../../../src/groups/v3/census.ts';
 import { GrantTree } from '../../../src/groups/v3/grant-tree.ts';
 import { saidIn } from '../../../src/groups/v3/statement-wire.ts';
-import { proposalsIn } from '../../../src/groups/v3/terms.ts';
 import type { PeerId } from '../../../src/ids.ts';
 
 /** Creation and the creator's reign are `''`. All lists are sorted. */
@@ -49,8 +48,6 @@ export function outcomeOf(creator: string, signed: readonly Uint8Array[], reign:
     ),
     messages: Object.fromEntries(grants.filter(({ isKey }) => !isKey).map(({ device }) => [device, counting(device)])),
     secrets: [...new Set(current.map(({ hash }) => hash))].sort(),
-    proposals: proposalsIn(census)
-      .map(({ id }) => id)
-      .sort(),
+    proposals: census.proposals.map(({ id }) => id).sort(),
   };
 }

@@ -320,13 +320,10 @@ class Evaluation {
       needs: byId.get(each.place),
       attackers: removals.filter((it) => grants.cuts(it, each)),
     }));
-    const preferred = new Set<Statement | undefined>();
-    for (const { needs, attackers } of disputes) for (const each of [needs, ...attackers]) preferred.add(each);
     const [stands, fallen] = [new Set<Statement>(), new Set<Statement>()];
     for (;;) {
       const undecided = disputes.filter(({ each }) => !stands.has(each) && !fallen.has(each));
-      const first = undecided.find(({ each }) => preferred.has(each)) ?? undecided[0];
-      if (!first) return candidates.filter((each) => stands.has(each));
+      if (undecided.length === 0) return candidates.filter((each) => stands.has(each));
       const decided = stands.size + fallen.size;
       for (const { each, needs, attackers } of undecided) {
         if ((!needs || stands.has(needs)) && attackers.every((it) => fallen.has(it))) {
@@ -342,6 +339,14 @@ class Evaluation {
           fallen.add(each);
       }
       if (stands.size + fallen.size > decided) continue;
+      const direct = new Map(undecided.map(({ each, needs, attackers }) => [each, [needs ?? [], attackers].flat()]));
+      const awaitedBy = (each: Statement): Set<Statement> => {
+        const found = new Set([each]);
+        for (const one of found) for (const it of direct.get(one) ?? []) if (direct.has(it)) found.add(it);
+        return found;
+      };
+      const first = undecided.find(({ each }) => [...awaitedBy(each)].every((it) => awaitedBy(it).has(each)));
+      if (!first) throw new Error('Undecided candidates always have a closed circle.');
       rule(
         'circle: a removal wins against another place',
         isRemoval(first.each) && first.attackers.some((it) => it.place !== first.each.place),

@@ -64,6 +64,17 @@ describe('admins', () => {
     expect(ann.roles).toEqual({ Ann: 'owner', Bob: 'member', Cat: 'member' });
   });
 
+  test('a person whose removal a demotion undid gets a new key, and never the one that excluded her', () => {
+    const { ann, bob, cat } = withAdmins('bob');
+    bob.remove(cat);
+    ann.setRole(bob, 'member');
+    ann.hear(bob);
+    expect([ann.log.mayRead(cat.id), ann.log.isKeyStale]).toEqual([false, true]);
+    ann.tick();
+    expect([ann.log.mayRead(cat.id), ann.log.isKeyStale]).toEqual([true, false]);
+    expect(ann.log.secrets).not.toContain(bob.log.secrets[0]);
+  });
+
   test('a second promotion does not revive a removal that came too late for the first', () => {
     const { ann, bob, cat, all } = withAdmins('bob');
     bob.remove(cat);
@@ -149,6 +160,31 @@ describe('removing a person', () => {
     ann.say(ann.log.renew(() => 'ab'.repeat(32)));
     laptop.log.merge([...phone.statements, ...ann.statements]);
     expect(laptop.names).toEqual(['Laptop']);
+  });
+
+  test('a removed device does not return by linking devices, even if those remove each other', () => {
+    const ann = new Device('Ann');
+    const [laptop, phone] = [ann.link('Laptop'), ann.link('Phone')];
+    settle(ann, laptop, phone);
+    laptop.remove(ann, phone);
+    phone.remove(laptop);
+    const [tablet, watch] = [ann.link('Tablet'), ann.link('Watch')];
+    laptop.log.merge([...phone.statements, ...ann.statements]);
+    expect(laptop.names).toEqual(['Laptop']);
+    tablet.hear(ann);
+    tablet.remove(watch);
+    watch.remove(tablet);
+    laptop.log.merge([...tablet.statements, ...watch.statements]);
+    expect(laptop.names).toEqual(['Laptop']);
+  });
+
+  test('the target of a removal that is on its way does not get the key by naming its secret again', () => {
+    const { ann, cat, mal } = group();
+    ann.remove(mal);
+    for (const one of [cat, mal]) one.log.merge(ann.log.keyPapers);
+    mal.say(mal.log.renew(() => ann.log.secrets[0]!));
+    cat.hear(mal);
+    expect([cat.log.secrets, cat.log.isIn(mal.id), cat.log.mayRead(mal.id)]).toEqual([ann.log.secrets, true, false]);
   });
 
   test('a removed inviter cannot undo an admission with the key of her link', () => {
@@ -353,6 +389,25 @@ describe('a long life', () => {
     ann.hear(bob);
     mal.log.merge([...ann.log.papersFor(mal.id).values()]);
     expect([ann, mal].map(({ log }) => log.isIn(mal.id))).toEqual([false, false]);
+  });
+
+  test('a proposal stays valid when the inviter forgets the person who signed it', () => {
+    const { ann, bob, cat, mal } = group();
+    bob.say(bob.log.roles.propose());
+    settle(bob, cat);
+    cat.log.roles.follow(cat.log.roles.proposals[0]!.id);
+    bob.setRole(cat, 'owner');
+    settle(bob, cat);
+    ann.remove(bob);
+    churn(ann, FORGET_BATCH, 0);
+    expect(ann.log.members.has(bob.id)).toBe(false);
+    mal.hear(ann);
+    mal.hear(cat);
+    mal.restart();
+    expect([mal.names.includes('Bob'), mal.log.roles.proposals.map(({ owner }) => owner)]).toEqual([false, [cat.id]]);
+    mal.log.roles.follow(mal.log.roles.proposals[0]!.id);
+    mal.tick();
+    expect(mal.roles['Cat']).toBe('owner');
   });
 
   test('a key that arrives ahead of a forget is withheld from those whom it may have dropped', () => {

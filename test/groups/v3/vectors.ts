@@ -72,6 +72,19 @@ export const SCENARIOS: readonly Scenario[] = [
     members: { Ann: 'owner', Ben: 'member', 'Ben laptop': 'member' },
   },
   {
+    name: 'A removed device that links another one does not decide a dispute between two others',
+    write(s) {
+      const ben = s.invite(s.ann, 'Ben');
+      const [laptop, phone] = [s.link(ben, 'Ben laptop'), s.link(ben, 'Ben phone')];
+      const keeps = s.saidAt(laptop);
+      s.remove(laptop, ben);
+      s.remove(laptop, phone);
+      s.remove(phone, laptop, keeps);
+      s.link(ben, 'Dan');
+    },
+    members: { Ann: 'owner', 'Ben laptop': 'member' },
+  },
+  {
     name: 'A claimed device has no authority until it agrees',
     write(s) {
       const ben = s.invite(s.ann, 'Ben');
