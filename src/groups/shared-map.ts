@@ -158,8 +158,9 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    const last = added.at(-1);
-    const isProven = last !== undefined && isWhole(after(added)) && isGenuine(last.signed);
+    // Only the signature of the entry that names the others proves them, and two entries may claim the last number.
+    const all = after(added);
+    const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));
     const entries = after(added);
     if (added.length === 0 || !this.#hasRoom(row, entries)) return false;

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { SharedMap } from '../../src/groups/shared-map.ts';
 import type { MapEntry } from '../../src/groups/shared-map.ts';
-import { signed } from '../../src/groups/seal.ts';
+import { shortHash, signed } from '../../src/groups/seal.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import type { PeerId } from '../../src/ids.ts';
 import { LaterCircle } from './circle.ts';
@@ -169,4 +169,14 @@ test('any order of differences, in any portions, gives the same values', () => {
     }),
     { numRuns: 200 },
   );
+});
+
+test('an unsigned entry cannot prove itself by taking the number of a signed one', () => {
+  const [ann, bob] = [new Device(idOf(1)), new Device(idOf(2))];
+  ann.map.put({ tea: 'green' });
+  const [genuine] = ann.entries() as [Uint8Array];
+  const others = shortHash(encodePayload([shortHash(genuine)]));
+  const forged = signed(idOf(1), () => new Uint8Array(64), { map: 'milk', value: 1, count: 1, number: 1, others });
+  bob.map.merge(encodePayload([forged, genuine]));
+  expect(bob.values).toEqual({ tea: 'green' });
 });
