@@ -58,7 +58,7 @@ export class Closing {
   async leave(options?: Parameters<Group['leave']>[0]): Promise<void> {
     const { everywhere, now } = flagsOf(options, { everywhere: false, now: true });
     const given = options?.successor;
-    const successor = given === undefined || given === null ? given : peerId(given);
+    const successor = given === undefined || given === null ? undefined : peerId(given);
     this.#group.departures.expectToLeave(everywhere, this.isLeaving);
     if (this.#leaving === undefined) {
       this.#leaving = this.#leave(everywhere, now, successor);
@@ -68,7 +68,7 @@ export class Closing {
     return this.#leaving;
   }
 
-  async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId | null): Promise<void> {
+  async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<void> {
     const group = this.#group;
     await this.#closing;
     const isHeard = await group.departures.sayGoodbye(isEverywhere, isUrgent, successor);

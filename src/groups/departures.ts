@@ -123,7 +123,7 @@ export class Departures {
    * @param successor becomes the owner in the same event, so that members get both together
    * @returns whether somebody has it, or nobody needs it
    */
-  async sayGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId | null): Promise<boolean> {
+  async sayGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
     const group = this.#group;
     const { our } = this.#port;
     const isIn = (): boolean => group.people.some(({ me }) => me);
@@ -134,7 +134,7 @@ export class Departures {
     };
     const expectAllowed = ({ membership, roles }: GroupCore): void => {
       membership.expectRemovable(devicesNow());
-      roles?.expectToLeave(devicesNow(), successor);
+      if (successor) roles!.expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
     // A refused call must not hide the group on our other devices.
@@ -142,7 +142,7 @@ export class Departures {
     const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
     const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
-    // Catching up may have made our user the owner.
+    // Catching up may have changed the devices and the roles.
     if (isIn() && devicesNow().length > 1) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());

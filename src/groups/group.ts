@@ -332,10 +332,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * leaves, your backups lose the group, too.
    * @param options.everywhere with all your devices and backups, also those that are off. That removes them
    * @param options.now as for {@link remove}, if other devices are removed
-   * @param options.successor The owner's last device needs it while others stay: the id of the next owner, or `null` to
-   *   leave the group without one
+   * @param options.successor for the owner: the id of the next owner. Without one, the group has no owner once the
+   *   owner's last device has left, until somebody calls {@link takeOver}
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is out and others of yours are in.
-   *   `HEARSAY_REFUSED` with the `value` `needs-successor`, and with an id as {@link handOver} does
+   *   With a `successor`, also as {@link handOver} does
    */
   leave(options?: {
     readonly everywhere?: boolean;

@@ -200,7 +200,7 @@ export type Command =
   | { readonly do: 'may-remove'; readonly group: string; readonly peer: string }
   /** Hides somebody's messages on all of the user's devices, or shows them again. */
   | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
-  /** Leaves a group with all of the user's devices. Its owner names a `successor`, or `null` for none. */
+  /** Leaves a group with all of the user's devices. Its owner may name a `successor`. */
   | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
   /** Answers as `remove` does. */
   | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }

@@ -60,11 +60,12 @@ test('handing over takes the same command twice in a row', async () => {
 test.each([
   ['Bob', 'Bob: owner'],
   ['nobody', 'Bob: member'],
-])('an owner who leaves is asked for a successor, and names %s', async (heir, roles) => {
+  ['', 'Bob: member'],
+])('an owner who leaves is asked for a successor, and names "%s"', async (heir, roles) => {
   const world = new Timed();
   const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
   const type = await chatAt(world, ann);
-  for (const line of ['leave', 'leave']) expect(await type(line)).toMatch(/Who should own it after you\?/);
+  expect(await type('leave')).toMatch(/Who should own it after you\?/);
   await type(`leave ${heir === 'Bob' ? 'nobody' : 'Bob'}`);
   expect(await type(`leave ${heir}`)).toMatch(/^(Bob|Nobody) would own the group/);
   await type(`leave ${heir}`);

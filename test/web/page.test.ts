@@ -493,7 +493,7 @@ const inBrowser = (): void => {
   });
 
   test('two people change roles, take over, hand over, and the owner is asked for a successor', async () => {
-    const ann = await open((await start('Ann', '--group-protocol', '3', '--dir', join(dir, 'roles'))).url);
+    const ann = await open((await start('Ann', '--dir', join(dir, 'roles'))).url);
     const bob = await befriend(ann, 'Bob');
     const looksAtTheOther = async (tab: Tab): Promise<void> => {
       await sees(tab, '.who[role=button]');
@@ -527,11 +527,9 @@ const inBrowser = (): void => {
     await opensYou(ann, 'Ann');
     await clicks(ann, 'Let only admins invite');
     await sees(ann, 'dialog[open]', 'Only the owner and the admins can invite.');
+    await sees(ann, 'dialog[open]', 'Who owns it if you leave?');
     await clicks(ann, 'Leave it');
-    await clicks(ann, 'Yes, leave for good');
-    await sees(ann, 'dialog[open] .problem', 'first choose who owns it after you');
     await expectAccessible(ann);
-    await choose(ann, '#successor', 'nobody');
     await clicks(ann, 'Yes, leave for good');
     // A conversation without a name goes with its last other member.
     await sees(bob, '.timeline:not(:has(.places))');

@@ -4,6 +4,8 @@ import type { Room } from '../../node/control/room.ts';
 import { unheardText } from '../../web/group-words.ts';
 import { personIn } from './person-in.ts';
 
+const NO_SUCCESSOR = 'Nobody would own the group. Who should own it after you? To choose, type /leave with a name. ';
+
 export class MemberCommands {
   /** True from the moment at which the user has confirmed `/leave`. */
   isLeaving = false;
@@ -56,18 +58,17 @@ export class MemberCommands {
   /** @param typed for an owner: who is the next one */
   async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
     const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
-    if (isOwner && typed === '')
-      return 'You own this group. Who should own it after you? Type /leave with a name, or /leave nobody.';
-    const heir = !isOwner ? undefined : typed === 'nobody' ? null : personIn(people, typed);
+    const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : personIn(people, typed);
     if (typeof heir === 'string') return heir;
-    const successor = heir && heir.id;
+    const successor = heir?.id;
     if (asked !== `leave ${successor}`) {
       this.#asked = { about: `leave ${successor}`, isWarned: false };
-      const [next, again] = isOwner ? [`${heir?.name ?? 'Nobody'} would own the group. `, 'the same'] : ['', '/leave'];
+      const owner = heir === undefined ? NO_SUCCESSOR : `${heir.name} would own the group. `;
+      const [next, again] = [isOwner ? owner : '', isOwner && typed !== '' ? 'the same' : '/leave'];
       return `${next}All your devices would lose "${this.#room.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type ${again} again. Ctrl-C only ends this chat.`;
     }
     this.isLeaving = true;
-    await this.#room.change({ type: 'leave', ...(isOwner && { successor }) }).catch((error: unknown) => {
+    await this.#room.change({ type: 'leave', ...(successor !== undefined && { successor }) }).catch((error: unknown) => {
       this.isLeaving = false;
       throw error;
     });

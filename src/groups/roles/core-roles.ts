@@ -107,18 +107,9 @@ export class CoreRoles {
     this.#expectEffect(this.#person(id)?.role === 'owner');
   }
 
-  /**
-   * Refuses the current event if these devices cannot leave so.
-   * @param successor `null` if the group may stay without an owner
-   */
-  expectToLeave(devices: readonly PeerId[], successor: PeerId | null | undefined): void {
-    const { our, members } = this.#port;
-    if (successor === null) return;
-    const people = peopleIn(members).filter(({ isIn }) => isIn);
-    const ours = people.find(({ inside }) => inside.includes(our));
-    const isLast = ours?.role === 'owner' && people.length > 1 && ours.inside.every((one) => devices.includes(one));
-    if (successor === undefined) this.#expect(isLast ? 'needs-successor' : undefined);
-    else if (this.expectToSet(successor, 'owner')) this.#expect(successor === ours!.id ? 'needs-successor' : undefined);
+  /** Refuses the current event unless our user can leave the group to that person. */
+  expectSuccessor(id: PeerId): void {
+    if (this.expectToSet(id, 'owner')) this.#expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
   }
 
   /** A device of the owner, if the group has one. */

@@ -28,7 +28,7 @@ const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['owner-only', 'Only the owner of the group can do that.'],
   ['officers-only', 'Only the owner and the admins can do that.'],
   ['owner-stays', 'The owner stays the owner until they hand the group over.'],
-  ['needs-successor', 'You own this group, so first choose who owns it after you.'],
+  ['own-successor', 'Choose somebody else to own the group after you.'],
   ['no-proposal', 'That person has not offered to carry on the group.'],
   ['nobody', 'That person is no longer in the group.'],
 ]);
@@ -44,7 +44,7 @@ export function changeRole(group: Group, change: RoleChange): Promise<readonly s
   return inEverydayWords(orAway(perform(group, change)));
 }
 
-/** @param successor the next owner, or `null` for none. Only an owner needs it */
+/** @param successor the next owner, if the owner leaves and names one */
 export function leaveGroup(group: Group, everywhere: boolean, successor: string | null | undefined): Promise<void> {
   return inEverydayWords(
     group.leave({ everywhere, successor: typeof successor === 'string' ? peerId(successor) : successor }),

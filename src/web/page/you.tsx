@@ -125,11 +125,11 @@ function Backups(): VNode {
 const NOBODY = 'nobody';
 
 function Conversation(): VNode | null {
-  const [chosen, choose] = useState('');
+  const [chosen, choose] = useState(NOBODY);
   const group = place.value;
   if (group === '') return null;
   const heirs = myRole.value === 'owner' ? othersIn(group) : [];
-  const successor = chosen === NOBODY ? null : heirs.find((id) => id === chosen);
+  const successor = heirs.find((id) => id === chosen);
   const leave = () => ask({ do: 'leave', group, ...(successor !== undefined && { successor }) });
   return (
     <section class="part">
@@ -143,13 +143,12 @@ function Conversation(): VNode | null {
         <p class="place">
           <label for="successor">Who owns it if you leave?</label>{' '}
           <select id="successor" value={chosen} onChange={({ currentTarget }) => choose(currentTarget.value)}>
-            <option value="">Choose somebody</option>
+            <option value={NOBODY}>Nobody</option>
             {heirs.map((id) => (
               <option key={id} value={id}>
                 {nameOf(id)}
               </option>
             ))}
-            <option value={NOBODY}>Nobody</option>
           </select>
         </p>
       )}

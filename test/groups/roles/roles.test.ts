@@ -2,6 +2,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { RankedRoles } from '../../../src/groups/v3/roles.ts';
 import { Timed } from '../timed.ts';
+import type { Device } from '../timed.ts';
 import { done, keeperOf, rankedGroup, rolesAt, startAll, stopAll } from './ranked.ts';
 
 const refusal = (value: string): object => ({
@@ -144,21 +145,32 @@ test('a member who was away follows many handovers', async () => {
   expect([rolesAt(cat), cat.trip.proposals]).toEqual(['Ann: admin, Bob: owner, Cat: member', []]);
 });
 
-test('only the last device of an owner needs a successor, and only while others stay', async () => {
+test('an owner names somebody else as the successor, and a refused call hides the group nowhere', async () => {
   const world = new Timed();
   const [laptop, bob] = await rankedGroup(world, 'Ann', 'Bob');
   const phone = await laptop.link();
   await laptop.node.me.backup();
-  await expect(world.until(laptop.trip.leave({ everywhere: true }))).rejects.toMatchObject(refusal('needs-successor'));
+  const refused = laptop.trip.leave({ everywhere: true, successor: laptop.id });
+  await expect(world.until(refused)).rejects.toMatchObject(refusal('own-successor'));
   await world.settle();
   expect(phone.node.me.hidden).toEqual([]);
   await done(world, phone.trip.leave());
-  for (const call of [() => laptop.trip.leave(), () => laptop.trip.leave({ successor: laptop.id })])
-    await expect(world.until(call())).rejects.toMatchObject(refusal('needs-successor'));
   await done(world, laptop.trip.leave({ successor: bob.id }));
   expect([rolesAt(bob), laptop.node.groups]).toEqual(['Bob: owner', []]);
   await done(world, bob.trip.leave());
   expect(bob.node.groups).toEqual([]);
+});
+
+test.each<[string, (ann: Device) => Promise<void>]>([
+  ['leave()', ({ trip }) => trip.leave()],
+  ['leave({ everywhere: true })', ({ trip }) => trip.leave({ everywhere: true })],
+  ['remove() of herself', ({ trip, id }) => trip.remove(id)],
+])('an owner leaves by %s without a successor, and the others go on', async (_, leave) => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  await done(world, leave(ann));
+  const cat = await (await world.device('Cat')).join(bob);
+  expect([ann.node.groups, rolesAt(cat)]).toEqual([[], 'Bob: member, Cat: member']);
 });
 
 test.each(['a later farewell', 'a keeper', 'a keeper whose shelf has expired'])(
