@@ -6,9 +6,9 @@ import { join, posix } from 'node:path';
 import { build } from 'esbuild';
 
 /** The code that each step loads, by the modules at its top: an import of the package, a node, and a group. */
-const LAYERS = [
+export const LAYERS = [
   ['index.js'],
-  ['node/node.js', 'carry/carrier.js', 'keep/keeper-disk.js', 'peers/overlays/topic-overlay.js'],
+  ['node/node.js', 'carry/carrier.js', 'keep/keeper-disk.js', 'peers/overlays/topic-overlay.js', 'topic/topic-code.js'],
   ['groups/group-code.js', 'groups/keeper-code.js', 'groups/schema-code.js'],
 ];
 /** Most of its calls need no layer as a whole. */
@@ -24,11 +24,13 @@ export async function layers(options, folder) {
   const reachedFrom = (tops) => {
     const reached = new Set(tops);
     for (const file of reached)
-      for (const { kind, external, path } of inputs[file]?.imports ?? [])
+      for (const { kind, external, path } of inputs[file].imports)
         if (kind === 'import-statement' && !external) reached.add(path);
     return reached;
   };
   const tops = LAYERS.map((files) => files.map((file) => posix.join(folder, file)));
+  const missing = tops.flat().find((top) => !(top in inputs));
+  if (missing !== undefined) throw new Error(`${missing} is not in the bundle. Update LAYERS in scripts/layers.js.`);
   const reached = tops.map(reachedFrom);
   const layerOf = (file) => reached.findIndex((files) => files.has(file));
   const appended = new Map();

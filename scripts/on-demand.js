@@ -1,7 +1,7 @@
 // Tells bundlers that the node is loaded before any of its on-demand parts. esbuild does not work that out. It makes a
 // chunk for each combination of parts that share a file, so a page would request 40 small chunks, and 10 KB more with
 // gzip. Once every part imports the node, the node's files belong to the same combination and form one chunk.
-// In the same way, a part that uses a group's core imports all the code of groups.
+// In the same way, a part that uses a group's core or its rules imports all the code of groups.
 // The sources cannot hold these imports, because the folders below `src/node` must not depend on it.
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,10 @@ import { build } from 'esbuild';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-code.ts';
-const GROUP_CORE = 'src/groups/group-core.ts';
+/** A part that reaches one of these files runs only beside the code of groups. */
+const OF_GROUPS = ['src/groups/group-core.ts', 'src/groups/wire.ts', 'src/groups/roster.ts', 'src/files/attachment.ts', 'src/topic/spread.ts'];
+/** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
+const WITH_NODE = ['src/alarm.ts', 'src/exchange/wire.ts', 'src/keep/tip.ts', 'src/marks/rumor-bytes.ts'];
 
 /**
  * @param {'.ts' | '.js'} extension of the files that get the lines
@@ -36,11 +39,14 @@ export async function importsOfNode(extension) {
     for (const file of reached)
       for (const { kind, external, path } of metafile.inputs[file].imports)
         if (kind === 'import-statement' && !external) reached.add(path);
-    return part !== GROUPS && reached.has(GROUP_CORE);
+    return part !== GROUPS && OF_GROUPS.some((file) => reached.has(file));
   };
-  const linesOf = (part) =>
-    [NODE, ...(usesGroups(part) ? [GROUPS] : [])]
+  const linesOf = (part, files) =>
+    files
       .map((file) => `import {} from './${posix.relative(posix.dirname(part), file.replace('.ts', extension))}';\n`)
       .join('');
-  return new Map(parts.map(({ path }) => [path, linesOf(path)]));
+  return new Map([
+    [NODE, linesOf(NODE, WITH_NODE)],
+    ...parts.map(({ path }) => [path, linesOf(path, usesGroups(path) ? [NODE, GROUPS] : [NODE])]),
+  ]);
 }

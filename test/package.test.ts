@@ -20,18 +20,23 @@ test('the npm package has the library and its documents, and nothing that only i
   expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([]);
 });
 
-test('the command runs in a checkout after each build', () => {
+test('the command runs in a checkout after each build', async () => {
+  const { LAYERS } = (await import(new URL('../scripts/layers.js', import.meta.url).href)) as { LAYERS: string[][] };
   const checkout = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
   try {
     for (const path of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'tsconfig.browser.json', 'scripts'])
       cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
     symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'), 'junction');
     // Building the whole source takes a minute.
-    for (const [, path = ''] of readFileSync(join(ROOT, 'package.json'), 'utf8').matchAll(/"\.\/dist\/(.*)\.js"/g)) {
-      if (path.startsWith('bundled/')) continue;
+    const stub = (path: string, text = 'export {};\n'): void => {
       mkdirSync(dirname(join(checkout, 'src', path)), { recursive: true });
-      writeFileSync(join(checkout, 'src', `${path}.ts`), 'export {};\n');
-    }
+      writeFileSync(join(checkout, 'src', `${path}.ts`), text);
+    };
+    for (const [, path = ''] of readFileSync(join(ROOT, 'package.json'), 'utf8').matchAll(/"\.\/dist\/(.*)\.js"/g))
+      if (!path.startsWith('bundled/')) stub(path);
+    const tops = LAYERS.flat().filter((file) => file !== 'index.js');
+    for (const top of tops) stub(top.replace(/\.js$/, ''));
+    stub('index', `export const parts = (): unknown => [${tops.map((top) => `import('./${top.replace(/js$/, 'ts')}')`).join()}];\n`);
     writeFileSync(join(checkout, 'src/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
     const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
     expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');

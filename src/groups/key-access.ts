@@ -7,8 +7,8 @@
  */
 import { readHex, writeHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
-import { personAt } from './rules.ts';
-import type { Census, Place } from './rules.ts';
+import { personAt } from './places.ts';
+import type { Census, Place } from './places.ts';
 import { CREATION } from './statements.ts';
 import type { NewSecret, Removal, Said } from './statements.ts';
 

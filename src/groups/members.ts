@@ -4,9 +4,11 @@ import type { Earlier } from './earlier-members.ts';
 import { isLinkKey, lineOf } from './key-access.ts';
 import type { KeyRules } from './key-access.ts';
 import { Roster } from './roster.ts';
-import { hasRoom, personAt, takeCensus } from './rules.ts';
-import type { Place } from './rules.ts';
-import { MAX_REPLACED, MAX_SAID, QUOTAS, Statements } from './statements.ts';
+import { personAt } from './places.ts';
+import type { Place } from './places.ts';
+import { hasRoom, takeCensus } from './rules.ts';
+import { Statements } from './statement-index.ts';
+import { MAX_REPLACED, MAX_SAID, QUOTAS } from './statements.ts';
 import type { Add, NewSecret, Profile, Removal, Said, Statement } from './statements.ts';
 
 /** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */

@@ -5,18 +5,17 @@
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import type { Credentials } from './credentials.ts';
-import { FirstMembers } from './first-members.ts';
-import { LaterMembers } from './later-members.ts';
+import type * as EarlierRules from './earlier-rules-code.ts';
 import type { Membership } from './membership.ts';
-import type * as RoleCode from './roles/role-code.ts';
+import * as roleCode from './roles/role-code.ts';
 
 export interface GroupProtocol {
   /** The number in credentials and invites. It also selects the wire format and the key derivation. */
   readonly version: number;
   /** Loads the code of this version's rules, if a page does not have it from the start. */
-  load?(): Promise<void>;
-  /** The code for roles, if this version has them. Call {@link load} before. */
-  readonly roles?: typeof RoleCode;
+  readonly load: (() => Promise<void>) | undefined;
+  /** The code for roles, if this version has them. */
+  readonly roles?: typeof roleCode;
   /** Makes an empty membership log with this version's rules. Call {@link load} before. */
   membership(our: PeerId, creator: PeerId): Membership;
   /** The replicas that anti-entropy transfers ahead of all others, in this order. */
@@ -47,9 +46,18 @@ export interface GroupProtocol {
   readonly revokesGrants: boolean;
 }
 
+let earlierRules: typeof EarlierRules;
+const loadEarlierRules = /* @__PURE__ */ lazily(async () => provideEarlierRules(await import('./earlier-rules-code.ts')));
+
+/** Takes the place of `load` for v1 and v2, for a caller that runs cores synchronously and imports the code itself. */
+export function provideEarlierRules(code: typeof EarlierRules): void {
+  earlierRules = code;
+}
+
 const V1: GroupProtocol = {
   version: 1,
-  membership: (our, creator) => new FirstMembers(our, creator),
+  load: loadEarlierRules,
+  membership: (our, creator) => new earlierRules.FirstMembers(our, creator),
   firstReplicas: ['roll', 'secrets'],
   invitePurpose: undefined,
   isSuperseded: true,
@@ -67,7 +75,8 @@ const V1: GroupProtocol = {
 
 const V2: GroupProtocol = {
   version: 2,
-  membership: (our, creator) => new LaterMembers(our, creator),
+  load: loadEarlierRules,
+  membership: (our, creator) => new earlierRules.LaterMembers(our, creator),
   // Statements from before the group moved come ahead of those that build on them.
   firstReplicas: ['more', 'roll', 'secrets'],
   invitePurpose: 'group',
@@ -84,19 +93,12 @@ const V2: GroupProtocol = {
   revokesGrants: true,
 };
 
-let roleCode: typeof RoleCode;
-const loadRoleCode = /* @__PURE__ */ lazily(async () => {
-  roleCode = await import('./roles/role-code.ts');
-});
-
 const V3: GroupProtocol = {
   ...V2,
   version: 3,
   invitePurpose: 'group-v3',
-  load: loadRoleCode,
-  get roles() {
-    return roleCode;
-  },
+  load: undefined,
+  roles: roleCode,
   membership: (our, creator) => new roleCode.RankedMembership(our, creator),
 };
 

@@ -7,8 +7,8 @@ import type { Grant } from './grants.ts';
 import { KeyAccess, lineOf } from './key-access.ts';
 import type { KeyRules } from './key-access.ts';
 import type { Member } from './membership.ts';
-import { lastOf, personAt } from './rules.ts';
-import type { Census, Place } from './rules.ts';
+import { lastOf, personAt } from './places.ts';
+import type { Census, Place } from './places.ts';
 import { byAge } from './statements.ts';
 import type { Add, Agreement, NewSecret, Profile, Removal, Said, Statement } from './statements.ts';
 

@@ -14,32 +14,11 @@
 import type { PeerId } from '../ids.ts';
 import { settle } from './disputes.ts';
 import type { Claim } from './disputes.ts';
-import { byAge, CREATION, Statements } from './statements.ts';
-import type { Removal, Said } from './statements.ts';
-
-/** A place in the group, made by one `add`. A device that was let in twice has two. */
-export interface Place {
-  readonly add: string;
-  readonly device: PeerId;
-  readonly isKey: boolean;
-  /** The count of the `add`. Of a person's devices, the one with the lowest was there first. */
-  readonly since: number;
-  /** The place of the device that let it in. */
-  readonly under: Place | undefined;
-  /** The first place of the same person. `undefined` if it is this one. */
-  readonly home: Place | undefined;
-  /** The removals that ended it. */
-  readonly ends: Said<Removal>[];
-}
-
-/** What the statements add up to. */
-export interface Census {
-  readonly places: readonly Place[];
-  /** The statements that count. */
-  readonly counted: ReadonlyMap<string, Said>;
-  /** What members store and pass on: also statements that would count if somebody corrects a removal. */
-  readonly stored: ReadonlyMap<string, Said>;
-}
+import { personAt } from './places.ts';
+import type { Census, Place } from './places.ts';
+import { Statements } from './statement-index.ts';
+import { byAge, CREATION } from './statements.ts';
+import type { Said } from './statements.ts';
 
 /** Devices in a group, and devices that one person has let in (our choice). Those that left do not count. */
 export const MAX_DEVICES = 256;
@@ -87,16 +66,6 @@ export function takeCensus(creator: PeerId, given: Iterable<Said>): Census {
     }
   }
   return { places, counted, stored: new Map([...counted, ...[...idle].slice(0, MAX_IDLE)]) };
-}
-
-/** The person who has that place, by the person's first one. */
-export function personAt(place: Place): Place {
-  return place.home ?? place;
-}
-
-/** The last message of a device that a removal keeps. */
-export function lastOf({ upTo, last }: Removal, device: PeerId): number {
-  return last === undefined ? upTo : (last.get(device) ?? 0);
 }
 
 /** Whether that device may let one more in. */

@@ -2,14 +2,15 @@
 import { Buffer } from '#platform';
 import { primitives } from '../crypto/index.ts';
 import type { PeerId } from '../ids.ts';
+import { lazily } from '../lazily.ts';
 import type { RemoteAgents } from '../topic/port.ts';
-import { Topic } from '../topic/topic.ts';
-import type { TopicEvents } from '../topic/topic.ts';
-import { Values } from '../topic/values.ts';
-import type { ValuesEvents } from '../topic/values.ts';
+import type { Topic, TopicEvents } from '../topic/topic.ts';
+import type { Values, ValuesEvents } from '../topic/values.ts';
 import { notRunning } from './agent/errors.ts';
 import type { HostPort } from './host-port.ts';
 import type { Turns } from './turns.ts';
+
+const load = /* @__PURE__ */ lazily(() => import('../topic/topic-code.ts'));
 
 /** The overlays of topics. */
 export interface JoinsOverlays {
@@ -50,7 +51,7 @@ export class OpenTopics {
     const host = this.#port;
     const { our, clock, store, limits, networkId } = host;
     const soon = (): void => this.#turns.soon(topic);
-    await this.#overlays.load?.();
+    const [{ Topic, Values }] = await Promise.all([load(), this.#overlays.load?.()]);
     const values = await Values.read(name, { store, clock, limits, soon });
     if (!isWanted()) throw notRunning(name);
     const events = begin(values);

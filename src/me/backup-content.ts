@@ -7,6 +7,7 @@ import type { BackedUpFiles } from '../groups/backed-up-files.ts';
 import { NEWEST_RULES, RULES, topicOf } from '../groups/credentials.ts';
 import { FAREWELL, GROUPS } from '../groups/directory-agent.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
+import { isRecord } from '../groups/group-code.ts';
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
@@ -68,10 +69,13 @@ interface Friend {
 }
 
 const bytes = z.custom<Uint8Array>(isBytes);
+/** Not `z.record`: bundlers would put it with the rest of zod, which every page waits for, at 0.7 KB with gzip. */
+const recordOf = <T>(value: z.ZodMiniType<T>): z.ZodMiniType<Record<string, T>> =>
+  z.custom((all) => isRecord(all) && Object.values(all).every((one) => value.safeParse(one).success));
 const content = z.object({
   name: z.nullable(z.string()),
   spare: bytes.check(z.refine(({ length }) => length === 32)),
-  saved: z.record(z.string(), z.record(z.string(), bytes)),
+  saved: recordOf(recordOf(bytes)),
   pals: z.array(z.object({ id: z.custom<PeerId>(isPeerId), lists: z.array(z.string()) })),
   book: bytes,
   files: z.optional(z.array(z.tuple([z.string(), bytes]))),
@@ -85,7 +89,7 @@ const content = z.object({
       }),
     ),
   ),
-  trust: z.optional(z.record(z.string(), bytes)),
+  trust: z.optional(recordOf(bytes)),
   blocked: z.optional(z.array(z.custom<PeerId>(isPeerId))),
 }) satisfies z.ZodMiniType<Content, unknown>;
 

@@ -102,7 +102,7 @@ export async function makeBackup(
 }
 
 async function loadRules(saved: Content['saved']): Promise<void> {
-  for (const [, group] of groupsIn(saved[GROUPS])) await protocolOf(group).load?.();
+  for (const [, group] of LISTS.flatMap((list) => groupsIn(saved[list]))) await protocolOf(group).load?.();
 }
 
 /** The groups that an app sees. */

@@ -4,6 +4,8 @@ import { BURST, FairShare } from '../../src/groups/fair-share.ts';
 import { concat } from '../../src/concat.ts';
 import { contextOf } from '../../src/groups/credentials.ts';
 import type { Credentials } from '../../src/groups/credentials.ts';
+import * as earlierRules from '../../src/groups/earlier-rules-code.ts';
+import { provideEarlierRules } from '../../src/groups/protocol.ts';
 import { GroupCore } from '../../src/groups/group-core.ts';
 import type { News } from '../../src/groups/news.ts';
 import { Keyring, linkTo, newSecret, signed } from '../../src/groups/seal.ts';
@@ -14,6 +16,8 @@ import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { Friends, history } from './friends.ts';
+
+provideEarlierRules(earlierRules);
 
 const [annKey, malKey, eveKey] = [createIdentity(), createIdentity(), createIdentity()];
 const secret = new Uint8Array(32).fill(1);

@@ -5,6 +5,8 @@
 import { concat } from '../../src/concat.ts';
 import { contextOf } from '../../src/groups/credentials.ts';
 import type { Credentials } from '../../src/groups/credentials.ts';
+import * as earlierRules from '../../src/groups/earlier-rules-code.ts';
+import { provideEarlierRules } from '../../src/groups/protocol.ts';
 import { GroupCore } from '../../src/groups/group-core.ts';
 import { Keeping } from '../../src/groups/keeping.ts';
 import type { Outcome } from '../../src/groups/outcome.ts';
@@ -20,6 +22,8 @@ import { seededRandom } from '../../src/random.ts';
 import type { Random } from '../../src/random.ts';
 import { identityFromSeed } from '../../src/transport/identity.ts';
 import type { Identity } from '../../src/transport/identity.ts';
+
+provideEarlierRules(earlierRules);
 
 export const NOW = 1_700_000_000_000;
 const KEEP: Keep = { messages: 10_000, bytes: 2 ** 24 };

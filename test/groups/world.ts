@@ -3,6 +3,8 @@
  * a step, while members come and are removed. Everything follows from one seed.
  */
 import type { Credentials } from '../../src/groups/credentials.ts';
+import * as earlierRules from '../../src/groups/earlier-rules-code.ts';
+import { provideEarlierRules } from '../../src/groups/protocol.ts';
 import { GroupCore } from '../../src/groups/group-core.ts';
 import type { GossipMark, Outcome as Followed } from '../../src/groups/outcome.ts';
 import type { News } from '../../src/groups/news.ts';
@@ -11,6 +13,8 @@ import { seededRandom } from '../../src/random.ts';
 import { Heap } from '../../src/sim/heap.ts';
 import { identityFromSeed } from '../../src/transport/identity.ts';
 import type { Identity } from '../../src/transport/identity.ts';
+
+provideEarlierRules(earlierRules);
 
 export interface Scenario {
   readonly seed: string;

@@ -1,4 +1,4 @@
-/** The code-splitting entry for group protocol v3 and its roles: loaded on demand, when the first such group opens. */
+/** The code of group protocol v3 and its roles, which `protocol.ts` hands to the groups of that version. */
 export { RankedMembership } from '../v3/ranked-membership.ts';
 export { CoreRoles } from './core-roles.ts';
 export { proposalsOf } from './proposals.ts';

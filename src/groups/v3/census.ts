@@ -6,8 +6,8 @@
  * an earlier turn, so a turn never changes what was decided before it.
  */
 import type { Role } from '../membership.ts';
-import { lastOf } from '../rules.ts';
-import type { Census, Place } from '../rules.ts';
+import { lastOf } from '../places.ts';
+import type { Census, Place } from '../places.ts';
 import { CREATION } from '../statements.ts';
 import type { Charter, Release, Removal, Restriction, Said, Succession } from '../statements.ts';
 import { Authority } from './authority.ts';

@@ -1,7 +1,7 @@
 /** The roles of a group under protocol v3 as one device sees them, and its statements that change them. */
 import type { PeerId } from '../../ids.ts';
 import type { Proposal, Role, Roles } from '../membership.ts';
-import { lastOf as lastMessageIn } from '../rules.ts';
+import { lastOf as lastMessageIn } from '../places.ts';
 import type { Inviters, Positions, Said, Statement, Succession } from '../statements.ts';
 import type { Terms } from './authority.ts';
 import type { RankedCensus } from './census.ts';

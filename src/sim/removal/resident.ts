@@ -1,9 +1,11 @@
 /** A member of a group with its real core, real keys and a disk, who is online alone, and only has a keeper. */
 import { primitives } from '../../crypto/index.ts';
+import * as earlierRules from '../../groups/earlier-rules-code.ts';
 import { GroupCore } from '../../groups/group-core.ts';
 import type { KeeperWish } from '../../groups/group-keepers.ts';
 import { Keeping } from '../../groups/keeping.ts';
 import type { Outcome } from '../../groups/outcome.ts';
+import { provideEarlierRules } from '../../groups/protocol.ts';
 import type { PeerId } from '../../ids.ts';
 import { tipOf } from '../../keep/tip.ts';
 import { Letters } from '../../keep/letters.ts';
@@ -64,6 +66,7 @@ export class Resident {
     this.#newSecret = bytes;
     const { id } = this.identity;
     const secret = new Uint8Array(32).fill(1);
+    provideEarlierRules(earlierRules);
     this.#begin = () => {
       this.core = new GroupCore(
         {
