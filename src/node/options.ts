@@ -73,8 +73,9 @@ export interface NodeOptions {
    */
   readonly keep?: boolean;
   /**
-   * The protocol version of the groups that this node creates. Version 3 has roles and handing over, and nodes of
-   * release 9ff840f cannot join such a group. A node joins groups of both versions. @defaultValue 2
+   * The protocol version of the groups that this node creates. Choose 2 for groups with friends or own devices on
+   * release 9ff840f, which cannot join v3. Such groups have no roles. A node joins groups of every version.
+   * @defaultValue 3
    */
   readonly groupProtocol?: 2 | 3;
   /**
@@ -223,7 +224,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     direct = true,
     keep = isLasting,
     nearby = false,
-    groupProtocol = 2,
+    groupProtocol = 3,
   } = given;
   const needsNoDir = dir === undefined && given.store !== undefined && given.identity !== undefined;
   expect(

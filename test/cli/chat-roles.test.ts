@@ -86,7 +86,7 @@ test('a member offers to carry on, and another one is asked, also at a later sta
 });
 
 test('in a group without roles, each command says so at once', async () => {
-  const world = new Timed();
+  const world = new Timed(2);
   const [ann] = await world.group('Ann', 'Bob');
   const type = await chatAt(world, ann);
   for (const line of ['admin Bob', 'owner Bob', 'takeover', 'follow Bob', 'inviters admins'])

@@ -55,7 +55,8 @@ class Village {
     const remains = this.#remains.get(name) ?? newRemains(name);
     this.#remains.set(name, remains);
     const transports = [this.#network.memory.transport(name)];
-    const node = await createNode({ ...remains, name, transports, clock: this.#clock, direct: false });
+    const shared = this.#old.includes('Bob') && createNode === today.createNode && ({ groupProtocol: 2 } as const);
+    const node = await createNode({ ...remains, ...shared, name, transports, clock: this.#clock, direct: false });
     running.add(node);
     return node;
   }

@@ -47,8 +47,8 @@ function shifted(): Clock & { aheadMs: number } {
 }
 
 /** Ann has let in Bob, has made a link, and is offline. */
-async function annAway(options: Parameters<Group['invite']>[0] = {}) {
-  const friends = new Friends();
+async function annAway(options: Parameters<Group['invite']>[0] = {}, version?: 2 | 3) {
+  const friends = new Friends(version);
   const [[ann, trip], [bob, atBob]] = await friends.group('Ann', 'Bob');
   await trip.send('before');
   await history(atBob, (lines) => lines.length === 1);
@@ -64,8 +64,8 @@ async function back(friends: Friends, friend: Friend, name: string): Promise<[Fr
 }
 
 describe('while the inviter is offline', () => {
-  test('a member admits the newcomer, whom the inviter befriends later and can remove', async () => {
-    const { friends, ann, bob, atBob, link } = await annAway();
+  test.each([2, 3] as const)('a member admits the newcomer, whom the inviter befriends later and can remove, under v%i', async (version) => {
+    const { friends, ann, bob, atBob, link } = await annAway({}, version);
     const cat = await friends.node('Cat');
     const atCat = await cat.accept<string>(link);
     expect(await history(atCat, (lines) => lines.length === 1)).toEqual(['Ann: before']);
@@ -275,8 +275,8 @@ test('two people who use one place at members who are apart are both out, and th
 });
 
 describe('open places', () => {
-  test('count among the 32 of the inviter, and a link that does not fit changes nothing', async () => {
-    const [[, trip]] = await new Friends().group('Ann', 'Bob');
+  test('count under v2 among the 32 of the inviter, and a link that does not fit changes nothing', async () => {
+    const [[, trip]] = await new Friends(2).group('Ann', 'Bob');
     await expect(trip.invite({ ...ANY, people: 32 })).rejects.toMatchObject({ code: 'HEARSAY_OVERLOADED' });
     expect(keysIn(membersOf(trip))).toEqual([]);
     await trip.invite({ ...ANY, people: 31 });
@@ -285,9 +285,9 @@ describe('open places', () => {
     expect([openKeys(trip), membersOf(trip).removalsLeft]).toEqual([0, removalsLeft - 1]);
   });
 
-  test('that have expired make room for a new link', async () => {
+  test('that have expired make room for a new link under v2', async () => {
     const clock = shifted();
-    const trip = await (await new Friends().node('Ann', { clock })).group<string>('trip');
+    const trip = await (await new Friends(2).node('Ann', { clock })).group<string>('trip');
     await trip.invite({ ...ANY, people: 20 });
     clock.aheadMs = 2 * INVITE_LIFE_MS;
     await trip.invite({ ...ANY, people: 20 });
@@ -321,8 +321,8 @@ describe('open places', () => {
   });
 });
 
-test('the inviter confirms the goodbye of somebody who came by a link, who can return by its next place', async () => {
-  const friends = new Friends();
+test.each([[2, 126], [3, 1023]] as const)('under v%i the inviter confirms the goodbye of somebody who came by a link, who can return by its next place', async (version, removalsLeft) => {
+  const friends = new Friends(version);
   const [[ann, trip]] = await friends.group('Ann');
   const link = await trip.invite({ ...ANY, people: 2 });
   const cat = await friends.node('Cat');
@@ -332,8 +332,8 @@ test('the inviter confirms the goodbye of somebody who came by a link, who can r
   await atCat.leave();
   await named(trip, 'Ann');
   await handleOf(trip).command((core) => core.tick());
-  // One removal confirms the key's goodbye, and one hers.
-  expect(membersOf(trip).removalsLeft).toBe(126);
+  // Under v2, one removal confirms the key's goodbye, and one hers.
+  expect(membersOf(trip).removalsLeft).toBe(removalsLeft);
   await named(await cat.accept<string>(link), 'Ann', 'Cat');
 });
 
@@ -385,7 +385,7 @@ describe('bad input', () => {
     const invite = parseInvite(await trip.invite(ANY), 0);
     const [{ id: group, grant }, link] = [readGroupPart(invite), tokenHash(invite.token)];
     const eve = await friends.node('Eve');
-    const [ask, path] = [await asker(eve, ann), `/link/${group}/${link}/1/2`];
+    const [ask, path] = [await asker(eve, ann), `/link/${group}/${link}/1/3`];
     const { context } = (await ask(path, { group, link, grant })) as Offer;
     const signedFor = (device: PeerId, name: string) => {
       const key = keysFrom(invite.token, 1)[0]!;
@@ -398,9 +398,9 @@ describe('bad input', () => {
       ...[signedFor(ann.id, 'Eve'), signedFor(eve.id, 'Cat'), { ...right, signatures: right.signatures.slice(0, 1) }],
     ];
     for (const shown of wrong) expect(await ask(path, shown)).toMatchObject({ grants: [grant] });
-    expect(await ask(`/welcome/${Buffer.from(invite.token).toString('hex')}/Eve/2`, null)).toBe('bad-invite');
-    expect(await ask(`/link/${group}/${'0'.repeat(64)}/1/2`, null)).toBe('unknown-link');
-    expect(await ask(`/link/${group}/${link}/1/1`, null)).toBe('update-hearsay');
+    expect(await ask(`/welcome/${Buffer.from(invite.token).toString('hex')}/Eve/3`, null)).toBe('bad-invite');
+    expect(await ask(`/link/${group}/${'0'.repeat(64)}/1/3`, null)).toBe('unknown-link');
+    expect(await ask(`/link/${group}/${link}/1/2`, null)).toBe('update-hearsay');
     expect(names(trip)).toEqual(['Ann']);
     expect(await ask(path, right)).toMatchObject({ isUser: true });
   });
@@ -523,7 +523,7 @@ describe('earlier releases', () => {
   });
 
   test('a member on 9ff840f cannot honour the link, but counts the newcomer and passes on a withdrawal', async () => {
-    const friends = new Friends();
+    const friends = new Friends(2);
     const [[ann, trip], [bob]] = await friends.group('Ann', 'Bob');
     await using node = await old(friends, SECOND);
     const atOld = await node.accept<string>(await trip.invite());

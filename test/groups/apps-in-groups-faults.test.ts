@@ -237,7 +237,7 @@ test('after a restart an object is back without any member, and an agent gets on
 });
 
 test('a newcomer whose only neighbour has evicted calls is incomplete until a member fills the gap', async () => {
-  const world = new Timed();
+  const world = new Timed(2);
   const [ann] = await world.group('Ann');
   const old = await world.device('Old', {}, (await versionOf(SECOND, 'node/node')).startNode);
   await old.join(ann);

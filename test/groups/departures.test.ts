@@ -21,10 +21,10 @@ const savedGroupsOf = async (device: Device): Promise<number> => {
   return names.length;
 };
 
-test.each(['this version', SECOND])(
-  'a member on %s who gets the next key from a keeper does not hand it to the removed member',
-  async (version) => {
-    const world = new Timed();
+test.each([['this version', 3], ['this version', 2], [SECOND, 2]] as const)(
+  'a member on %s who gets the next key of a v%i group from a keeper does not hand it to the removed member',
+  async (version, groupProtocol) => {
+    const world = new Timed(groupProtocol);
     const [ann, mal] = await world.group('Ann', 'Mal');
     const start = version === SECOND ? (await versionOf(SECOND, 'node/node')).startNode : undefined;
     const bob = await (await world.device('Bob', {}, start)).join(ann);

@@ -173,9 +173,11 @@ test('an invite of `pals` is for no group, and says so', async () => {
   await expect(bob.accept('hello')).rejects.toMatchObject({ code: 'HEARSAY_BAD_INVITE' });
 });
 
-test('only those who let somebody in can remove them', async () => {
-  const [[annNode], [bobNode], [, cat]] = await new Friends().group('Ann', 'Bob', 'Cat');
-  const message = 'Only those who let somebody in can remove them. Mute hides what a person writes.';
+test.each([
+  [2, 'Only those who let somebody in can remove them. Mute hides what a person writes.'],
+  [3, expect.stringMatching(/^You cannot remove this person from "trip"\. The owner removes anybody/)],
+] as const)('under v%i a member cannot remove somebody whom another one let in', async (version, message) => {
+  const [[annNode], [bobNode], [, cat]] = await new Friends(version).group('Ann', 'Bob', 'Cat');
   await expect(cat.remove(bobNode.id)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED', message });
   await expect(cat.remove(annNode.id)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
   await expect(cat.remove('f'.repeat(64) as PeerId)).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });

@@ -9,9 +9,15 @@ export type Friend = HearsayNode & { readonly remains: Remains };
 
 export class Friends {
   readonly network: TestNetwork = new TestNetwork();
+  readonly #options: TestOptions;
+
+  /** @param groupProtocol of the groups that these nodes create. By default, as a node chooses */
+  constructor(groupProtocol?: 2 | 3) {
+    this.#options = groupProtocol === undefined ? {} : { groupProtocol };
+  }
 
   node(name: string, options: TestOptions = {}, remains: Remains = newRemains(name)): Promise<Friend> {
-    return this.network.node(name, { name, ...options }, remains);
+    return this.network.node(name, { name, ...this.#options, ...options }, remains);
   }
 
   /** The same person with the same disk, after a restart. */

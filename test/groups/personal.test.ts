@@ -28,7 +28,7 @@ test('unread counts from the moment of joining, and survives a restart', async (
 });
 
 test('the read position that 9ff840f saved becomes marks by author', async () => {
-  const world = new Timed();
+  const world = new Timed(2);
   const [ann] = await world.group('Ann');
   const old = await (await world.device('Bob', {}, (await versionOf(SECOND, 'node/node')).startNode)).join(ann);
   for (const text of ['one', 'two']) await ann.say(text);

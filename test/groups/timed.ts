@@ -20,7 +20,11 @@ export class Timed {
   readonly network = new MemoryNetwork({ schedule: (run) => void this.time.after(20, 0, run) });
   readonly devices: Device[] = [];
 
-  constructor() {
+  /** Of the groups that {@link group} makes. By default, as a node chooses. */
+  readonly groupProtocol: 2 | 3 | undefined;
+
+  constructor(groupProtocol?: 2 | 3) {
+    this.groupProtocol = groupProtocol;
     worlds.push(this);
   }
 
@@ -34,7 +38,8 @@ export class Timed {
   async group<Names extends readonly string[]>(...names: Names): Promise<{ -readonly [I in keyof Names]: Device }> {
     const all: Device[] = [];
     for (const name of names) {
-      const device = await this.device(name);
+      const { groupProtocol } = this;
+      const device = await this.device(name, groupProtocol === undefined ? {} : { groupProtocol });
       await (all[0] === undefined ? device.open() : device.join(all[0]));
       all.push(device);
     }

@@ -52,6 +52,8 @@ export class AttackedNode {
       {
         dir,
         listen: isHidden ? false : 'ws://127.0.0.1:0',
+        // The version that `client/member.ts` speaks.
+        groupProtocol: 2,
         logger: { debug: write, info: write, warn: write, error: write },
         ...(password !== undefined && { password }),
       },

@@ -18,9 +18,13 @@ afterEach(async () => {
 
 /** One group whose clock only moves in {@link Trip.pass}. */
 class Trip {
-  readonly #friends = new Friends();
+  readonly #friends: Friends;
   readonly #clock = new ManualClock(Date.now());
   readonly groups: Group<string>[] = [];
+
+  constructor(groupProtocol?: 2) {
+    this.#friends = new Friends(groupProtocol);
+  }
 
   async add(version: 'current' | typeof SECOND): Promise<Group<string>> {
     const [name, clock, [first]] = [`n${this.groups.length}`, this.#clock, this.groups];
@@ -71,7 +75,7 @@ test.each([
   ['current', SECOND, 'current', SECOND],
   [SECOND, 'current', SECOND, 'current'],
 ] as const)('members on %s, %s, %s and %s get every message, and every author all receipts', async (...versions) => {
-  const trip = new Trip();
+  const trip = new Trip(2);
   for (const version of versions) await trip.add(version);
   // Lone messages, a run in one frame, and more than an Ack covers.
   for (const count of [1, 1, 5, 200, 200]) {

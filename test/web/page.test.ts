@@ -480,7 +480,7 @@ const inBrowser = (): void => {
     await ann.press('Escape');
     await phone.run(() => document.querySelector('.who[role=button]').focus());
     await phone.press('Enter');
-    await sees(phone, '.explain', 'Only those who let Ann in can remove Ann from trip.');
+    await sees(phone, '.explain', 'Nobody can remove Ann from trip.');
     await ann.run(() => document.querySelector('.who[role=button]').focus());
     await ann.press('Enter');
     await clicks(ann, 'Hide what Cat says here, on all your devices');

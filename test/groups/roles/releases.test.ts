@@ -21,11 +21,11 @@ async function oldDevice(world: Timed, name: string, link?: string): Promise<[De
   return [device, update];
 }
 
-test('a node creates groups of protocol v2 unless it is told otherwise, and renew() leaves them there', async () => {
-  const world = new Timed();
+test('a node creates groups of protocol v3 unless it is told otherwise, and renew() leaves those of v2 there', async () => {
+  const world = new Timed(2);
   const [ann] = await world.group('Ann');
   await ann.stop();
-  await ann.start({ groupProtocol: 3 });
+  await ann.start();
   await world.until(ann.trip.renew());
   const [bob] = await oldDevice(world, 'Bob');
   await bob.join(ann);
@@ -53,7 +53,7 @@ test.each(['before', 'after'])(
   'an own device on 9ff840f that was linked %s the group stays out, is reported, and joins after its update',
   async (when) => {
     const world = new Timed();
-    const laptop = await world.device('Ann', { groupProtocol: 3 });
+    const laptop = await world.device('Ann');
     if (when === 'after') await laptop.open();
     const [phone, update] = await oldDevice(world, 'Ann', await laptop.newLink());
     await laptop.open();
@@ -80,12 +80,12 @@ test('a device that is linked gets a group of protocol v3 at once, and no warnin
 test('a private group with roles does not give way to one of the same name without', async () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f'];
   const world = new Timed();
-  const laptop = await world.device('Ann', { groupProtocol: 3 });
+  const laptop = await world.device('Ann');
   const phone = await laptop.link();
   await phone.stop();
   for (const name of names) await (await laptop.node.group(name)).send('laptop');
   await laptop.stop();
-  await phone.start();
+  await phone.start({ groupProtocol: 2 });
   for (const name of names) await (await phone.node.group(name)).send('phone');
   await startAll(world, laptop);
   for (const { node } of [laptop, phone]) {
@@ -99,7 +99,7 @@ test('a private group with roles does not give way to one of the same name witho
 
 test('release 9ff840f asks for an update before it restores a backup with a group of protocol v3', async () => {
   const world = new Timed();
-  const ann = await world.device('Ann', { groupProtocol: 3 });
+  const ann = await world.device('Ann');
   const without = await ann.node.me.backup();
   await ann.open();
   const backup = await ann.node.me.backup();

@@ -12,7 +12,7 @@ const refusal = (value: string): object => ({
 });
 
 test('in a group of protocol v2 everybody is a member, and the calls for roles say what to do', async () => {
-  const world = new Timed();
+  const world = new Timed(2);
   const [ann, bob] = await world.group('Ann', 'Bob');
   const { trip } = ann;
   const calls = [

@@ -9,7 +9,7 @@ import type { DialOptions } from './peer.ts';
 /** The author and the signature stand before the payload. */
 const SIGNATURE_END = 96;
 const PART_BYTES = 48 * 1024;
-/** Of new groups. */
+/** The version of the group protocol that this client speaks. */
 const RULES = 2;
 
 interface Difference {
