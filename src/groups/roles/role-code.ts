@@ -2,6 +2,5 @@
 export { RankedMembership } from '../v3/ranked-membership.ts';
 export { CoreRoles } from './core-roles.ts';
 export { proposalsOf } from './proposals.ts';
-export { RoleCalls } from './role-calls.ts';
 export { REFUSALS } from './role-refusals.ts';
 export { voidsOf } from './voids.ts';
