@@ -11,7 +11,13 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-code.ts';
 /** A part that reaches one of these files runs only beside the code of groups. */
-const OF_GROUPS = ['src/groups/group-core.ts', 'src/groups/wire.ts', 'src/groups/roster.ts', 'src/files/attachment.ts', 'src/topic/spread.ts'];
+const OF_GROUPS = [
+  'src/groups/group-core.ts',
+  'src/groups/wire.ts',
+  'src/groups/roster.ts',
+  'src/files/attachment.ts',
+  'src/topic/spread.ts',
+];
 /** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
 const WITH_NODE = ['src/alarm.ts', 'src/exchange/wire.ts', 'src/keep/tip.ts', 'src/marks/rumor-bytes.ts'];
 

@@ -34,7 +34,12 @@ const PAGES = {
       const group = await node.accept(location.hash.slice(1));
       group.messages$.subscribe(console.log);
       await group.send('hello');`,
-    awaits: ['src/node/node.ts', 'src/groups/group-code.ts', 'src/topic/topic-code.ts', 'src/peers/overlays/topic-overlay.ts'],
+    awaits: [
+      'src/node/node.ts',
+      'src/groups/group-code.ts',
+      'src/topic/topic-code.ts',
+      'src/peers/overlays/topic-overlay.ts',
+    ],
     maxKb: 210,
   },
 };

@@ -36,7 +36,10 @@ test('the command runs in a checkout after each build', async () => {
       if (!path.startsWith('bundled/')) stub(path);
     const tops = LAYERS.flat().filter((file) => file !== 'index.js');
     for (const top of tops) stub(top.replace(/\.js$/, ''));
-    stub('index', `export const parts = (): unknown => [${tops.map((top) => `import('./${top.replace(/js$/, 'ts')}')`).join()}];\n`);
+    stub(
+      'index',
+      `export const parts = (): unknown => [${tops.map((top) => `import('./${top.replace(/js$/, 'ts')}')`).join()}];\n`,
+    );
     writeFileSync(join(checkout, 'src/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
     const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
     expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');

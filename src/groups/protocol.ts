@@ -47,7 +47,9 @@ export interface GroupProtocol {
 }
 
 let earlierRules: typeof EarlierRules;
-const loadEarlierRules = /* @__PURE__ */ lazily(async () => provideEarlierRules(await import('./earlier-rules-code.ts')));
+const loadEarlierRules = /* @__PURE__ */ lazily(async () =>
+  provideEarlierRules(await import('./earlier-rules-code.ts')),
+);
 
 /** Takes the place of `load` for v1 and v2, for a caller that runs cores synchronously and imports the code itself. */
 export function provideEarlierRules(code: typeof EarlierRules): void {

@@ -64,22 +64,25 @@ async function back(friends: Friends, friend: Friend, name: string): Promise<[Fr
 }
 
 describe('while the inviter is offline', () => {
-  test.each([2, 3] as const)('a member admits the newcomer, whom the inviter befriends later and can remove, under v%i', async (version) => {
-    const { friends, ann, bob, atBob, link } = await annAway({}, version);
-    const cat = await friends.node('Cat');
-    const atCat = await cat.accept<string>(link);
-    expect(await history(atCat, (lines) => lines.length === 1)).toEqual(['Ann: before']);
-    await atCat.send('hello');
-    expect(await history(atBob, (lines) => lines.length === 2)).toEqual(['Ann: before', 'Cat: hello']);
-    expect([cat.pals.targets(), bob.pals.targets()]).toEqual([[ann.id], [ann.id]]);
-    await expect(atBob.remove(cat.id)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
-    const [again, trip] = await back(friends, ann, 'Ann');
-    await mutual(again, cat);
-    await history(trip, (lines) => lines.length === 2);
-    await trip.remove(cat.id);
-    expect([trip.placesLeft(link), again.pals.placesLeft(link)]).toEqual([0, 0]);
-    await named(atBob, 'Ann', 'Bob');
-  });
+  test.each([2, 3] as const)(
+    'a member admits the newcomer, whom the inviter befriends later and can remove, under v%i',
+    async (version) => {
+      const { friends, ann, bob, atBob, link } = await annAway({}, version);
+      const cat = await friends.node('Cat');
+      const atCat = await cat.accept<string>(link);
+      expect(await history(atCat, (lines) => lines.length === 1)).toEqual(['Ann: before']);
+      await atCat.send('hello');
+      expect(await history(atBob, (lines) => lines.length === 2)).toEqual(['Ann: before', 'Cat: hello']);
+      expect([cat.pals.targets(), bob.pals.targets()]).toEqual([[ann.id], [ann.id]]);
+      await expect(atBob.remove(cat.id)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
+      const [again, trip] = await back(friends, ann, 'Ann');
+      await mutual(again, cat);
+      await history(trip, (lines) => lines.length === 2);
+      await trip.remove(cat.id);
+      expect([trip.placesLeft(link), again.pals.placesLeft(link)]).toEqual([0, 0]);
+      await named(atBob, 'Ann', 'Bob');
+    },
+  );
 
   test('a link admits as many people as it says, also at the same time, and its use rotates no key', async () => {
     const { friends, atBob, link } = await annAway({ people: 3 });
@@ -321,21 +324,27 @@ describe('open places', () => {
   });
 });
 
-test.each([[2, 126], [3, 1023]] as const)('under v%i the inviter confirms the goodbye of somebody who came by a link, who can return by its next place', async (version, removalsLeft) => {
-  const friends = new Friends(version);
-  const [[ann, trip]] = await friends.group('Ann');
-  const link = await trip.invite({ ...ANY, people: 2 });
-  const cat = await friends.node('Cat');
-  const atCat = await cat.accept(link);
-  await mutual(ann, cat);
-  expect(trip.placesLeft(link)).toBe(1);
-  await atCat.leave();
-  await named(trip, 'Ann');
-  await handleOf(trip).command((core) => core.tick());
-  // Under v2, one removal confirms the key's goodbye, and one hers.
-  expect(membersOf(trip).removalsLeft).toBe(removalsLeft);
-  await named(await cat.accept<string>(link), 'Ann', 'Cat');
-});
+test.each([
+  [2, 126],
+  [3, 1023],
+] as const)(
+  'under v%i the inviter confirms the goodbye of somebody who came by a link, who can return by its next place',
+  async (version, removalsLeft) => {
+    const friends = new Friends(version);
+    const [[ann, trip]] = await friends.group('Ann');
+    const link = await trip.invite({ ...ANY, people: 2 });
+    const cat = await friends.node('Cat');
+    const atCat = await cat.accept(link);
+    await mutual(ann, cat);
+    expect(trip.placesLeft(link)).toBe(1);
+    await atCat.leave();
+    await named(trip, 'Ann');
+    await handleOf(trip).command((core) => core.tick());
+    // Under v2, one removal confirms the key's goodbye, and one hers.
+    expect(membersOf(trip).removalsLeft).toBe(removalsLeft);
+    await named(await cat.accept<string>(link), 'Ann', 'Cat');
+  },
+);
 
 test('a link holds no secret of the group, and fits a QR code', async () => {
   const [[, trip]] = await new Friends().group('Ann', 'Bob', 'Cat', 'Dan', 'Eve', 'Fay');

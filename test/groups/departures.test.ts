@@ -21,7 +21,11 @@ const savedGroupsOf = async (device: Device): Promise<number> => {
   return names.length;
 };
 
-test.each([['this version', 3], ['this version', 2], [SECOND, 2]] as const)(
+test.each([
+  ['this version', 3],
+  ['this version', 2],
+  [SECOND, 2],
+] as const)(
   'a member on %s who gets the next key of a v%i group from a keeper does not hand it to the removed member',
   async (version, groupProtocol) => {
     const world = new Timed(groupProtocol);

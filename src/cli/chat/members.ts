@@ -61,17 +61,20 @@ export class MemberCommands {
     const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : personIn(people, typed);
     if (typeof heir === 'string') return heir;
     const successor = heir?.id;
-    if (asked !== `leave ${successor}`) {
-      this.#asked = { about: `leave ${successor}`, isWarned: false };
+    const about = `leave ${isOwner ? (successor ?? typed) : ''}`;
+    if (asked !== about) {
+      this.#asked = { about, isWarned: false };
       const owner = heir === undefined ? NO_SUCCESSOR : `${heir.name} would own the group. `;
       const [next, again] = [isOwner ? owner : '', isOwner && typed !== '' ? 'the same' : '/leave'];
       return `${next}All your devices would lose "${this.#room.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type ${again} again. Ctrl-C only ends this chat.`;
     }
     this.isLeaving = true;
-    await this.#room.change({ type: 'leave', ...(successor !== undefined && { successor }) }).catch((error: unknown) => {
-      this.isLeaving = false;
-      throw error;
-    });
+    await this.#room
+      .change({ type: 'leave', ...(successor !== undefined && { successor }) })
+      .catch((error: unknown) => {
+        this.isLeaving = false;
+        throw error;
+      });
     return `You have left "${this.#room.name}".`;
   }
 }
