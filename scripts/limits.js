@@ -194,6 +194,12 @@ const ELSEWHERE = {
     ],
   ],
   'One computer': [
+    [
+      'The wait before a [purge](storage.md#erased-content), purges in a row, and the pause between further ones',
+      'store/purge/purger.ts PURGE_DELAY_MS',
+      'store/purge/purger.ts PURGE_BURST',
+      'store/purge/purger.ts PURGE_INTERVAL_MS',
+    ],
     ['Characters of a line on standard input', 'cli/text-file.ts MAX_LINE_CHARACTERS'],
     ['Characters that are read where the six words are asked for', 'cli/commands/me.ts MAX_TYPED'],
     [

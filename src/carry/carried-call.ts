@@ -4,7 +4,7 @@
 import type { Clock } from '../clock.ts';
 import type { NodeLimits } from '../limits.ts';
 import type { Connection } from '../transport/transport.ts';
-import { TokenBucket } from './token-bucket.ts';
+import { TokenBucket } from '../token-bucket.ts';
 
 /**
  * The cost of a message besides its bytes (our choice: about the heads of a small packet). Otherwise empty messages

@@ -49,6 +49,7 @@ export interface GroupKeepersPort {
     readonly wishes: KeeperWish[];
     readonly saves: (readonly [key: string, value: unknown])[];
     readonly news: News[];
+    isErasure?: boolean;
   };
   /** Something new came from a keeper. */
   merged(): void;
@@ -181,6 +182,11 @@ export class GroupKeepers {
   remove(name: string): void {
     this.#replicas.delete(name);
     this.run((keeping) => keeping.remove(name, this.#port.now()));
+  }
+
+  /** Call it in the event that drops the content of a message. The content then leaves our disk, and the keepers'. */
+  erased(_author: PeerId, _number: number): void {
+    this.#port.outcome().isErasure = true;
   }
 
   /** The id of the group's shelf at a keeper. */

@@ -438,7 +438,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
         this.#receipts.send(receipts);
         this.#perform(outcome);
       };
-      return void this.#values.commit(this.#toWrite(outcome.saves), done, count);
+      return void this.#values.commit(this.#toWrite(outcome.saves), done, count, outcome.isErasure);
     } catch (error) {
       // Mostly, the app gave us something that cannot be sent, and nothing has changed.
       if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isForRoom(error));

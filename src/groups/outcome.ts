@@ -12,6 +12,8 @@ export interface Outcome {
   refused: string | undefined;
   /** `undefined` deletes a value. */
   readonly saves: (readonly [key: string, value: unknown])[];
+  /** The saves drop content that was taken back, so the store has to purge its files. */
+  isErasure?: boolean;
   /** For the app. */
   readonly news: News[];
   /** For everybody who is online. A routine heartbeat needs no relays if all members are neighbours. */

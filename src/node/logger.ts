@@ -4,7 +4,7 @@
  * from which data can be guessed.
  */
 import type { Observable } from 'rxjs';
-import { TokenBucket } from '../carry/token-bucket.ts';
+import { TokenBucket } from '../token-bucket.ts';
 import type { Rumor } from '../agent.ts';
 import type { Clock } from '../clock.ts';
 import { HearsayError } from '../errors.ts';

@@ -8,6 +8,7 @@ import type { Turn } from '#platform';
 import type { Seen } from '../agent.ts';
 import { HearsayError } from '../errors.ts';
 import type { RumorId } from '../ids.ts';
+import { lazily } from '../lazily.ts';
 import type { NodeLimits } from '../limits.ts';
 import { AgentNumbers, FoundStates, READ_BYTES, readAgentState, readAgentValues, savedAgent } from './agent-state.ts';
 import { batchesOf, damage, checkedValue, readDouble, readChecked, storeError } from './database/database.ts';
@@ -23,6 +24,7 @@ import type { Notes } from './log/compaction.ts';
 import { DiskSpace } from './log/disk-space.ts';
 import { PackedLog } from './log/log.ts';
 import { Sequence } from './log/sequence.ts';
+import type { Purger } from './purge/purger.ts';
 import { randomHashKey } from './seen/hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';
 import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/packing.ts';
@@ -33,6 +35,10 @@ import type { Changes, Done, Remembered, RumorPart, SavedAgent, SeenEntry, Store
 /** How long agents may take to start without being read again. Our choice: ten times as long as a slow start. */
 const FOUND_MS = 30_000;
 const NO_IDS = new Uint8Array(0);
+/** Key of the node-wide value that lists the agents whose erased values may still be in the files, in JSON. */
+const UNPURGED = '~unpurged';
+
+const loadPurger = /* @__PURE__ */ lazily(() => import('./purge/purger.ts'));
 
 export class LevelStore implements Store {
   readonly incarnation: string;
@@ -63,6 +69,10 @@ export class LevelStore implements Store {
   #isEmptied = false;
   /** Node-wide values, for a database that was emptied. */
   readonly #values = new Map<string, Uint8Array>();
+  readonly #unpurged = new Map<string, object>();
+  #purger: Promise<Purger | undefined> | undefined;
+  readonly #secret: number;
+  readonly #now: () => number;
 
   constructor(
     database: OpenedDatabase,
@@ -92,9 +102,10 @@ export class LevelStore implements Store {
       },
       notes,
     );
-    const secret = new DataView(sourcesSecret.buffer, sourcesSecret.byteOffset).getUint32(0);
+    this.#now = now;
+    this.#secret = new DataView(sourcesSecret.buffer, sourcesSecret.byteOffset).getUint32(0);
     const recover = database.recover && ((): Promise<void> => this.#recover());
-    this.#journal = database.makeJournal(limits.maxPayloadWindowBytes, isSynced, secret, recover);
+    this.#journal = database.makeJournal(limits.maxPayloadWindowBytes, isSynced, this.#secret, recover);
     this.#open = this.#newBatch();
   }
 
@@ -139,6 +150,8 @@ export class LevelStore implements Store {
     });
     await this.#behind.flush();
     await this.#forgetJournal();
+    const unpurged = await this.readMeta(UNPURGED);
+    if (unpurged) for (const agent of JSON.parse(new TextDecoder().decode(unpurged)) as string[]) this.#purge(agent);
     this.#compaction.start();
     this.#forgetting = unref(setTimeout(() => this.#states.clear(), FOUND_MS));
     return damaged;
@@ -176,7 +189,32 @@ export class LevelStore implements Store {
     this.#states.take(changes.agent);
     // Its ids are in RAM at once, and stay there if the write fails: this process did get the rumor.
     this.#open.add(changes, done);
+    if (changes.isErasure === true) this.#purge(changes.agent);
     this.#schedule();
+  }
+
+  /** The mark is in the same record as the erasure. If the code does not load, the next erasure or start tries again. */
+  #purge(agent: string): void {
+    const unpurged = this.#unpurged.set(agent, {});
+    const saveUnpurged = (): void =>
+      void this.#open.values.set(UNPURGED, new TextEncoder().encode(JSON.stringify([...unpurged.keys()])));
+    saveUnpurged();
+    this.#purger ??= loadPurger().then(
+      (code) =>
+        new code.Purger({
+          db: this.#database.db,
+          journal: this.#journal,
+          behind: this.#behind,
+          ids: this.#ids,
+          secret: this.#secret,
+          now: this.#now,
+          unpurged,
+          saveUnpurged,
+          flush: () => this.flush(),
+        }),
+      () => (this.#purger = undefined),
+    );
+    void this.#purger.then((purger) => purger?.wake());
   }
 
   commit(): void {
@@ -307,6 +345,7 @@ export class LevelStore implements Store {
     this.#compaction.stop();
     this.#compaction.writeNotes();
     await this.flush();
+    await (await this.#purger)?.close();
     // Values that the disk did not take. There is no next batch.
     this.#open = this.#newBatch();
     await this.#behind.close();

@@ -10,6 +10,11 @@ export interface Changes {
   /** The agent whose state this is. */
   readonly agent: string;
   readonly saves?: readonly Saved[];
+  /**
+   * All values that the agent has overwritten or deleted, with these saves or earlier, must leave the disk's files.
+   * That happens a little later, see purge/purger.ts.
+   */
+  readonly isErasure?: boolean | undefined;
   readonly timers?: readonly TimerChange[];
   readonly remember?: readonly Remembered[];
   /** The agent is done with every rumor of its log up to this number. */

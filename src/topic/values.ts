@@ -80,9 +80,10 @@ export class Values {
   /**
    * Saves, and then calls back, in the order of these calls. With an error, nothing of it is on disk.
    * @param count as for {@link expectRoom}
+   * @param isErasure the values that were overwritten or deleted until now must leave the disk's files
    * @throws HearsayError `HEARSAY_TOO_LARGE` if there is no room. Then nothing has changed
    */
-  commit(changes: readonly Saved[], done: Done, count: number = 1): void {
+  commit(changes: readonly Saved[], done: Done, count: number = 1, isErasure?: boolean): void {
     const last = this.#line.at(-1);
     if (changes.length === 0) return last === undefined ? done() : void last.push(done);
     this.#view.check(changes);
@@ -90,7 +91,7 @@ export class Values {
     const waiting = [done];
     this.#line.push(waiting);
     this.#queued += count;
-    this.#port.store.append({ agent: this.#name, saves: changes }, (error) => {
+    this.#port.store.append({ agent: this.#name, saves: changes, isErasure }, (error) => {
       this.#line.shift();
       this.#queued -= count;
       if (error !== undefined) void this.#reload(error);

@@ -4,6 +4,7 @@
 import {
   close,
   closeSync,
+  existsSync,
   fdatasync,
   fstatSync,
   fsyncSync,
@@ -16,10 +17,12 @@ import {
   writev,
   writevSync,
 } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { concat } from '../../concat.ts';
+import { journalKey, journalPosition } from '../database/layout.ts';
 import { partsOf } from './journal.ts';
-import type { Journal, Parts, Written } from './journal.ts';
+import type { Journal, Parts, Rewritten, Written } from './journal.ts';
 import { coverOf, encodeRecord, readRecords } from './record.ts';
 import type { JournalRecord, RecordReader } from './record.ts';
 
@@ -28,6 +31,8 @@ const SYNC_BYTES: number = 1024 * 1024;
 /** The position of a file's first record follows. */
 export const JOURNAL_PREFIX = 'journal-';
 const JOURNAL_NAME: RegExp = /^journal-(0|[1-9][0-9]*)$/;
+/** The redo log of a rewrite: one record, whose operations put records at their positions. */
+const REDO_FILE = 'redo';
 const MODE = 0o600;
 
 interface File {
@@ -82,8 +87,10 @@ export class JournalFile implements Journal {
 
   async open(end: number, reader: (position: number) => RecordReader, needed = 0): Promise<number> {
     // Programs that sync folders leave copies such as "journal-0 2".
-    const numbers = (await readdir(this.#dir)).map((name) => Number(JOURNAL_NAME.exec(name)?.[1]));
+    const names = await readdir(this.#dir);
+    const numbers = names.map((name) => Number(JOURNAL_NAME.exec(name)?.[1]));
     const starts = numbers.filter((start) => !Number.isNaN(start)).sort((a, b) => a - b);
+    if (names.includes(REDO_FILE)) await this.#redo(starts);
     let damaged = 0;
     for (const [i, start] of starts.entries()) {
       const name = this.#nameOf(start);
@@ -161,6 +168,47 @@ export class JournalFile implements Journal {
     read(file.fd, bytes, 0, length, at, (error, count) => done(error === null && count === length ? bytes : undefined));
   }
 
+  /** A write in place can tear, so the records go to a redo log first. */
+  async rewrite(records: readonly Rewritten[]): Promise<void> {
+    await this.#folder.absence;
+    const starts = (): readonly number[] => this.#files.map(({ from }) => from);
+    // A rewrite that failed may have left a torn record.
+    if (existsSync(join(this.#dir, REDO_FILE))) await this.#redo(starts());
+    if (records.length === 0) return;
+    const operations = records.map(
+      ({ position, record }) => ({ type: 'put', key: journalKey(position), value: record }) as const,
+    );
+    const { pieces } = encodeRecord({ operations, ids: new Uint8Array(0), rumors: [] }, this.#secret);
+    const name = join(this.#dir, REDO_FILE);
+    try {
+      await writeFile(name, concat(pieces), { mode: MODE, flush: true });
+      syncNames(this.#dir);
+    } catch (error) {
+      // A full disk needs the room.
+      await rm(name, { force: true });
+      throw error;
+    }
+    await this.#redo(starts());
+  }
+
+  /** Applies the redo log, unless a crash left it half written, and deletes it. @param starts of the files, in order */
+  async #redo(starts: readonly number[]): Promise<void> {
+    const name = join(this.#dir, REDO_FILE);
+    const records: Rewritten[] = [];
+    readRecords(await readFile(name), this.#secret, (at) => ({
+      operation: (one) => {
+        // In a torn log, the reader finds the records inside the values.
+        if (at === 0 && one.type === 'put') records.push({ position: journalPosition(one.key), record: one.value });
+      },
+      rumors: () => undefined,
+    }));
+    for (const [i, start] of starts.entries()) {
+      const inside = records.filter(({ position }) => position >= start && position < (starts[i + 1] ?? Infinity));
+      if (inside.length > 0) await overwrite(this.#nameOf(start), start, inside);
+    }
+    await rm(name);
+  }
+
   dropBefore(position: number): void {
     const count = this.#files.findLastIndex(({ from }) => from <= position);
     for (const { name, fd } of this.#files.splice(0, Math.max(0, count))) {
@@ -200,6 +248,20 @@ export class JournalFile implements Journal {
 
   #nameOf(start: number): string {
     return join(this.#dir, `${JOURNAL_PREFIX}${start}`);
+  }
+}
+
+/** @param start the position of the file's first record */
+async function overwrite(name: string, start: number, records: readonly Rewritten[]): Promise<void> {
+  const file = await open(name, 'r+');
+  try {
+    for (const { position, record } of records) {
+      const error = writeNow(file.fd, [record], position - start, record.length);
+      if (error !== null) throw error;
+    }
+    await file.datasync();
+  } finally {
+    await file.close();
   }
 }
 

@@ -8,7 +8,7 @@ import type { Recover } from '../database/handle.ts';
 import { JOURNAL_RANGE, journalKey, journalPosition } from '../database/layout.ts';
 import { DiskSpace } from '../log/disk-space.ts';
 import { partsOf } from './journal.ts';
-import type { Journal, Parts, Written } from './journal.ts';
+import type { Journal, Parts, Rewritten, Written } from './journal.ts';
 import { encodeRecord, readRecords } from './record.ts';
 import type { JournalRecord, RecordReader } from './record.ts';
 
@@ -76,15 +76,11 @@ export class JournalLevel implements Journal {
     return this.#each((position, record) => void readRecords(record, this.#secret, (at) => reader(position + at)));
   }
 
-  write(record: JournalRecord, done: Written): void {
-    const { pieces, length, rumorsAt } = encodeRecord(record, this.#secret);
+  write(changes: JournalRecord, done: Written): void {
+    const { pieces, length, rumorsAt } = encodeRecord(changes, this.#secret);
     const position = this.#end;
-    const value = concat(pieces);
-    // Databases that do not know `sync` ignore it.
-    const options = { ...VIEW, sync: this.#isSynced };
-    const put = (): Promise<void> =>
-      this.#db.batch<Uint8Array, Uint8Array>([{ type: 'put', key: journalKey(position), value }], options);
-    this.#writeSafely(put).then(
+    const record = concat(pieces);
+    this.#writeSafely([{ position, record }]).then(
       () => {
         this.#added(position, length);
         done(
@@ -112,8 +108,19 @@ export class JournalLevel implements Journal {
       );
   }
 
+  rewrite(records: readonly Rewritten[]): Promise<void> {
+    return this.#writeSafely(records.filter(({ position }) => position >= this.#parts[0]!));
+  }
+
   /** A failed batch leaves nothing, so it can be written again. */
-  async #writeSafely(put: () => Promise<void>): Promise<void> {
+  async #writeSafely(records: readonly Rewritten[]): Promise<void> {
+    // Databases that do not know `sync` ignore it.
+    const options = { ...VIEW, sync: this.#isSynced };
+    const put = (): Promise<void> =>
+      this.#db.batch<Uint8Array, Uint8Array>(
+        records.map(({ position, record }) => ({ type: 'put', key: journalKey(position), value: record })),
+        options,
+      );
     if (this.#hasFailed) {
       await this.#recover?.();
       this.#hasFailed = false;

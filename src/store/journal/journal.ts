@@ -8,6 +8,12 @@ import type { JournalRecord, RecordReader } from './record.ts';
 /** @param rumorsAt positions of the record's rumors, in their order; empty after an error */
 export type Written = (error: Error | undefined, rumorsAt: readonly number[]) => void;
 
+/** A record with other content and the same length. */
+export interface Rewritten {
+  readonly position: number;
+  readonly record: Uint8Array;
+}
+
 export interface Journal {
   /**
    * Reads the records, oldest first, and cuts off a record that a crash left half written. Call it once, before
@@ -26,6 +32,8 @@ export interface Journal {
   write(record: JournalRecord, done: Written): void;
   /** Reads bytes of a record. `done` gets `undefined` if they were dropped. */
   read(position: number, length: number, done: (bytes: Uint8Array | undefined) => void): void;
+  /** Replaces records, except those that were dropped. After a crash or a power cut, each is whole. One at a time. */
+  rewrite(records: readonly Rewritten[]): Promise<void>;
   /** Set when the journal is too long. Everything before this position is too much, and can be dropped. */
   readonly excessEnd: number | undefined;
   /** Where the oldest part ends, if it is not the only one. */

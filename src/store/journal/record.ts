@@ -15,6 +15,8 @@ import { Slab } from '../../slab.ts';
 import { writeUint32 } from '../database/layout.ts';
 import type { Operation } from '../database/database.ts';
 
+// Readers skip other kinds. A purge leaves entries of kind 0.
+
 /** Sets a key of the database. */
 const PUT = 1;
 /** Deletes a key of the database. */
@@ -24,9 +26,9 @@ const IDS = 3;
 /** A part of an agent's log of rumors. The name is UTF-16, since it may be any string. */
 const RUMORS = 4;
 
-const HEAD_BYTES = 12;
+export const HEAD_BYTES = 12;
 const COVER_BYTES = 8;
-const ENTRY_BYTES = 8;
+export const ENTRY_BYTES = 8;
 const NOTHING = new Uint8Array(0);
 /** A value up to this size is copied, which is faster than a checksum call and an I/O vector of its own. */
 const MAX_COPIED_BYTES = 1024;

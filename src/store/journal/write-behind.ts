@@ -63,6 +63,11 @@ export class WriteBehind {
     return this.#hasFailed && this.#end - this.#checkpoint > MAX_STUCK_BYTES;
   }
 
+  /** The database has to be reopened before its next write. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
   /** Adds the changes of one record. @param end where it ends in the journal */
   add(operations: readonly Operation[], ids: Uint8Array, end: number): void {
     for (const operation of operations) {

@@ -11,12 +11,18 @@ interface CompactableDatabase {
   compactRange(start: Uint8Array, end: Uint8Array, options: typeof KEYS): Promise<void>;
 }
 
-const KEYS = { keyEncoding: VIEW.keyEncoding } as const;
+export const KEYS: { readonly keyEncoding: 'view' } = { keyEncoding: VIEW.keyEncoding };
 /**
  * Bytes on disk that are worth a compaction. Our choice: as much as LevelDB collects before it writes a table. More
  * saves no work, and closing waits longer (measured on a busy disk: up to 2 s for 4 MiB, up to 13 s for 16 MiB).
  */
 export const WORTHWHILE_BYTES: number = 4 * 1024 * 1024;
+
+/** @returns `undefined` for other databases than LevelDB, and for sublevels */
+export function compactable(db: Database): CompactableDatabase | undefined {
+  const { approximateSize, compactRange } = db.supports.additionalMethods;
+  return approximateSize === true && compactRange === true ? (db as unknown as CompactableDatabase) : undefined;
+}
 
 /** One log in the database, whose old end is deleted from time to time. */
 export class DiskSpace {
@@ -30,8 +36,7 @@ export class DiskSpace {
 
   /** @param start the first key that the log can have */
   constructor(db: Database, start: Uint8Array) {
-    const { approximateSize, compactRange } = db.supports.additionalMethods;
-    if (approximateSize === true && compactRange === true) this.#db = db as unknown as CompactableDatabase;
+    this.#db = compactable(db);
     this.#start = start;
   }
 

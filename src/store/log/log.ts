@@ -12,6 +12,8 @@ const READ_AHEAD_BYTES: number = 1024 * 1024;
 
 /** Has no method to write: ids go into the database in one batch with everything else (write-behind.ts). */
 export class PackedLog {
+  /** Calls of {@link entries} that are not over. */
+  readers = 0;
   readonly #db: Database;
   /** The log is empty before this. A delete that started at the first key would read all deleted entries again. */
   #start: LogPosition = LOG_START;
@@ -28,12 +30,17 @@ export class PackedLog {
 
   /** Every value that is in the log now, oldest first. */
   async *entries(): AsyncGenerator<readonly [LogPosition, Uint8Array]> {
-    for await (const batch of batchesOf(this.#db, { gte: logKey(LOG_START), lt: LOG_END }, READ_AHEAD_BYTES))
-      for (const [key, value] of batch) {
-        const at = logPosition(key);
-        if (at === undefined) throw damage(`a key in the log has ${key.length} bytes`);
-        yield [at, checkedValue(key, value, 'a batch of ids')];
-      }
+    this.readers += 1;
+    try {
+      for await (const batch of batchesOf(this.#db, { gte: logKey(LOG_START), lt: LOG_END }, READ_AHEAD_BYTES))
+        for (const [key, value] of batch) {
+          const at = logPosition(key);
+          if (at === undefined) throw damage(`a key in the log has ${key.length} bytes`);
+          yield [at, checkedValue(key, value, 'a batch of ids')];
+        }
+    } finally {
+      this.readers -= 1;
+    }
   }
 
   /**

@@ -1,4 +1,4 @@
-/** Limits bytes a second, and lets a burst through. Pure. */
+/** Limits a rate, and lets a burst through. Pure. */
 export class TokenBucket {
   readonly #perSecond: number;
   readonly #capacity: number;
@@ -13,11 +13,11 @@ export class TokenBucket {
   }
 
   /** Takes tokens, also more than there are. @returns how long to wait before taking more, in ms */
-  take(bytes: number, nowMs: number): number {
+  take(tokens: number, nowMs: number): number {
     // A clock that was set back must not take tokens away.
     const earned = (Math.max(0, nowMs - this.#atMs) * this.#perSecond) / 1000;
     this.#atMs = nowMs;
-    this.#tokens = Math.min(this.#capacity, this.#tokens + earned) - bytes;
+    this.#tokens = Math.min(this.#capacity, this.#tokens + earned) - tokens;
     return this.#tokens >= 0 ? 0 : Math.ceil((-this.#tokens * 1000) / this.#perSecond);
   }
 }

@@ -1,0 +1,67 @@
+/**
+ * Makes LevelDB drop the superseded values of agents from its log and its tables. Its manifest and its file LOG name
+ * keys, but no values. Other databases offer no such control.
+ */
+import { double, put, VIEW } from '../database/database.ts';
+import type { Database, Operation } from '../database/database.ts';
+import { AgentPart, agentEnd, agentKey, JOURNAL_RANGE, LAST_KEY } from '../database/layout.ts';
+import type { WriteBehind } from '../journal/write-behind.ts';
+import { compactable, KEYS } from '../log/disk-space.ts';
+import type { PackedLog } from '../log/log.ts';
+
+export interface CompactionPort {
+  readonly db: Database;
+  readonly behind: WriteBehind;
+  readonly ids: PackedLog;
+}
+
+/** Call it once the database has the values that replace them. @throws if some may be left */
+export async function compactAgents(port: CompactionPort, agents: readonly string[]): Promise<void> {
+  const { db } = port;
+  const level = compactable(db);
+  if (level === undefined) return;
+  await awaitIterators(port);
+  for (const agent of agents) {
+    const range = [agentKey(agent, 0), agentEnd(agent), KEYS] as const;
+    await level.compactRange(...range);
+    // A table that came straight from memory has every version of a key, and LevelDB rewrites a table on the bottom
+    // level only to merge another one into it. So we add one that spans the agent.
+    await write(port, () => boundsOf(db, agent));
+    await level.compactRange(...range);
+  }
+  // A database that the caller opened holds the journal, too.
+  await level.compactRange(JOURNAL_RANGE.gte, JOURNAL_RANGE.lt, KEYS);
+  await awaitIterators(port);
+  // Tables that a reader held during their compaction are deleted with the next one.
+  await port.behind.read(() => level.compactRange(LAST_KEY, LAST_KEY, KEYS));
+  // `compactRange` reports no failure. The next write does.
+  await write(port, () => Promise.resolve([{ type: 'del', key: LAST_KEY }]));
+}
+
+/** An iterator pins the tables and the values that it began with. Those over agents take turns with our writes. */
+async function awaitIterators({ ids }: CompactionPort): Promise<void> {
+  await ids.idle();
+  if (ids.readers > 0) throw new Error('the ids are being read');
+}
+
+/** Puts the first and the last key of an agent again, as they are. An absent `handed` means 0. */
+async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
+  const [first, last] = [agentKey(agent, AgentPart.ran), agentKey(agent, AgentPart.handed)];
+  const [ran, handed] = await db.getMany<Uint8Array, Uint8Array>([first, last], VIEW);
+  if (ran === undefined) return [];
+  return [
+    { type: 'put', key: first, value: ran },
+    handed === undefined ? put(last, double(0)) : { type: 'put', key: last, value: handed },
+  ];
+}
+
+/** Writes while the store does not. After a failure, LevelDB needs a new log before anything else is written. */
+function write({ db, behind }: CompactionPort, operations: () => Promise<Operation[]>): Promise<void> {
+  return behind.read(async () => {
+    if (behind.hasFailed) throw new Error('the database takes nothing');
+    await db.batch<Uint8Array, Uint8Array>(await operations(), VIEW).catch((error: unknown) => {
+      behind.failed();
+      throw error;
+    });
+  });
+}

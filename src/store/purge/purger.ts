@@ -1,0 +1,83 @@
+/**
+ * Physical erasure. After a commit with `isErasure`, every value that its agent has overwritten or deleted leaves the
+ * files of the journal and of LevelDB. The mark of such an agent is on disk until that is done, so a crash or a full
+ * disk only delays it.
+ */
+import { unref } from '#platform';
+import { TokenBucket } from '../../token-bucket.ts';
+import { compactAgents } from './compact-agents.ts';
+import type { CompactionPort } from './compact-agents.ts';
+import { scrubJournal } from './scrub-journal.ts';
+import type { ScrubPort } from './scrub-journal.ts';
+
+/** Erasures within this time share one purge, in ms. Our choice. */
+export const PURGE_DELAY_MS = 10_000;
+/** A purge reads the journal and rewrites an agent's tables. So many run at once, then one an interval. Our choice. */
+const PURGE_BURST = 10;
+export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
+
+export interface PurgerPort extends ScrubPort, CompactionPort {
+  /** The agents that wait for a purge. Each erasure sets a new stamp. */
+  readonly unpurged: Map<string, object>;
+  /** Writes the names in `unpurged` with the next batch. */
+  saveUnpurged(): void;
+  flush(): Promise<void>;
+  now(): number;
+}
+
+export class Purger {
+  readonly #port: PurgerPort;
+  readonly #budget: TokenBucket;
+  /** The pause after a purge, or the wait for the next one. */
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #running: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(port: PurgerPort) {
+    this.#port = port;
+    this.#budget = new TokenBucket(1000 / PURGE_INTERVAL_MS, PURGE_BURST - 1, port.now());
+  }
+
+  /** Call it after each change of `unpurged`. */
+  wake(): void {
+    if (this.#isClosed || this.#timer !== undefined || this.#port.unpurged.size === 0) return;
+    this.#timer = unref(setTimeout(() => (this.#running = this.#run()), PURGE_DELAY_MS));
+  }
+
+  /** Purges now, whatever the budget is. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#running;
+    clearTimeout(this.#timer);
+    await this.#purge();
+  }
+
+  async #run(): Promise<void> {
+    await this.#purge();
+    const rested = (): void => {
+      this.#timer = undefined;
+      this.wake();
+    };
+    this.#timer = unref(setTimeout(rested, this.#budget.take(1, this.#port.now())));
+  }
+
+  async #purge(): Promise<void> {
+    const port = this.#port;
+    const due = new Map(port.unpurged);
+    if (due.size === 0) return;
+    try {
+      await port.flush();
+      const { end } = port.journal;
+      // A value may only go once the one that replaces it survives a power cut.
+      if ((await port.behind.sync()) < end) return;
+      await scrubJournal(port, [...due.keys()], end);
+      await compactAgents(port, [...due.keys()]);
+    } catch {
+      // The marks stay, so the next purge tries again. Other writes report a disk that fails.
+      return;
+    }
+    for (const [agent, stamp] of due) if (port.unpurged.get(agent) === stamp) port.unpurged.delete(agent);
+    port.saveUnpurged();
+    await port.flush();
+  }
+}

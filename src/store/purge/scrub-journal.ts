@@ -1,0 +1,89 @@
+/**
+ * Blanks superseded values in the journal, in place. Records keep their positions and lengths, so rumors and
+ * checkpoints stay where they are. The last change of each key stays, too, so a repair replays to the same state.
+ */
+import { crc32 } from '#platform';
+import type { Operation } from '../database/database.ts';
+import { isKeyOf, writeUint32 } from '../database/layout.ts';
+import type { Journal, Rewritten } from '../journal/journal.ts';
+import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record.ts';
+import { nameOf } from '../journal/write-behind.ts';
+import type { WriteBehind } from '../journal/write-behind.ts';
+
+/** Bytes of records that are rewritten at once. Our choice: as much as may wait for the database. */
+const REWRITE_BYTES: number = 4 * 1024 * 1024;
+
+export interface ScrubPort {
+  readonly journal: Journal;
+  readonly behind: WriteBehind;
+  /** See record.ts. */
+  readonly secret: number;
+}
+
+/** @param end the database has everything before this position @throws errors of the disk */
+export async function scrubJournal(port: ScrubPort, agents: readonly string[], end: number): Promise<void> {
+  const { journal, behind, secret } = port;
+  let records: Rewritten[] = [];
+  let bytes = 0;
+  const rewrite = async (): Promise<void> => {
+    // In turn with the database's writes, after which the journal drops its parts.
+    await behind.read(() => journal.rewrite(records));
+    [records, bytes] = [[], 0];
+  };
+  // Oldest first: if a crash ends this, no value has outlived a newer one of its key.
+  for (const [position, keys] of await findSuperseded(journal, agents, end)) {
+    const record = await readRecordAt(journal, position);
+    blank(record, keys, secret);
+    records.push({ position, record });
+    bytes += record.length;
+    if (bytes >= REWRITE_BYTES) await rewrite();
+  }
+  await rewrite();
+}
+
+/** @returns the keys of values that a later record overwrites or deletes, by the position of their record, in order */
+async function findSuperseded(
+  journal: Journal,
+  agents: readonly string[],
+  end: number,
+): Promise<readonly (readonly [position: number, keys: ReadonlySet<string>])[]> {
+  const tests = agents.map(isKeyOf);
+  const lastPuts = new Map<string, number>();
+  const superseded = new Map<number, Set<string>>();
+  const note = ({ type, key }: Operation, position: number): void => {
+    if (position >= end || !tests.some((isOurs) => isOurs(key))) return;
+    const name = nameOf(key);
+    const before = lastPuts.get(name);
+    if (before !== undefined) superseded.set(before, (superseded.get(before) ?? new Set<string>()).add(name));
+    if (type === 'put') lastPuts.set(name, position);
+    else lastPuts.delete(name);
+  };
+  await journal.scan((position) => ({ operation: (one) => note(one, position), rumors: () => undefined }));
+  return [...superseded].sort(([a], [b]) => a - b);
+}
+
+async function readRecordAt(journal: Journal, position: number): Promise<Uint8Array> {
+  const read = async (length: number): Promise<Uint8Array> => {
+    const bytes = await new Promise<Uint8Array | undefined>((resolve) => journal.read(position, length, resolve));
+    if (bytes === undefined) throw new Error(`the record at ${position} cannot be read`);
+    return bytes;
+  };
+  const head = await read(HEAD_BYTES);
+  return read(new DataView(head.buffer, head.byteOffset).getUint32(0));
+}
+
+/** Turns the entries of these keys into zeros of kind 0, which every release skips. */
+function blank(record: Uint8Array, keys: ReadonlySet<string>, secret: number): void {
+  const { end } = readRecords(record, secret, () => ({
+    operation: (operation) => {
+      if (operation.type !== 'put' || !keys.has(nameOf(operation.key))) return;
+      record[operation.key.byteOffset - record.byteOffset - ENTRY_BYTES] = 0;
+      operation.key.fill(0);
+      operation.value.fill(0);
+    },
+    rumors: () => undefined,
+  }));
+  // A new checksum would hide the damage.
+  if (end !== record.length) throw new Error('a record is damaged');
+  writeUint32(record, 8, crc32(record.subarray(HEAD_BYTES)));
+}
