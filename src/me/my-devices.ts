@@ -129,7 +129,7 @@ export class MyDevices implements OwnDevices {
       inside: this.inside,
       all: this.all,
       groups: () => this.#groups.ids,
-      shown: shownDevices(group, shell.statements),
+      shown: () => shownDevices(group, shell.statements),
       isCurrent: this.inside.every((device) => shell.members.isIn(device)),
     }));
     this.#news = shell.news$.subscribe({ next: (news) => this.#hear(news), error: () => undefined });

@@ -31,7 +31,7 @@ export interface Ours {
   /** Ids of the groups that one of them is in. */
   groups(): readonly string[];
   /** What friends get to see. */
-  readonly shown: ShownDevices;
+  shown(): ShownDevices;
   /** `false` while `shown` has a removal that is still being written, and `inside` does not reflect it yet. */
   readonly isCurrent: boolean;
 }
@@ -196,14 +196,14 @@ export class MyFriends {
     const { pals, peers, place } = this.#port;
     const { all, inside, shown, groups, isCurrent } = this.#ours();
     // A friend acts on a loss only when it first hears of it, so `covered` has to be right by then.
-    if (!isCurrent) return;
+    if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
+    const devices = shown();
     // A single device may have revoked a backup, which must not become the friend's friend.
-    if ((all.length < 2 && !shown.statements.some(isRemoval)) || all.includes(peer)) return;
-    if (!pals.targets().includes(peer)) return;
+    if (all.length < 2 && !devices.statements.some(isRemoval)) return;
     // Only a friend who hears of a lost device needs to know where we remove it ourselves.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
-    const payload = encodePayload({ ...shown, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
+    const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
     const hash = shortHash(payload);
     if (this.#shown.get(peer)?.hash === hash) return;
     const showing = { hash, isTaken: false };

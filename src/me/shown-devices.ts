@@ -45,10 +45,18 @@ const shape = z.object({
   covered: z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED))),
 }) satisfies z.ZodMiniType<ShownDevices, unknown>;
 
+/** The types of the statements that were shown, since each friend who connects gets to see them all. */
+const types = /* @__PURE__ */ new WeakMap<Uint8Array, string>();
+
+function typeOf(signed: Uint8Array): string {
+  if (!types.has(signed)) types.set(signed, saidIn(signed)?.statement.type ?? '');
+  return types.get(signed)!;
+}
+
 /** @param statements of the group of our devices */
 export function shownDevices(group: Credentials, statements: readonly Uint8Array[]): ShownDevices {
   const isAboutDevices = (signed: Uint8Array): boolean =>
-    /^(add|remove|agree|profile)$/.test(saidIn(signed)?.statement.type ?? '');
+    /^(add|remove|agree|profile)$/.test(typeOf(signed));
   const name = contextOf(group).slice(-NAME_BYTES);
   return { creator: group.creator, name, statements: statements.filter(isAboutDevices).slice(-MAX_STATEMENTS) };
 }
@@ -144,7 +152,7 @@ export function returnedStatements(group: Credentials, data: unknown): readonly 
 }
 
 export function isRemoval(signed: Uint8Array): boolean {
-  return saidIn(signed)?.statement.type === 'remove';
+  return typeOf(signed) === 'remove';
 }
 
 /** @returns `undefined` if something is not signed, or if the peer is none of these devices */
