@@ -55,8 +55,7 @@ function typeOf(signed: Uint8Array): string {
 
 /** @param statements of the group of our devices */
 export function shownDevices(group: Credentials, statements: readonly Uint8Array[]): ShownDevices {
-  const isAboutDevices = (signed: Uint8Array): boolean =>
-    /^(add|remove|agree|profile)$/.test(typeOf(signed));
+  const isAboutDevices = (signed: Uint8Array): boolean => /^(add|remove|agree|profile)$/.test(typeOf(signed));
   const name = contextOf(group).slice(-NAME_BYTES);
   return { creator: group.creator, name, statements: statements.filter(isAboutDevices).slice(-MAX_STATEMENTS) };
 }

@@ -31,7 +31,7 @@ const KEEPER_LIMITS = /^src\/(keep\/keeper-agent|groups\/kept-files)\.ts$/;
 /** A history takes a second, and a shrink a minute. */
 const PATIENCE_MS = 15 * 60_000;
 /** A process is replaced after this many jobs, so that a long run does not depend on what earlier histories retain. */
-const JOBS_PER_PROCESS = 400;
+const JOBS_PER_PROCESS = 2_500;
 
 function simulated(root: string, changes: readonly Change[]): Plugin {
   const machine = (name: string) => ({ path: join(root, 'test/sim/histories/machine', `${name}.ts`) });
@@ -91,9 +91,12 @@ export class Pool {
   /** Runs a job in a process that has none, or in a new one. */
   run(job: Job): Promise<Result> {
     const execArgv = [
-      '--max-semi-space-size=64',
+      '--max-semi-space-size=256',
       '--initial-old-space-size=1024',
       '--single-threaded-gc',
+      // No node outlives its history. V8 would drop the shapes of their objects, and the code that it compiled for them.
+      '--retain-maps-for-n-gc=1000',
+      '--no-flush-bytecode',
       ...(process.env['HISTORIES_FLAGS']?.split(' ') ?? []),
     ];
     const child = this.#idle.pop() ?? fork(join(this.#folder, 'worker.js'), { execArgv });

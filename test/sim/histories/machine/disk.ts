@@ -6,7 +6,8 @@ export interface FileOnDisk extends StoredFile {
   readonly chunks: ReadonlyMap<number, Uint8Array>;
 }
 
-const NEVER = new Promise<never>(() => undefined);
+/** A new promise each time: a shared one would retain every history that has waited for it. */
+const never = (): Promise<never> => new Promise(() => undefined);
 
 export class Disk {
   /** The database, by its keys as Latin-1 text, which sorts as the bytes do. */
@@ -31,7 +32,7 @@ export class Disk {
 
   /** @param needsRoom `false` for a change that only deletes */
   write(process: number, change: () => void, needsRoom: boolean = true): Promise<void> {
-    if (process !== this.process) return NEVER;
+    if (process !== this.process) return never();
     if (this.isFull && needsRoom)
       return Promise.reject(Object.assign(new Error('No space left on device'), { code: 'ENOSPC' }));
     const { crash } = this;
@@ -40,6 +41,6 @@ export class Disk {
     this.process += 1;
     // Not from within the node's own call.
     queueMicrotask(crash.kill);
-    return NEVER;
+    return never();
   }
 }

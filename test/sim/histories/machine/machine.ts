@@ -66,6 +66,12 @@ async function promisesSettled(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }
 
+/** The same bytes as `TextEncoder` gives, but from a pool. Nodes encode a short text for each hash. */
+function encodeText(text: string = ''): Uint8Array<ArrayBuffer> {
+  const { buffer, byteOffset, length } = Buffer.from(text);
+  return new Uint8Array(buffer, byteOffset, length);
+}
+
 /** Gives the timers, clocks and random bytes of this process to the machine, for good. */
 export function takeOverGlobals(): void {
   const timer =
@@ -93,5 +99,6 @@ export function takeOverGlobals(): void {
       return array;
     },
   });
+  TextEncoder.prototype.encode = encodeText;
   process.on('unhandledRejection', (error) => machine.uncaught(error));
 }

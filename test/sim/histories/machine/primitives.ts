@@ -12,8 +12,22 @@ import { machine } from './machine.ts';
 
 const TAG_BYTES = 16;
 const SIGNATURE_BYTES = 64;
+const BLOCK_BYTES = 64;
 
-const digest = (...parts: readonly Uint8Array[]): Buffer => hash('sha256', Buffer.concat(parts), 'buffer');
+/** By way of a text, which takes a third of the time: the buffers of `hash` have memory of their own. */
+const sha256 = (data: Uint8Array): Buffer => Buffer.from(hash('sha256', data, 'binary'), 'binary');
+const digest = (...parts: readonly Uint8Array[]): Buffer => sha256(Buffer.concat(parts));
+
+/** RFC 2104, without the native object of `createHmac`, which the garbage collector has to finalise. */
+function hmacSha256(key: Uint8Array, data: Uint8Array): Buffer {
+  const short = key.length > BLOCK_BYTES ? sha256(key) : key;
+  const padded = (pad: number): Buffer => {
+    const block = Buffer.allocUnsafe(BLOCK_BYTES).fill(pad);
+    for (let i = 0; i < short.length; i += 1) block[i] = short[i]! ^ pad;
+    return block;
+  };
+  return digest(padded(0x5c), digest(padded(0x36), data));
+}
 
 export function makePrimitives(): Primitives {
   const inner = { ...makeReal(), ...(process.env['REAL_CRYPTO'] !== '1' && imitations()) };
@@ -35,6 +49,8 @@ function imitations(): Partial<Primitives> {
   const signature = (key: Uint8Array, message: Uint8Array): Buffer =>
     stretch(fold(message, fold(key, 1)), crc32(message), Buffer.allocUnsafe(SIGNATURE_BYTES));
   return {
+    sha256,
+    hmacSha256,
     ed25519PublicKey: (seed) => digest(seed),
     ed25519Sign: (seed, message) => signature(publicKey(seed), message),
     ed25519Verify: (key, message, given) => signature(key, message).equals(given),
