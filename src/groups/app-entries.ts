@@ -8,6 +8,7 @@ import { numbersOf } from './blocks.ts';
 import { placeOf } from './by-number.ts';
 import type { Entry, MessageLog, Said } from './log.ts';
 import type { Outcome } from './outcome.ts';
+import type { VoidQuota } from './roles/void-quota.ts';
 import { appBlocksKey, closedBlocksKey } from './saved-group.ts';
 import type { AskedReplica, Sync } from './sync.ts';
 import { listOf } from './wire.ts';
@@ -34,6 +35,7 @@ export interface AppEntriesPort {
   readonly maxSavedBytes: number;
   /** The device stores no entries of others. */
   isFull(): boolean;
+  voids(): VoidQuota | undefined;
   /** The entries with valid signatures among these. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   outcome(): Outcome;
@@ -67,11 +69,23 @@ export class AppEntries {
 
   /** Whether this device stores every app entry that it knows of. */
   get isComplete(): boolean {
-    return this.log.holes.size === 0 && !this.#port.isFull();
+    return (this.log.holes.size === 0 || this.#holes.length === 0) && !this.#port.isFull();
   }
 
-  /** Whether another entry of somebody else can be stored. */
-  get hasRoom(): boolean {
+  /** The missing entries that are not void. */
+  get #holes(): readonly (readonly [PeerId, number])[] {
+    const voids = this.#port.voids();
+    return [...this.log.holes].flatMap(([author, holes]) =>
+      [...holes].filter((hole) => voids?.excuses(author, hole) !== true).map((hole) => [author, hole] as const),
+    );
+  }
+
+  /** Whether this entry of somebody else can be stored. */
+  hasRoomFor(entry: Entry): boolean {
+    return this.#hasRoom && this.#port.voids()?.hasRoomFor(entry, this.maxBytes) !== false;
+  }
+
+  get #hasRoom(): boolean {
     return this.log.bytes < this.#port.maxSavedBytes * STORE_SHARE;
   }
 
@@ -161,12 +175,11 @@ export class AppEntries {
   }
 
   get #wanted(): readonly Span[] {
-    if (!this.hasRoom || this.#port.isFull()) return [];
-    const spans = [...this.log.holes].flatMap(([author, holes]) => {
+    if (!this.#hasRoom || this.#port.isFull()) return [];
+    return this.#holes.slice(0, MAX_ASKED).map(([author, hole]) => {
       const line = this.log.by(author);
-      return [...holes].map((hole): Span => [author, line[placeOf(line, hole) - 1]?.number ?? 0, hole]);
+      return [author, line[placeOf(line, hole) - 1]?.number ?? 0, hole];
     });
-    return spans.slice(0, MAX_ASKED);
   }
 
   /** A block may be made a second time, of other entries: a member who was removed can use its numbers again. */

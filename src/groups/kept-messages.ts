@@ -12,6 +12,7 @@ import { MOVED } from './moved.ts';
 import type { Outcome } from './outcome.ts';
 import { Retractions, RETRACTIONS } from './retractions.ts';
 import type { RetractionsPort } from './retractions.ts';
+import type { VoidQuota } from './roles/void-quota.ts';
 import { HAS_LATER } from './saved-group.ts';
 import { shortHash } from './seal.ts';
 import { entriesIn, entryOf } from './wire.ts';
@@ -49,6 +50,8 @@ export class KeptMessages {
   readonly blocks: Blocks;
   readonly retractions: Retractions;
   readonly apps: AppEntries;
+  /** Set in a group with roles. */
+  voids: VoidQuota | undefined;
   /** New for the app. */
   #fresh: Entry[] = [];
 
@@ -75,6 +78,7 @@ export class KeptMessages {
       saved,
       maxSavedBytes,
       isFull: () => this.#keep.isFull === true,
+      voids: () => this.voids,
       read: (list) => entriesIn(list, contexts, rules),
       outcome,
     });
@@ -135,9 +139,10 @@ export class KeptMessages {
       return false;
     }
     const { hasLater } = this.#log;
-    const hasRoom = !isOfApp(entry) || author === this.#our || this.apps.hasRoom;
+    const hasRoom = !isOfApp(entry) || author === this.#our || this.apps.hasRoomFor(entry);
     if (!this.#log.add(entry, hasRoom)) return false;
     if (!hasRoom) return true;
+    this.voids?.changed([entry]);
     if (this.#log.hasLater && !hasLater) this.#save(HAS_LATER, true);
     this.blocks.save(author, number, bytes.length);
     if (isOfApp(entry)) this.apps.added(entry);
@@ -180,10 +185,11 @@ export class KeptMessages {
   }
 
   #prune(): void {
-    const { messages, bytes } = this.#keep;
-    if (this.#log.count <= messages && this.#log.bytes <= bytes) return;
+    const voids = this.voids?.prune(this.#keep) ?? [];
+    const { messages, bytes } = this.voids?.beside(this.#keep) ?? this.#keep;
+    if (voids.length === 0 && this.#log.count <= messages && this.#log.bytes <= bytes) return;
     const personOf = (author: PeerId): PeerId => this.#members.members.get(author)?.person ?? author;
-    const dropped = [...this.#log.prune(messages, bytes, personOf)];
+    const dropped = [...voids, ...this.#log.prune(messages, bytes, personOf)];
     const floors = new Set<PeerId>();
     for (const entry of dropped) {
       const target = this.#changedBy(entry);
@@ -209,6 +215,7 @@ export class KeptMessages {
   /** @param forGood they must not come back */
   #drop(entries: readonly Entry[], forGood: boolean): void {
     if (entries.length === 0) return;
+    this.voids?.changed(entries);
     // One event can bring more messages than the log holds. The app still gets each of them before it is pruned.
     if (forGood && entries.some((entry) => this.#fresh.includes(entry))) this.#tellFresh();
     for (const { author, number } of entries) {

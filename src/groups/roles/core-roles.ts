@@ -12,6 +12,7 @@ import { openProposalsOf } from './proposals.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
 import { VoidFilter } from './void-filter.ts';
+import { VoidQuota } from './void-quota.ts';
 import { voidsOf } from './voids.ts';
 
 /** The parts of the core that roles need. `protocol.ts` loads this file, so it cannot import their types. */
@@ -19,6 +20,7 @@ export interface CoreRolesPort {
   readonly our: PeerId;
   readonly members: Membership;
   readonly log: MessageLog;
+  readonly kept: { voids: VoidQuota | undefined };
   readonly event: { readonly nowMs: number; tell(news: News): void; refuse(reason: string): void };
   readonly membership: { readonly isIn: boolean; say(statements: Iterable<object>): boolean; introduce(): void };
   readonly keepers: { run(work: (keeping: { hurry(nowMs: number, name: string): void }) => void): void };
@@ -39,6 +41,7 @@ export class CoreRoles {
     this.#state = stateOf(port.members);
     this.#lastOwner = this.#owner;
     this.voids = new VoidFilter(port.members, port.log);
+    port.kept.voids = new VoidQuota(port.members, port.log);
   }
 
   /** Call it in each event, after everything that may change the members. */

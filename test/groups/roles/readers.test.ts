@@ -1,9 +1,12 @@
 /** What readers can do, and that nothing else of theirs counts, also if their client is changed or uninformed. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
+import { insideOf } from '../../../src/face.ts';
 import { MessageFiles } from '../../../src/groups/group-files.ts';
 import { GroupHandle } from '../../../src/groups/group-handle.ts';
+import { MessageLog } from '../../../src/groups/log.ts';
 import { CoreRoles } from '../../../src/groups/roles/core-roles.ts';
+import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-quota.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import { HearsayProvider, whenSaved } from '../../../src/yjs.ts';
 import { Timed } from '../timed.ts';
@@ -128,6 +131,59 @@ test('what a changed client writes shows nowhere: not live, after a restart, at 
     expect(one.texts).toEqual(['one', 'two', 'three']);
     expect([(await listAt(world, one)).items, (await agentAt(world, one)).heard]).toEqual([['counts'], []]);
   }
+});
+
+test('a flood of void messages displaces no message of others, and is stored only up to a quota', async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  await ann.open({ keep: { messages: 8 } });
+  const texts = ['a', 'b', 'c', 'd', 'e', 'f'];
+  for (const text of texts) await world.until(ann.trip.send(text));
+  changeClients();
+  const prune = jest.spyOn(MessageLog.prototype, 'dropUpTo');
+  const flood = (length: number) => done(world, Promise.all(Array.from({ length }, () => bob.trip.send('void'))));
+  await flood(20);
+  expect(ann.texts).toEqual(['one', 'two', ...texts]);
+  await flood(MAX_VOID_MESSAGES);
+  const counts = new Set(prune.mock.contexts.map((log) => (log as MessageLog).count));
+  expect([ann.texts, counts]).toEqual([texts, new Set([MAX_VOID_MESSAGES + texts.length])]);
+  await ann.stop();
+  await startAll(world, ann);
+  expect(ann.texts).toEqual(texts);
+});
+
+test('take-backs of a reader are no void messages, unless they take nothing back', async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  // An eighth of this holds no more than ten take-backs.
+  await ann.open({ keep: { bytes: 12_000 } });
+  await done(world, ann.trip.setRole(bob.id, 'member'));
+  await done(world, Promise.all(Array.from({ length: 20 }, () => bob.trip.send('regret'))));
+  await done(world, ann.trip.setRole(bob.id, 'reader'));
+  await done(world, Promise.all(bob.trip.history.slice(2).map(({ id }) => bob.trip.takeBack(id))));
+  expect(ann.texts).toEqual(['one', 'two']);
+  const changes = { id: `${bob.id}/${'9'.padStart(16, '0')}`, isTakenBack: true };
+  for (let i = 0; i < 20; i += 1)
+    await world.until((insideOf(bob.trip) as GroupHandle).command((core) => core.say({ data: null, changes })));
+  await world.settle();
+  expect(ann.texts).toEqual([]);
+});
+
+test("void calls do not use up the quota of a group's apps", async () => {
+  const world = new Timed();
+  const ann = await world.device('Ann', { groupProtocol: 3, limits: { maxSavedBytes: 2 ** 20 } });
+  await ann.open();
+  const bob = await (await world.device('Bob')).join(ann);
+  await done(world, ann.trip.setRole(bob.id, 'reader'));
+  const [hers, his] = [await listAt(world, ann), await listAt(world, bob)];
+  changeClients();
+  for (let i = 0; i < 40; i += 1) await his.add('void'.repeat(2_500));
+  await world.settle();
+  await hers.add('counts');
+  await done(world, ann.trip.setRole(bob.id, 'member'));
+  await his.add('counts too');
+  await world.settle();
+  expect([hers.items, hers.events]).toEqual([['counts', 'counts too'], []]);
 });
 
 test('files learn of no void message or call, neither live nor at a start', async () => {

@@ -1,0 +1,131 @@
+/**
+ * Bounds the storage of void entries, so that a reader with a changed client displaces nobody's history and uses up no
+ * app's quota. Some are stored, since a restriction can stop counting. Pure.
+ */
+import type { PeerId } from '../../ids.ts';
+import { isOfApp } from '../app-log.ts';
+import type { Entry, MessageLog } from '../log.ts';
+import type { Membership } from '../membership.ts';
+import { groupBy } from '../v3/grant-tree.ts';
+import { voidsOf } from './voids.ts';
+import type { Voids } from './voids.ts';
+
+/** Void messages of all readers together (our choice: more than anybody writes before hearing of a demotion). */
+export const MAX_VOID_MESSAGES = 1_024;
+/** The bytes of void messages, and those of void app entries (our choice). */
+export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
+/** They also take at most this share of the room for other entries, so a device that is full can still shrink. */
+const VOID_SHARE = 1 / 8;
+/** More than a take-back of an unchanged client has, in bytes. */
+const MAX_TAKE_BACK_BYTES = 512;
+
+interface Size {
+  readonly messages: number;
+  readonly bytes: number;
+}
+
+interface Tally {
+  readonly voids: Voids;
+  /** Each author's are by number. */
+  readonly chat: readonly Entry[];
+  readonly size: Size;
+  readonly appBytes: number;
+}
+
+export class VoidQuota {
+  readonly #members: Membership;
+  readonly #log: MessageLog;
+  #tally: Tally | undefined;
+
+  constructor(members: Membership, log: MessageLog) {
+    [this.#members, this.#log] = [members, log];
+  }
+
+  /** Call it after the log has gained or lost these entries. */
+  changed(entries: readonly Entry[]): void {
+    if (entries.some(({ author, number }) => this.#tally?.voids.covers(author, number))) this.#tally = undefined;
+  }
+
+  /** The limits of the log, raised by the void messages that it holds. */
+  beside({ messages, bytes }: Size): Size {
+    const { size } = this.#current;
+    return { messages: messages + size.messages, bytes: bytes + size.bytes };
+  }
+
+  /**
+   * Drops the oldest void messages of the person who has most, until the rest fit. A log has one floor for each
+   * author, so that device's earlier messages go with them.
+   * @returns the dropped ones
+   */
+  prune(keep: Size): readonly Entry[] {
+    const dropped: Entry[] = [];
+    for (;;) {
+      const { chat, size } = this.#current;
+      const isTooMany = size.messages > MAX_VOID_MESSAGES;
+      let excess = isTooMany ? size.messages - MAX_VOID_MESSAGES : size.bytes - limitBeside(keep.bytes);
+      if (excess <= 0) return dropped;
+      const weigh = (entries: readonly Entry[]): number => (isTooMany ? entries.length : bytesOf(entries));
+      const people = [...groupBy(chat, ({ author }) => this.#personOf(author)).values()];
+      const [most = [], next = []] = people.sort((a, b) => weigh(b) - weigh(a));
+      excess = Math.min(excess, weigh(most) - weigh(next));
+      for (const entry of most) {
+        for (const one of this.#log.dropUpTo(entry.author, entry.number)) dropped.push(one);
+        excess -= weigh([entry]);
+        if (excess <= 0) break;
+      }
+      this.#tally = undefined;
+    }
+  }
+
+  /** Whether to store an app entry. Otherwise it becomes a hole. @param quota of the group's apps, in bytes */
+  hasRoomFor(entry: Entry, quota: number): boolean {
+    if (!voidsOf(this.#members).hides(entry)) return true;
+    return this.#current.appBytes + bytesOf([entry]) <= limitBeside(quota);
+  }
+
+  /** Whether no app misses this hole. @param hole 0 stands for those of the author that the log does not list */
+  excuses(author: PeerId, hole: number): boolean {
+    const voids = voidsOf(this.#members);
+    return hole === 0 ? voids.ranges.has(author) : voids.covers(author, hole);
+  }
+
+  get #current(): Tally {
+    const voids = voidsOf(this.#members);
+    if (this.#tally?.voids === voids) return this.#tally;
+    const covered = [...voids.ranges].flatMap(([device, [first]]) =>
+      first ? this.#log.entriesBy(device, first[0]).filter(({ number }) => voids.covers(device, number)) : [],
+    );
+    const takenBack = new Set<string>();
+    const isFirstTakeBack = (entry: Entry): boolean => {
+      const target = this.#takenBackBy(entry, voids);
+      if (target === undefined || takenBack.has(target)) return false;
+      takenBack.add(target);
+      return true;
+    };
+    const chat = covered.filter((entry) => !isOfApp(entry) && !isFirstTakeBack(entry));
+    const size = { messages: chat.length, bytes: bytesOf(chat) };
+    return (this.#tally = { voids, chat, size, appBytes: bytesOf(covered.filter(isOfApp)) });
+  }
+
+  /** A reader may take back each message of theirs that is not void, once. @returns a name for that message */
+  #takenBackBy(entry: Entry, voids: Voids): string | undefined {
+    if (entry.changes?.isTakenBack !== true || bytesOf([entry]) > MAX_TAKE_BACK_BYTES) return undefined;
+    const [device, digits] = entry.changes.id.split('/') as [PeerId, string?];
+    const number = Number(digits);
+    const isKnown = Number.isInteger(number) && number > 0 && number <= this.#log.high(device);
+    const isTheirs = this.#personOf(device) === this.#personOf(entry.author);
+    return isKnown && isTheirs && !voids.covers(device, number) ? `${device}/${number}` : undefined;
+  }
+
+  #personOf(device: PeerId): PeerId {
+    return this.#members.members.get(device)?.person ?? device;
+  }
+}
+
+function limitBeside(bytes: number): number {
+  return Math.min(MAX_VOID_BYTES, bytes * VOID_SHARE);
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, entry) => sum + (entry.size ?? entry.signed.length), 0);
+}
