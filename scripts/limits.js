@@ -65,6 +65,11 @@ const ELSEWHERE = {
       'groups/v3/turn.ts QUOTAS.add',
       'groups/v3/turn.ts QUOTAS.remove',
     ],
+    [
+      'Void messages of all readers in a group, and the bytes of those and of void app entries, each',
+      'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
+      'groups/roles/void-quota.ts MAX_VOID_BYTES',
+    ],
     ['Readers that one device has made, and has on record', 'groups/v3/turn.ts QUOTAS.restrict'],
     [
       'Former members of one inviter whose messages stay, and the same from 1,024 admissions on',

@@ -31,7 +31,7 @@ interface Services {
 /** A group, for the documents and cursors of `hearsay/yjs`. */
 export interface DocumentGroup
   extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'pass'> {
-  /** What members send with `core.pass`. Completes when the group closes. */
+  /** The ephemeral values that members send with `core.pass`. Completes when the group closes. */
   readonly passing$: Observable<Passing>;
   /** The open documents, by name. The group waits for them before it closes. */
   readonly companions: Map<string, Companion>;

@@ -257,8 +257,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
     readonly anyMember?: boolean | undefined;
   }): Promise<string>;
   /**
-   * How many people can still use a link that this device made. 0 if it expired or was taken back. With `anyMember`, it
-   * counts the uses that this device has heard of.
+   * How many people can still use a link that this device made. 0 if it expired or was taken back, and while your role
+   * does not allow inviting. With `anyMember`, it counts the uses that this device has heard of.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
    */
   placesLeft(link: string): number;

@@ -116,6 +116,8 @@ export class Groups {
       isNoted() || this.running.handles.some(hasLinks)
         ? this.#loadLinks().then(({ own }) => own.takeBack(which))
         : undefined;
+    port.invites.isBarred = (group) =>
+      this.running.handles.some(({ name, shell }) => name === group && shell?.members.roles?.mayInvite === false);
     // If the code cannot be loaded, the next change tries again.
     const follow = (handle: AnyHandle): unknown =>
       this.#loadLinks().then(

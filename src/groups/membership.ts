@@ -1,5 +1,5 @@
 /**
- * What a group asks about its members, and what it says about them. Each group keeps the rules that it began with,
+ * The interface of a membership log: queries, and the statements to sign. Each group keeps the rules that it began with,
  * since all members have to count alike. `first-members.ts` has those of earlier groups, `later-members.ts` those of
  * v2, and `v3/` those of v3.
  */
@@ -7,7 +7,7 @@ import type { PeerId } from '../ids.ts';
 import type { Grant } from './grants.ts';
 import type { Inviters } from './statements.ts';
 
-/** Who we are. */
+/** The identity of this device's user. */
 export interface Profile {
   /** The person whom this device belongs to. */
   readonly person: PeerId;
@@ -67,7 +67,7 @@ export interface Roles {
   /** Why this device cannot give the person with these devices that role, if it cannot. */
   refusalToSet(devices: readonly PeerId[], role: Role): string | undefined;
 
-  // What this device says, as in `Membership`.
+  // Statements for this device to sign, as in `Membership`.
 
   /** @param lastOf the number of the last message that this node has of a device */
   setRole(devices: readonly PeerId[], role: Role, lastOf: (device: PeerId) => number): Iterable<object>;
@@ -140,7 +140,7 @@ export interface Membership {
   /** Adds statements whose signature is right. @returns whether anything changed */
   merge(signed: readonly Uint8Array[]): boolean;
 
-  // What this device says. Sign each statement, and merge it before you ask for the next one.
+  // Statements for this device to sign. Sign each, and merge it before you ask for the next one.
 
   /** @param isAutomatic no user asked for it, so it gives way to a removal of the device that this node has not seen */
   letIn(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean): Iterable<object>;
@@ -154,6 +154,6 @@ export interface Membership {
   revoke(grant: string): Iterable<object>;
   /** A new secret takes the place of all others. */
   renew(newSecret: () => string): Iterable<object>;
-  /** What others should know about us, and do not. @param key for letters to this device */
+  /** The statements that this device still owes the group. @param key for letters to this device */
   introduce(profile: Profile, nowMs: number, key: () => Uint8Array): Iterable<object>;
 }

@@ -91,14 +91,14 @@ export abstract class Roster<Taken extends Census = Census> {
     return places.some(({ ends }) => !ends.some(({ by }) => by === device));
   }
 
-  /** What the person is called: the last that one of the devices said, or the one who let the first one in. */
+  /** The name in the person's newest profile, or else in the `add` of their first device. */
   nameOf(person: PeerId): string {
     const said = this.counted<Profile>('profile').filter(({ by }) => this.all.get(by)?.person === person);
     const given = this.counted<Add>('add').filter(({ statement }) => statement.device === person);
     return [...(said.length > 0 ? said : given)].sort(byAge).at(-1)?.statement.name ?? person.slice(0, 8);
   }
 
-  /** What the device last said about itself. */
+  /** The device's newest profile. */
   profileBy(device: PeerId): Profile | undefined {
     return this.#profileOf(device)?.statement;
   }

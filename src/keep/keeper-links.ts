@@ -29,8 +29,8 @@ interface Gate {
   /** Its letters for us, from then on. */
   letters: RemoteWatch | undefined;
   asks: (() => void) | undefined;
-  /** Whether the keeper has told the state of a shelf. */
-  isTold?: boolean;
+  /** Whether the keeper has told its name or its addresses, as it does to friends. */
+  isIntroduced?: boolean;
   readonly waiting: Set<() => void>;
 }
 
@@ -84,8 +84,8 @@ export class KeeperLinks extends ShelfLinks {
 
   palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
     // A keeper tells its name only to friends, so one that has just added us is asked again.
-    const gate = type === 'near' && !this.#names.has(peer) ? this.#gates.get(peer) : undefined;
-    if (gate?.isTold === true) for (const start of [...gate.followers]) start();
+    const gate = type === 'near' ? this.#gates.get(peer) : undefined;
+    if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
     if (type !== 'meet' && type !== 'part') return;
     if (type === 'meet') this.#friends.add(peer);
     else this.#friends.delete(peer);
@@ -111,7 +111,7 @@ export class KeeperLinks extends ShelfLinks {
       }
       end = super.follow(keeper, shelf, {
         told: (state) => {
-          gate.isTold = true;
+          gate.isIntroduced ||= (state.name ?? state.addresses) !== undefined;
           if (isPersonName(state.name)) this.#names.set(keeper, state.name);
           events.told(state);
         },

@@ -61,6 +61,8 @@ export class Invites {
   readonly #limits: NodeLimits;
   /** Set by the node's groups, which have to end a link that any member can honour before the table forgets it. */
   beforeTakeBack: ((which: Which) => Promise<void> | undefined) | undefined;
+  /** Set by the node's groups: whether our user has lost the right to invite people to that group. */
+  isBarred: ((group: string) => boolean) | undefined;
 
   constructor(app: PalsPort, port: InvitePort, limits: NodeLimits) {
     this.#app = app;
@@ -110,7 +112,8 @@ export class Invites {
   /** See `node.pals.placesLeft`. */
   placesLeft(link: string): number {
     const token = this.#ours(link);
-    const { people, by, expiresMs } = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
+    const { people, by, expiresMs, group, isOwn }: SavedInvite = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
+    if (typeof group === 'string' && isOwn !== true && this.isBarred?.(group) === true) return 0;
     return expiresMs > this.port.now() ? Math.max(0, people - by.length) : 0;
   }
 

@@ -1,6 +1,7 @@
 /** Friends who keep for a group, on real nodes. */
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import type { Group } from '../../src/index.ts';
+import { ShelfLinks } from '../../src/keep/shelf-links.ts';
 import { openDoc } from '../../src/yjs.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { Friends, history } from './friends.ts';
@@ -96,6 +97,21 @@ describe('a friend who is not in the group', () => {
     await world.until(ann.trip.send('hello'));
     await world.settle();
     expect(ann.trip.keepers.map(({ name }) => name)).toEqual(['Cat']);
+  });
+
+  test('is not asked for its shelf again when it adds us anew, even if it has no name to tell', async () => {
+    const world = new Timed();
+    const [ann] = await world.group('Ann', 'Bob');
+    const cat = await world.device('Cat', { keep: true, name: undefined });
+    await cat.befriend(ann);
+    await ann.say('hello');
+    expect(ann.trip.keepers).toMatchObject([{ hasAll: true }]);
+    const follow = jest.spyOn(ShelfLinks.prototype, 'follow');
+    await world.until(cat.node.pals.part(ann.id));
+    await world.until(cat.node.pals.meet(ann.id));
+    await world.settle(1_000);
+    expect(follow.mock.calls.splice(0)).toEqual([]);
+    follow.mockRestore();
   });
 
   test('is named to people who want to go offline', async () => {

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { BehaviorSubject, filter, firstValueFrom, merge, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
+import type { HearsayError } from '../../errors.ts';
 import type { GroupEvent, Message, Person } from '../../groups/group.ts';
 import { namesOthers } from '../../groups/links/link-format.ts';
 import { enter } from '../../node/control/room.ts';
@@ -271,7 +272,8 @@ class Talk {
   async #invite(people = 1, isAsked = false, isForGuests = false, isDirect = false): Promise<void> {
     try {
       const options: RoomInvite = { ...(people !== 1 && { people }), ...(isForGuests && { befriend: false }) };
-      const shared = isDirect ? undefined : await this.#linkForAnyMember(options);
+      const isAlone = this.#people$.value.length <= 1;
+      const shared = isDirect || isAlone ? undefined : await linkForAnyMember(this.#room, options);
       const link = shared ?? (await this.#room.invite(options));
       if (isForGuests) this.#note('Whoever uses this joins the group, and does not become your friend.');
       else if (people > 1)
@@ -292,12 +294,6 @@ class Talk {
       this.#isFine &&= !isAsked;
       this.#note((error as Error).message, 'yellow');
     }
-  }
-
-  /** @returns `undefined` if we are alone, if the group has no room, or if it or the running node is too old */
-  async #linkForAnyMember(options: RoomInvite): Promise<string | undefined> {
-    if (this.#people$.value.length <= 1) return undefined;
-    return this.#room.invite({ ...options, anyMember: true }).catch(() => undefined);
   }
 
   #hear(news: RoomNews): void {
@@ -394,4 +390,16 @@ function isHere({ me, online }: Person): boolean {
 function commandFor(place: string, dir: string = HOME): string {
   const word = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `"${printable(text)}"`);
   return `npx --offline hearsay chat ${word(place)}${dir === HOME ? '' : ` --dir ${word(dir)}`}`;
+}
+
+/** @returns `undefined` if the group has no room for such a link, or if it or the running node is too old for one */
+export async function linkForAnyMember(room: Pick<Room, 'invite'>, options: RoomInvite): Promise<string | undefined> {
+  try {
+    return await room.invite({ ...options, anyMember: true });
+  } catch (error) {
+    const { code, field } = error as HearsayError;
+    const isUnknownRequest = code === 'HEARSAY_BAD_CONFIG' && field === 'request';
+    if (code === 'HEARSAY_OVERLOADED' || code === 'HEARSAY_NOT_SUPPORTED' || isUnknownRequest) return undefined;
+    throw error;
+  }
 }

@@ -10,6 +10,7 @@ export const REFUSALS: Refusals = {
   ],
   'officers-only': ['HEARSAY_REFUSED', 'Only the owner and the admins of "$" can change roles.'],
   'owner-stays': ['HEARSAY_REFUSED', 'The owner of "$" gets another role only by handing it over with handOver().'],
+  'admin-stays': ['HEARSAY_REFUSED', 'An admin of "$" cannot resign. Ask the owner to change your role, or leave.'],
   'own-successor': ['HEARSAY_REFUSED', 'You cannot be your own successor in "$". Name somebody who stays, or nobody.'],
   nobody: ['HEARSAY_NOT_A_MEMBER', 'Nobody in "$" has this id. Use an `id` from `group.people`.'],
   'no-proposal': [

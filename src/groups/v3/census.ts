@@ -48,7 +48,7 @@ export class RankedCensus implements Census {
   readonly proposals: readonly Said<Succession>[];
   authority: Authority;
   readonly #discarded = new Set<string>();
-  /** What counts, by the id of the grant or the restriction that it concerns. */
+  /** Statements that count, by the id of the grant or the restriction that it concerns. */
   readonly #removals = new Map<string, Said<Removal>[]>();
   readonly #restrictions = new Map<string, Said<Restriction>[]>();
   readonly #releases = new Map<string, Said<Release>[]>();

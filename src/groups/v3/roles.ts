@@ -91,6 +91,8 @@ export class RankedRoles implements Roles {
     const people = this.#peopleOf(devices);
     if (grant === undefined || people.length === 0) return 'not-a-member';
     if (people.includes(this.#terms.owner)) return role === 'owner' ? undefined : 'owner-stays';
+    if (ours === 'admin' && people.includes(grant.person) && (role === 'member' || role === 'reader'))
+      return 'admin-stays';
     const isForOwner = role === 'owner' || role === 'admin' || people.some((one) => authority.isOfficer(one));
     if (ours !== 'owner' && (isForOwner || ours !== 'admin')) return isForOwner ? 'owner-only' : 'officers-only';
     const kind = role === 'reader' ? 'restrict' : 'release';

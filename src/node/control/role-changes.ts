@@ -28,6 +28,7 @@ const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['owner-only', 'Only the owner of the group can do that.'],
   ['officers-only', 'Only the owner and the admins can do that.'],
   ['owner-stays', 'The owner stays the owner until they hand the group over.'],
+  ['admin-stays', 'An admin cannot step down alone. Ask the owner to do it.'],
   ['own-successor', 'Choose somebody else to own the group after you.'],
   ['no-proposal', 'That person has not offered to carry on the group.'],
   ['nobody', 'That person is no longer in the group.'],

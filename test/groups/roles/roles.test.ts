@@ -56,6 +56,7 @@ test('each call that a role does not allow is refused with its reason, and chang
     [() => dan.trip.setRole(dan.id, 'admin'), 'owner-only'],
     [() => bob.trip.setRole(dan.id, 'admin'), 'owner-only'],
     [() => bob.trip.setRole(cat.id, 'reader'), 'owner-only'],
+    [() => bob.trip.setRole(bob.id, 'member'), 'admin-stays'],
     [() => bob.trip.setRole(ann.id, 'member'), 'owner-stays'],
     [() => ann.trip.setRole(ann.id, 'admin'), 'owner-stays'],
     [() => bob.trip.setInviters('admins'), 'owner-only'],
@@ -113,6 +114,19 @@ test('a member who loses the right to invite gets no link, and earlier links let
   });
   await done(world, phone.node.accept(await world.until(bob.trip.invite({ device: true }))));
   expect([ann.people, cat.node.groups]).toEqual([['Ann: 1', 'Bob: 2'], []]);
+});
+
+test('links have no places left while their maker may not invite, except those for own devices', async () => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  const links: string[] = [];
+  for (const options of [{ people: 2 }, { people: 3, anyMember: true }, { device: true }])
+    links.push(await world.until(bob.trip.invite(options)));
+  const left = () => links.map((link) => bob.trip.placesLeft(link));
+  await done(world, ann.trip.setRole(bob.id, 'reader'));
+  expect([left(), bob.node.pals.placesLeft(links[0]!)]).toEqual([[0, 0, 1], 0]);
+  await done(world, ann.trip.setRole(bob.id, 'member'));
+  expect(left()).toEqual([2, 3, 1]);
 });
 
 test('after a handover the former owner is an admin, and the new one can demote her', async () => {
