@@ -102,7 +102,7 @@ describe('a friend who is not in the group', () => {
   test('is not asked for its shelf again when it adds us anew, even if it has no name to tell', async () => {
     const world = new Timed();
     const [ann] = await world.group('Ann', 'Bob');
-    const cat = await world.device('Cat', { keep: true, name: undefined });
+    const cat = await world.device('Cat', { keep: true, name: undefined as never });
     await cat.befriend(ann);
     await ann.say('hello');
     expect(ann.trip.keepers).toMatchObject([{ hasAll: true }]);
