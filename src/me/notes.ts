@@ -1,4 +1,4 @@
-/** The map of our devices, with what we have just written. docs/protocol/new-groups.md says what is there. */
+/** The map of our devices, with what we have just written. docs/protocol/devices.md lists its keys. */
 import type { DeviceGroup } from '../groups/group-internals.ts';
 import { shortHash } from '../groups/seal.ts';
 import type { PeerId } from '../ids.ts';

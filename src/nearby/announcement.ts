@@ -1,6 +1,6 @@
 /**
  * What a node announces in its network: a random name, a port, and perhaps a disguise for pals and a name for people.
- * docs/protocol/groups.md has the format. Pure.
+ * docs/protocol/friends.md has the format. Pure.
  */
 import { isPersonName } from '../marks/names.ts';
 
