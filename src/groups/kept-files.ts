@@ -31,7 +31,7 @@ const NONCE_BYTES = 12;
 const NONE = new Uint8Array(0);
 const encoder = new TextEncoder();
 
-interface Sealed {
+export interface Sealed {
   readonly shelf: string;
   /** The same bytes each time, so somebody else can go on with it. */
   seal(part: number, bytes: Uint8Array): Uint8Array;
@@ -40,7 +40,7 @@ interface Sealed {
 }
 
 /** The key is for this file at this keeper alone. So no nonce seals two different parts. */
-function sealedFor(keeper: PeerId, { file, key }: Attachment): Sealed {
+export function sealedFor(keeper: PeerId, { file, key }: Attachment): Sealed {
   const own = primitives().sha256(encoder.encode(`hearsay/1 kept file\0${keeper}${file}${key}`));
   const nonceOf = (part: number): Uint8Array => {
     const nonce = new Uint8Array(NONCE_BYTES);
