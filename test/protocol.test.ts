@@ -158,13 +158,12 @@ describe('reasons', () => {
 
 describe('names', () => {
   test('every domain tag of the wire is named', () => {
-    // The tag of an invite carries its version as a number.
-    const used = sources
-      .flatMap((file) => words(source(file), /['"`](hearsay\/(?:1|\$\{VERSION\})[a-z -]*)(?:\\0|['"`])/g))
-      .map((tag) => tag.replace('${VERSION}', '1'));
+    // The test vectors cover the tags that the code puts together from a version and a use.
+    const used = sources.flatMap((file) => words(source(file), /['"`](hearsay\/\d[a-z -]*)(?:\\0|['"`])/g));
     expect(used.length).toBeGreaterThan(10);
+    const missing = unnamed(used).filter((tag) => !protocol.includes(`"${tag}"`));
     // Only a node itself makes these, for the certificates of its transports.
-    expect(unnamed(used)).toEqual(['hearsay/1 transport', 'hearsay/1 rtc']);
+    expect(missing).toEqual(['hearsay/1 transport', 'hearsay/1 rtc']);
   });
 
   test('every built-in mark on the wire is listed', () => {
