@@ -6,6 +6,7 @@ import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
 import type { Invites } from '../pals/invites.ts';
+import { RULES } from './credentials.ts';
 import { ANSWERS_PATH, directoryAgent, GROUPS } from './directory-agent.ts';
 import type {
   Answer,
@@ -18,8 +19,16 @@ import type {
 } from './directory-agent.ts';
 import type { GroupApp } from './group-app.ts';
 
+export interface DirectoryHost {
+  readonly invites: Invites;
+  /** The part of the store that keeps release 9ff840f away from groups that it would misread. */
+  readonly schema: { readonly hasNewestSchema: boolean; raiseSchema(): Promise<void> };
+  run(name: string, agent: Agent): Promise<GroupApp>;
+}
+
 export class Directory {
   #app!: GroupApp;
+  #schema!: DirectoryHost['schema'];
   /** Names of new groups that are not on disk. The agent shows them at once, and for a while after a failed write. */
   readonly #unsaved = new Set<string>();
   readonly #changes = new Subject<void>();
@@ -28,11 +37,14 @@ export class Directory {
 
   /** @param folder the id of the node's directory, if it has one */
   async start(
-    { invites, run }: { readonly invites: Invites; run(name: string, agent: Agent): Promise<GroupApp> },
+    { invites, schema, run }: DirectoryHost,
     newcomers: Omit<DirectoryPort, 'invite'>,
     folder: string | undefined,
   ): Promise<void> {
+    this.#schema = schema;
     this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
+    // A restored backup has written its groups before the node starts.
+    if ([...this.groups.values()].some(this.#needsNewestSchema)) await schema.raiseSchema();
     const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
     if (Object.keys(earlier).length > 0) {
       await invites.add(earlier);
@@ -69,11 +81,14 @@ export class Directory {
 
   /** @param group `undefined` if we have left it */
   async save(name: string, group: SavedGroup | undefined): Promise<void> {
+    if (group !== undefined && this.#needsNewestSchema(group)) await this.#schema.raiseSchema();
     if (!this.groups.has(name)) this.#unsaved.add(name);
     await this.command({ type: 'group', name, group });
     this.#unsaved.delete(name);
     this.#changes.next();
   }
+
+  readonly #needsNewestSchema = ({ rules = 1 }: SavedGroup): boolean => rules > RULES && !this.#schema.hasNewestSchema;
 
   /** Changes some fields of a group, if we are still in it, and leaves the others as they are by then. */
   change(name: string, change: GroupChange): Promise<void> {

@@ -10,6 +10,7 @@ import { parseInvite } from '../pals/invite.ts';
 import { credentialsOf } from './credentials.ts';
 import type { Welcome } from './directory-agent.ts';
 import { Directory } from './directory.ts';
+import type { DirectoryHost } from './directory.ts';
 import type { Keep } from './kept-messages.ts';
 import { expectName, groupOptionsOf, keepOf } from './group-options.ts';
 import type { Group, GroupOptions } from './group.ts';
@@ -27,7 +28,7 @@ import { loadSchemaCode, schemaCode } from './schema-loader.ts';
 
 const loadLinks = /* @__PURE__ */ lazily(() => import('./links/any-member.ts'));
 
-export type GroupsPort = InviterPort & RunningPort;
+export type GroupsPort = DirectoryHost & InviterPort & RunningPort;
 
 /** Options of `node.group`. */
 export interface OpenOptions<T = unknown> extends GroupOptions<T> {

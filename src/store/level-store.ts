@@ -13,7 +13,18 @@ import type { NodeLimits } from '../limits.ts';
 import { AgentNumbers, FoundStates, READ_BYTES, readAgentState, readAgentValues, savedAgent } from './agent-state.ts';
 import { batchesOf, damage, checkedValue, readDouble, readChecked, storeError } from './database/database.ts';
 import type { Database, Operation } from './database/database.ts';
-import { BUCKET_MS, hasChecksum, kindOf, LOG_START, logKey, valueKey, VALUES_RANGES } from './database/layout.ts';
+import {
+  BUCKET_MS,
+  hasChecksum,
+  kindOf,
+  LOG_START,
+  logKey,
+  NEWEST_SCHEMA,
+  SCHEMA_KEY,
+  schemaBytes,
+  valueKey,
+  VALUES_RANGES,
+} from './database/layout.ts';
 import type { OpenedDatabase } from './database/open-database.ts';
 import { Batch, notWritten } from './batch.ts';
 import type { Journal } from './journal/journal.ts';
@@ -269,6 +280,16 @@ export class LevelStore implements Store {
     this.#values.set(key, value);
     this.#open.values.set(key, value);
     this.#schedule();
+  }
+
+  get hasNewestSchema(): boolean {
+    return this.#database.schema === NEWEST_SCHEMA;
+  }
+
+  async raiseSchema(): Promise<void> {
+    if (this.#closing !== undefined) throw closed();
+    await this.#behind.writeNow({ type: 'put', key: SCHEMA_KEY, value: schemaBytes(NEWEST_SCHEMA) });
+    this.#database.schema = NEWEST_SCHEMA;
   }
 
   async readMeta(key: string): Promise<Uint8Array | undefined> {

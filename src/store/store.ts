@@ -123,6 +123,13 @@ export interface Store {
   markSeen(entry: Remembered): void;
   /** How many ids are remembered. */
   readonly seenCount: number;
+  readonly hasNewestSchema: boolean;
+  /**
+   * Makes releases that do not know the newest schema refuse this database, for good. Wait for it before appending
+   * data that they would misread.
+   * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`
+   */
+  raiseSchema(): Promise<void>;
   /** A node-wide value, for instance the address book. */
   readMeta(key: string): Promise<Uint8Array | undefined>;
   /**

@@ -1,14 +1,16 @@
-/** Directories that earlier versions wrote open whole. Today's node sees them as its user does. */
-import { mkdtemp, rm } from 'node:fs/promises';
+/** Directories that earlier releases wrote open whole, and those releases refuse one that they would misread. */
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { Level } from 'level';
 import { filter, firstValueFrom, toArray } from 'rxjs';
 import * as Y from 'yjs';
 import * as today from '../../src/index.ts';
-import type { Agent, AppOf, Group, HearsayNode, NodeEvent } from '../../src/index.ts';
+import type { Agent, AppOf, Attachment, Group, HearsayNode, NodeEvent, NodeOptions } from '../../src/index.ts';
 import { openDoc } from '../../src/yjs.ts';
-import { BEFORE_FIRST, FIRST, versionOf } from '../support/version.ts';
+import { next } from '../support/nodes.ts';
+import { BEFORE_FIRST, FIRST, SECOND, versionOf } from '../support/version.ts';
 
 type Library = typeof today;
 
@@ -22,8 +24,8 @@ afterEach(async () => {
   await rm(dir, { recursive: true });
 });
 
-async function start({ createNode }: Library, name: string): Promise<HearsayNode> {
-  const node = await createNode({ dir: join(dir, name), listen: 'ws://127.0.0.1:0' });
+async function start({ createNode }: Library, name: string, options: NodeOptions = {}): Promise<HearsayNode> {
+  const node = await createNode({ dir: join(dir, name), listen: 'ws://127.0.0.1:0', ...options });
   open.push(node);
   return node;
 }
@@ -82,7 +84,7 @@ async function reopen(name: string, { id, pals, seenCount }: HearsayNode): Promi
   return node;
 }
 
-test.each([BEFORE_FIRST, FIRST])(
+test.each([BEFORE_FIRST, FIRST, SECOND])(
   'friends, saved values and known messages of version %s are there',
   async (version) => {
     const library = await versionOf(version);
@@ -128,4 +130,76 @@ test('groups of the first version have their messages and documents, whatever th
   expect(found).toEqual(texts);
   const bobs = await start(today, 'bob');
   expect(said(await bobs.group('trip'))).toEqual(['I have the tickets', 'great']);
+});
+
+test(`groups, devices, files and removals of ${SECOND} are there, and the group goes on with that release`, async () => {
+  const [second, network] = [await versionOf(SECOND), new today.MemoryNetwork()];
+  const startAs = (library: Library, host: string, options: NodeOptions = {}): Promise<HearsayNode> =>
+    start(library, host, { transports: [network.transport(host)], listen: `memory://${host}`, ...options });
+  const has = (group: Group, count: number) => next(group.history$, ({ length }) => length === count);
+  const peopleOf = ({ people }: Group) => people.map(({ name, devices }) => `${name}: ${devices.length}`).sort();
+  const photo = new Uint8Array(100_000).fill(7);
+  const [ann, bob, mal] = [
+    await startAs(second, 'ann', { name: 'Ann' }),
+    await startAs(second, 'bob', { name: 'Bob' }),
+    await startAs(second, 'mal', { name: 'Mal' }),
+  ];
+  const trip = await ann.group('trip');
+  const atBob = await bob.accept(await trip.invite());
+  await mal.accept(await trip.invite());
+  const phone = await startAs(second, 'phone', { link: await ann.me.link({ confirm: () => true }) });
+  await trip.remove(mal.id);
+  await atBob.send(await atBob.attach(photo));
+  for (const group of [trip, await phone.group('trip')]) {
+    const [message] = await has(group, 1);
+    await group.file(message!.data as Attachment).blob();
+  }
+  await closeAll();
+
+  const groups: Group[] = [];
+  for (const host of ['phone', 'ann']) {
+    const node = await startAs(today, host, host === 'ann' ? { name: 'Ann' } : {});
+    const group = await node.group('trip', { create: false });
+    const content = await group.file(group.history[0]!.data as Attachment).blob();
+    expect(Buffer.from(await content.arrayBuffer()).equals(photo)).toBe(true);
+    expect([node.name, node.me.devices.length, peopleOf(group)]).toEqual(['Ann', 2, ['Ann: 2', 'Bob: 1']]);
+    groups.push(group);
+  }
+  groups.push(await (await startAs(second, 'bob', { name: 'Bob' })).group('trip'));
+  for (const [i, group] of groups.entries()) await group.send(i);
+  for (const group of groups) await has(group, 4);
+});
+
+/** All keys and values of a directory's database, and its journal. */
+async function contentOf(name: string): Promise<unknown> {
+  const db = new Level<string, string>(join(dir, name, 'db'), { keyEncoding: 'hex', valueEncoding: 'hex' });
+  const entries = await db.iterator().all();
+  await db.close();
+  return [entries, await readFile(join(dir, name, 'db/journal-0'), 'hex')];
+}
+
+test.each<[string, (friend: HearsayNode) => Promise<unknown>]>([
+  ['created', async () => (await start(today, 'ann')).group('trip')],
+  ['joined', async (friend) => (await start(today, 'ann')).accept(await (await friend.group('trip')).invite())],
+  ['got by a link', async ({ me }) => start(today, 'ann', { link: await me.link({ confirm: () => true }) })],
+  ['restored', async ({ me }) => start(today, 'ann', { backup: await me.backup() })],
+])(`${SECOND} refuses a directory that has %s a group of protocol v3, and changes nothing`, async (_, getGroup) => {
+  const friend = await start(today, 'friend');
+  await (await friend.group('trip')).send('hello');
+  await getGroup(friend);
+  await closeAll();
+  const before = await contentOf('ann');
+  await expect(start(await versionOf(SECOND), 'ann')).rejects.toMatchObject({
+    code: 'HEARSAY_NEWER_SCHEMA',
+    message: expect.stringContaining('Update hearsay'),
+  });
+  expect(await contentOf('ann')).toEqual(before);
+  expect((await start(today, 'ann')).groups).toEqual(['trip']);
+});
+
+test(`${SECOND} opens a directory whose groups have protocol v2`, async () => {
+  await (await (await start(today, 'ann', { groupProtocol: 2 })).group('trip')).send('hello');
+  await closeAll();
+  const { history } = await (await start(await versionOf(SECOND), 'ann')).group('trip');
+  expect(history).toMatchObject([{ data: 'hello' }]);
 });

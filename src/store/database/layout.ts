@@ -16,8 +16,13 @@
  * Every value ends with a checksum (checksum.ts), except those of `schema`, `migrating` and the journal.
  */
 
-/** The schema that this code writes. Raise it when any key or value changes, and add a step to migrations.ts. */
+/** The schema of a new database. Raise it when any key or value changes, and add a step to migrations.ts. */
 export const SCHEMA_VERSION = 5;
+/**
+ * The newest schema that this code reads. Schema 6 has the keys of 5, and may hold groups of protocol v3, which release
+ * 9ff840f would run as v2. A database gets it with its first such group, so others can still go back to that release.
+ */
+export const NEWEST_SCHEMA = 6;
 
 /** The schema's number, as stored. */
 export function schemaBytes(version: number): Uint8Array {

@@ -10,7 +10,15 @@ import { SOURCES_SECRET_BYTES } from '../seen/sources.ts';
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './database.ts';
 import type { AnyLevel, Database } from './database.ts';
 import type { Handle } from './handle.ts';
-import { SOURCES_KEY, INCARNATION_KEY, MIGRATING_KEY, SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from './layout.ts';
+import {
+  SOURCES_KEY,
+  INCARNATION_KEY,
+  MIGRATING_KEY,
+  NEWEST_SCHEMA,
+  SCHEMA_KEY,
+  SCHEMA_VERSION,
+  schemaBytes,
+} from './layout.ts';
 
 /**
  * A directory for this node alone, or a database that the caller closes. `wait`: until no other node uses the
@@ -23,11 +31,13 @@ export interface OpenedDatabase extends Handle {
   readonly incarnation: string;
   /** See sources.ts. */
   readonly sourcesSecret: Uint8Array;
+  /** The number in its header. Set it after writing another one, since {@link refill} writes this one. */
+  schema: number;
   /** Writes the header again if somebody emptied the database while it was open. @returns whether that was so */
   readonly refill: () => Promise<boolean>;
 }
 
-type Header = Pick<OpenedDatabase, 'incarnation' | 'sourcesSecret'>;
+type Header = Pick<OpenedDatabase, 'incarnation' | 'sourcesSecret' | 'schema'>;
 
 const INCARNATION_BYTES = 16;
 
@@ -45,7 +55,8 @@ export async function openDatabase(place: StorePlace): Promise<OpenedDatabase> {
   const handle = 'dir' in place ? await openDir(place.dir, place.wait ?? false) : await openGiven(place.level);
   try {
     const header = await readHeader(handle.db, 'dir' in place ? place.dir : 'the database given');
-    return { ...handle, ...header, refill: () => refill(handle.db, header) };
+    const opened: OpenedDatabase = { ...handle, ...header, refill: () => refill(handle.db, opened) };
+    return opened;
   } catch (error) {
     await handle.release();
     // `abstract-level` 1 throws this for a missing key.
@@ -90,17 +101,21 @@ function placeOf(db: Database): { readonly root: Database; readonly prefix: stri
 
 /** Checks the schema, or writes the header of an empty database. */
 async function readHeader(db: Database, where: string): Promise<Header> {
-  const schema = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
-  if (schema === undefined) {
+  const stored = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
+  const version = stored === undefined ? SCHEMA_VERSION : versionOf(stored);
+  if (stored === undefined) {
     await makeHeader(db, where);
   } else {
-    const version = versionOf(schema);
     const wasInterrupted = (await db.get<Uint8Array, Uint8Array>(MIGRATING_KEY, VIEW)) !== undefined;
     if (version < SCHEMA_VERSION || wasInterrupted) await (await loadMigrations()).migrate(db, version);
   }
   const incarnation = await readChecked(db, INCARNATION_KEY, 'an incarnation');
   if (incarnation?.length !== INCARNATION_BYTES) throw damage('the incarnation is missing');
-  return { incarnation: readHex(incarnation, 0, INCARNATION_BYTES), sourcesSecret: await readSourcesSecret(db) };
+  return {
+    incarnation: readHex(incarnation, 0, INCARNATION_BYTES),
+    sourcesSecret: await readSourcesSecret(db),
+    schema: Math.max(version, SCHEMA_VERSION),
+  };
 }
 
 /** @throws HearsayError `HEARSAY_STORE_DAMAGED`, `HEARSAY_NEWER_SCHEMA` */
@@ -108,28 +123,28 @@ function versionOf(schema: Uint8Array): number {
   const text = String.fromCharCode(...schema.subarray(0, 16));
   if (!/^[1-9][0-9]{0,8}$/.test(text)) throw damage('the schema version is not a number');
   const version = Number(text);
-  if (version <= SCHEMA_VERSION) return version;
-  const message = `The database has schema ${version}, and this version of hearsay knows ${SCHEMA_VERSION} at most. Update hearsay.`;
+  if (version <= NEWEST_SCHEMA) return version;
+  const message = `The database has schema ${version}, and this version of hearsay knows ${NEWEST_SCHEMA} at most. Update hearsay.`;
   throw new HearsayError('HEARSAY_NEWER_SCHEMA', { field: 'store', message, value: version });
 }
 
 async function makeHeader(db: Database, where: string): Promise<void> {
   const [first] = await db.keys<Uint8Array>({ limit: 1, keyEncoding: VIEW.keyEncoding }).all();
   expect(first === undefined, 'store', 'to be empty or a database of hearsay', where);
-  await writeHeader(db, randomBytes(INCARNATION_BYTES));
+  await writeHeader(db, randomBytes(INCARNATION_BYTES), SCHEMA_VERSION);
 }
 
-function writeHeader(db: Database, incarnation: Uint8Array): Promise<void> {
-  const schema = { type: 'put' as const, key: SCHEMA_KEY, value: schemaBytes(SCHEMA_VERSION) };
+function writeHeader(db: Database, incarnation: Uint8Array, version: number): Promise<void> {
+  const schema = { type: 'put' as const, key: SCHEMA_KEY, value: schemaBytes(version) };
   return db.batch<Uint8Array, Uint8Array>([schema, put(INCARNATION_KEY, incarnation)], VIEW);
 }
 
-async function refill(db: Database, { incarnation, sourcesSecret }: Header): Promise<boolean> {
+async function refill(db: Database, { incarnation, sourcesSecret, schema }: Header): Promise<boolean> {
   if ((await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW)) !== undefined) return false;
   const bytes = new Uint8Array(INCARNATION_BYTES);
   writeHex(incarnation, bytes, 0, INCARNATION_BYTES);
   await db.batch<Uint8Array, Uint8Array>([put(SOURCES_KEY, sourcesSecret)], VIEW);
-  await writeHeader(db, bytes);
+  await writeHeader(db, bytes, schema);
   return true;
 }
 

@@ -7,7 +7,7 @@ import { CHECKPOINT_KEY } from '../journal/write-behind.ts';
 import { isPackedIds } from '../seen/packing.ts';
 import { isDamage, storeError, VIEW } from './database.ts';
 import type { Database } from './database.ts';
-import { hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY, SCHEMA_VERSION } from './layout.ts';
+import { hasChecksum, kindOf, LAST_KEY, logPosition, NEWEST_SCHEMA, SCHEMA_KEY } from './layout.ts';
 import { withoutChecksum } from './checksum.ts';
 import type { Rescue } from './rescue.ts';
 
@@ -57,7 +57,7 @@ async function salvage(db: Database): Promise<string[] | undefined> {
   const number = schema === undefined ? '' : String.fromCharCode(...schema);
   if (!/^[1-9][0-9]*$/.test(number)) return undefined;
   // Schema 1 has no checksums, and later ones may have others.
-  if (Number(number) === 1 || Number(number) > SCHEMA_VERSION) return [];
+  if (Number(number) === 1 || Number(number) > NEWEST_SCHEMA) return [];
   // Without it, the whole journal is read again, and brings back changes that were lost.
   await db.del<Uint8Array>(CHECKPOINT_KEY, { keyEncoding: VIEW.keyEncoding });
   return deleteUnsound(db);

@@ -91,6 +91,20 @@ export class WriteBehind {
     );
   }
 
+  /** Writes an entry that is not in the journal, at once. Rejects if the database does not take it. */
+  writeNow(operation: Operation): Promise<void> {
+    const { db, recover, isSynced } = this.#port;
+    return this.#alone(async () => {
+      try {
+        if (this.#hasFailed) await recover?.();
+        await db.batch<Uint8Array, Uint8Array>([operation], { ...VIEW, sync: isSynced } as typeof VIEW);
+      } catch (error) {
+        this.#hasFailed = true;
+        throw storeError(error);
+      }
+    });
+  }
+
   /** Resolves when the database has everything, or did not take it. */
   flush(): Promise<void> {
     return this.#alone(() => this.#write());
