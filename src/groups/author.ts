@@ -21,7 +21,6 @@ import { NEXT_NUMBER } from './saved-group.ts';
 import type { Keyring } from './seal.ts';
 import type { SharedData } from './shared-data.ts';
 import type { Sync } from './sync.ts';
-import { signedEntry } from './wire.ts';
 
 export interface AuthorPort {
   readonly our: PeerId;
@@ -68,17 +67,18 @@ export class Author {
 
   /** Appends a message to our log, and broadcasts it if it is small enough. Otherwise anti-entropy delivers it. */
   say(said: Said): void {
-    const { our, protocol, maxRumorBytes, event, ring, kept, sync, keepers, membership, sign } = this.#port;
+    const { our, protocol, maxRumorBytes, event, log, ring, kept, sync, keepers, membership, sign } = this.#port;
     const { nowMs } = event;
     if (!membership.isIn) return event.refuse('not-a-member');
     if (!protocol.hasEdits && said.changes !== undefined) return event.refuse('old-rules');
     membership.rotateIfStale();
     const next = this.numbers.next(this.#ordersByTime ? nowMs : 0);
-    const position = { ...next, author: our, at: protocol.ordersByTime ? undefined : nowMs };
-    const entry = signedEntry(position, kept.apps.linked(said), sign);
-    const { signed: bytes } = entry;
+    const position = { ...next, author: our, at: nowMs };
+    const entry = protocol.messages.signed(position, kept.apps.linked(said), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
+    // A copy of a message that was taken back is erased as it is stored.
+    const { signed: bytes } = log.get(our, entry.number) ?? entry;
     if (keepers.isAsking) keepers.run((keeping) => keeping.hurry(nowMs, 'log'));
     const sealed = bytes.length < maxRumorBytes ? ring.seal('said', bytes) : undefined;
     if (sealed !== undefined && sealed.length <= maxRumorBytes) event.outcome.published.push(['said', sealed]);
@@ -127,7 +127,7 @@ export class Author {
   /** A removal deleted these. Ours count again after a new invite, so we must not use their numbers again. */
   dropped(entries: readonly Entry[]): void {
     const { our, event } = this.#port;
-    const last = entries.findLast(({ author }) => author === our);
-    if (last !== undefined) event.save(NEXT_NUMBER, this.numbers.skipTo(last.number + 1));
+    const last = entries.reduce((most, { author, number }) => (author === our ? Math.max(most, number) : most), 0);
+    if (last > 0) event.save(NEXT_NUMBER, this.numbers.skipTo(last + 1));
   }
 }

@@ -11,10 +11,10 @@ import { SavedView } from '../topic/saved-view.ts';
 import { Blocks } from './blocks.ts';
 import type { Credentials } from './credentials.ts';
 import { FileIndex } from './file-index.ts';
-import { APP_VALUES } from './group-core.ts';
 import { MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
-import { restore } from './saved-group.ts';
+import { protocolOf } from './protocol.ts';
+import { APP_VALUES, ERASED_FILES, restore } from './saved-group.ts';
 import { Keyring } from './seal.ts';
 import { TakenBackFiles } from './taken-back-files.ts';
 
@@ -105,14 +105,14 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
   const log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0);
   restore(
     saved,
-    rules,
+    protocolOf(credentials).messages,
     members,
     new Keyring(secret, rules),
     log,
     new Blocks({ get: () => undefined, save: () => undefined }),
   );
   const devices = [...members.members.values()];
-  const index = new FileIndex();
+  const index = new FileIndex((id) => saved.get(APP_VALUES + ERASED_FILES + id));
   index.setPeople(devices.map(({ person, device }) => ({ id: person, devices: [device] })));
   index.restore(log.entries.concat(log.apps.entries));
   const isPrivate = devices.every(({ person, isIn }) => !isIn || person === index.personOf(our));

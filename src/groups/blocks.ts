@@ -119,6 +119,20 @@ export class Blocks {
     this.#blocks.delete(key);
   }
 
+  /** A stored message has other bytes now. Call {@link join} afterwards, which makes its block anew. */
+  replace(author: PeerId, number: number): void {
+    const key = blockKey(author, indexOf(number));
+    if (this.#blocks.has(key)) return this.#divide(author, indexOf(number));
+    if (this.#singles.get(key)?.unsaved.has(number) === true) return;
+    const { seenAt, signed } = this.#port.get(author, number)!;
+    this.#port.save(messageKey(author, number), [seenAt, signed]);
+  }
+
+  /** Deletes the dropped messages that {@link drop} left in a block. @param floor the last dropped number */
+  trim(author: PeerId, floor: number): void {
+    if (this.#blocks.has(blockKey(author, indexOf(floor)))) this.#divide(author, indexOf(floor));
+  }
+
   #divide(author: PeerId, index: number): void {
     this.#port.save(blockKey(author, index), undefined);
     this.#blocks.delete(blockKey(author, index));

@@ -5,15 +5,15 @@ import type { Membership } from './membership.ts';
 import type { GossipMark } from './outcome.ts';
 import { authorOf, preverify } from './seal.ts';
 import type { Keyring } from './seal.ts';
-import { entriesIn } from './wire.ts';
 
 export interface BroadcastsPort {
   /** The prefixes of signed messages, and of ephemeral ones. */
   readonly contexts: readonly Uint8Array[];
   readonly ephemeralContexts: readonly Uint8Array[];
-  readonly rules: number;
   readonly ring: Keyring;
   readonly members: Membership;
+  /** The messages with valid signatures among these. */
+  read(list: readonly Uint8Array[]): readonly Entry[];
   /** Stores a message with a valid signature. */
   take(entry: Entry): void;
   /** Reads a decrypted ephemeral message. @returns whether it may be relayed */
@@ -39,18 +39,16 @@ export class Broadcasts {
 
   /** @param from the neighbour whose link brought it @returns whether it may be relayed */
   heard(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
-    const { contexts, rules } = this.#port;
     const bytes = this.#open(mark, sealed);
     if (bytes === undefined) return false;
-    return mark === 'said' ? this.#take(entriesIn([bytes], contexts, rules)[0]) : this.#port.ephemeral(bytes, from);
+    return mark === 'said' ? this.#take(this.#port.read([bytes])[0]) : this.#port.ephemeral(bytes, from);
   }
 
   /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */
   heardRun(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
-    const { contexts, rules } = this.#port;
     const opened = run.map((sealed) => sealed && this.#open('said', sealed));
     const list = opened.filter((bytes) => bytes !== undefined);
-    const genuine = new Map(entriesIn(list, contexts, rules).map((entry) => [entry.signed, entry]));
+    const genuine = new Map(this.#port.read(list).map((entry) => [entry.signed, entry]));
     return opened.map((bytes) => bytes !== undefined && this.#take(genuine.get(bytes)));
   }
 

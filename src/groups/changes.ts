@@ -40,8 +40,13 @@ export class Changes {
   }
 }
 
+/** A take-back is final, and so is an erased edit, which holds one. */
+export function isFinal({ changes, takeBack }: Entry): boolean {
+  return changes?.isTakenBack === true || takeBack !== undefined;
+}
+
 /** The same everywhere, also for devices of one person that speak at once. */
 function isAfter(a: Entry, b: Entry): boolean {
-  const finality = Number(a.changes?.isTakenBack) - Number(b.changes?.isTakenBack);
+  const finality = Number(isFinal(a)) - Number(isFinal(b));
   return (finality || a.order - b.order || a.at - b.at || (a.author < b.author ? -1 : 1)) > 0;
 }

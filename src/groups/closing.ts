@@ -3,12 +3,12 @@ import { flagsOf } from '../arguments.ts';
 import { peerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import type { Departures } from './departures.ts';
-import { APP_VALUES } from './group-core.ts';
 import type { GroupCore } from './group-core.ts';
 import type { MessageFiles } from './group-files.ts';
 import type { GroupShell } from './group-shell.ts';
 import type { Group } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
+import { APP_VALUES } from './saved-group.ts';
 
 /** The part of a group's handle that closing needs. */
 export interface ClosingHost {

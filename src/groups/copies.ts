@@ -5,7 +5,7 @@
 import type { PeerId } from '../ids.ts';
 import { idOf } from './log.ts';
 import type { Entry } from './log.ts';
-import { shortHash } from './seal.ts';
+import { hashOfMessage } from './seal.ts';
 
 /** Copies of one message that are recognised as such: as many as a person can have devices. */
 const MAX_COPIES = 32;
@@ -14,12 +14,17 @@ const SEPARATOR = '#';
 
 /** The origin that a copy of a forked message names. Two messages have that id, so it needs the hash, too. */
 export function forkOrigin({ author, number, signed }: Entry): string {
-  return idOf(author, number) + SEPARATOR + shortHash(signed);
+  return idOf(author, number) + SEPARATOR + hashOfMessage(signed);
+}
+
+/** Only the origin of a forked message has a hash beside its id. */
+export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
+  return origin.split(SEPARATOR, 2) as [string, string?];
 }
 
 export class Copies {
   /** By origin. A dropped copy stays listed while another is stored, so that the other stays hidden. */
-  readonly #byOrigin = new Map<string, { readonly entries: Entry[]; stored: number }>();
+  readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
   /** The origins of the copies of each forked message, by its id. */
   readonly #forks = new Map<string, Set<string>>();
   readonly #isSamePerson: (one: PeerId, other: PeerId) => boolean;
@@ -34,12 +39,12 @@ export class Copies {
   }
 
   add(entry: Entry): void {
-    const { origin, number } = entry;
+    const { author, origin, number } = entry;
     if (origin === undefined || number === 0) return;
     const copies = this.#byOrigin.get(origin) ?? { entries: [], stored: 0 };
     this.#byOrigin.set(origin, copies);
     copies.stored += 1;
-    if (copies.entries.length < MAX_COPIES) copies.entries.push(entry);
+    if (copies.entries.length < MAX_COPIES) copies.entries.push({ author, number });
     const forked = forkedIdOf(entry);
     if (forked !== undefined) this.#forks.set(forked, (this.#forks.get(forked) ?? new Set<string>()).add(origin));
   }
@@ -83,7 +88,7 @@ export class Copies {
 
 /** The id of the forked message that this is a copy of. Only its author can copy one. */
 export function forkedIdOf({ author, origin }: Entry): string | undefined {
-  return origin?.startsWith(`${author}/`) === true ? origin.split(SEPARATOR)[0] : undefined;
+  return origin?.startsWith(`${author}/`) === true ? partsOfOrigin(origin)[0] : undefined;
 }
 
 /**

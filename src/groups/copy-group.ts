@@ -1,14 +1,13 @@
 /** Copies a group into the one that takes its name. `bring-along.ts` says the copied messages there. */
 import { firstValueFrom } from 'rxjs';
 import { WAITING, waitingIn } from './bring-along.ts';
-import { Changes } from './changes.ts';
+import { Changes, isFinal } from './changes.ts';
 import type { GroupShell } from './group-shell.ts';
 import { idOf } from './history.ts';
 import type { Waiting } from './history.ts';
 import type { News } from './news.ts';
 import { protocolOf } from './protocol.ts';
-import { shortHash } from './seal.ts';
-import { entryOf } from './wire.ts';
+import { hashOfMessage } from './seal.ts';
 
 /** Where a group notes the one whose content it has, in the same commit. */
 const COPIED = 'copied';
@@ -20,16 +19,16 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   if (to.succeeds(from)) return to.adopt(from, note);
   const news = (await firstValueFrom(from.news$)) as Extract<News, { type: 'all' }>;
   // Decoded anew, since the app may have changed the objects in its history.
-  const stored = news.entries.map(({ signed }) => entryOf(signed, from.rules)!);
+  const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);
   const entries = stored.sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
   const changes = new Changes();
   for (const entry of entries) changes.add(entry);
   const texts = entries.flatMap<Omit<Waiting, 'key'>>(
-    ({ author, number, data, at, changes: changed, signed, origin = shortHash(signed) }) => {
+    ({ author, number, data, at, changes: changed, signed, takeBack, origin = hashOfMessage(signed) }) => {
       const last = changes.latest([idOf(author, number), origin], () => true);
       if (changed !== undefined) return [];
       // Another device, or a restored backup, may have the message and not its take-back.
-      if (last?.changes?.isTakenBack === true)
+      if (takeBack !== undefined || (last !== undefined && isFinal(last)))
         return protocolOf(to).hasEdits ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
     },

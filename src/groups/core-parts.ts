@@ -35,7 +35,6 @@ import { isGenuine, Keyring, signed } from './seal.ts';
 import { SharedData } from './shared-data.ts';
 import type { Replica, Sync } from './sync.ts';
 import { TOLD, ToldKeepers } from './told-keepers.ts';
-import { entriesIn } from './wire.ts';
 
 /** Room for everything around a sealed message in a rumor. */
 const AROUND_BYTES = 64;
@@ -108,8 +107,9 @@ export class CoreParts {
     const outcome = (): Outcome => event.outcome;
     const members = (this.members = protocol.membership(our, credentials.creator));
     const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));
-    const stored = { ...limits, saved, contexts, retracted: () => sync.changed([RETRACTIONS]) };
-    const kept = (this.kept = new KeptMessages(our, log, members, version, keep, outcome, stored));
+    const erased = (author: PeerId, number: number): void => this.keepers.erased(author, number);
+    const stored = { ...limits, saved, contexts, retracted: () => sync.changed([RETRACTIONS]), erased };
+    const kept = (this.kept = new KeptMessages(our, log, members, protocol, keep, outcome, stored));
     const ring = (this.ring = new Keyring(credentials.secret, version));
     this.neighbours = new Neighbours(this);
     const sync: Sync = (this.sync = this.neighbours.sync);
@@ -121,23 +121,24 @@ export class CoreParts {
       saved,
     );
     const take = (entry: Entry): boolean => kept.take(entry, event.nowMs);
-    this.messages = logReplica(log, contexts, version, (entry) => {
+    const read = (list: readonly Uint8Array[]): readonly Entry[] => protocol.messages.entriesIn(list, contexts);
+    this.messages = logReplica(log, read, (entry) => {
       const isNew = take(entry);
       if (isNew) this.forks.returned(entry);
       return isNew;
     });
-    this.forks = this.#makeForks(common, contexts);
+    this.forks = this.#makeForks(common, read);
     const ephemeral = (bytes: Uint8Array, from?: PeerId): boolean => this.ephemeral.heard(bytes, event.nowMs, from);
     this.broadcasts = new Broadcasts({
       contexts,
       ephemeralContexts: this.#signer('ephemeral').contexts,
-      rules: version,
+      read,
       ring,
       members,
       take,
       ephemeral,
     });
-    const entries = restore(saved, version, members, ring, log, kept.blocks);
+    const entries = restore(saved, protocol.messages, members, ring, log, kept.blocks);
     this.map = this.#makeMap(common, credentials, entries);
     this.#addReplicas(take);
     this.author = new Author(this, firstProtocolOf(credentials).ordersByTime, profile.past);
@@ -170,10 +171,11 @@ export class CoreParts {
     }
   }
 
-  #makeForks(common: Common, contexts: Signer['contexts']): Forks {
+  #makeForks(common: Common, read: (list: readonly Uint8Array[]) => readonly Entry[]): Forks {
     return new Forks({
       ...common,
-      read: (list) => (this.membership.isIn ? entriesIn(list, contexts, this.protocol.version) : []),
+      codec: this.protocol.messages,
+      read: (list) => (this.membership.isIn ? read(list).filter((entry) => this.kept.accepts(entry)) : []),
       forked: () => {
         this.author.restored();
         const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
@@ -230,7 +232,7 @@ export class CoreParts {
         this.map.replica.recount();
         const dropped = this.kept.recount();
         this.author.dropped(dropped);
-        return dropped;
+        return dropped.filter(({ takeBack }) => takeBack === undefined);
       },
       introduced: () => this.ephemeral.signs.hasNews(),
     });

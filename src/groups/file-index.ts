@@ -6,6 +6,7 @@ import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { PeerId } from '../ids.ts';
 import { isOfApp } from './app-log.ts';
+import { isFinal } from './changes.ts';
 import { idOf } from './history.ts';
 import type { Entry } from './log.ts';
 import type { KnownPerson } from './news.ts';
@@ -35,6 +36,13 @@ export class FileIndex {
   readonly #changes = new Lists<Entry>();
   /** The ids of messages with files that are copies of each other, by their origin. */
   readonly #copies = new Lists<string>();
+
+  readonly #erasedFilesOf: (id: string) => unknown;
+
+  /** @param erasedFilesOf the attachments that were saved for an erased entry, without their names */
+  constructor(erasedFilesOf: (id: string) => unknown = () => undefined) {
+    this.#erasedFilesOf = erasedFilesOf;
+  }
 
   /** Whether any message has a file. */
   get hasFiles(): boolean {
@@ -97,7 +105,7 @@ export class FileIndex {
   /** By the id of each message that had files and was taken back: those files, of all its versions. */
   get takenBack(): ReadonlyMap<string, readonly string[]> {
     this.#read();
-    const messages = [...this.#changes.keys()].filter((id) => this.#byMessage.has(id) && this.#isTakenBack(id));
+    const messages = [...this.#byMessage.keys()].filter((id) => this.#isTakenBack(id));
     const filesOf = (id: string): readonly string[] =>
       this.#byMessage.at(id).flatMap(({ attachment, entry }) => (this.#counts(entry, id) ? attachment.file : []));
     return new Map(messages.map((id) => [id, [...new Set(filesOf(id))]]));
@@ -117,7 +125,7 @@ export class FileIndex {
 
   #add(entry: Entry): boolean {
     const changes = changeIn(entry);
-    const attachments = attachmentsIn(entry.data);
+    const attachments = attachmentsIn(entry.takeBack ? this.#erasedFilesOf(idOf(entry.author, entry.number)) : entry.data);
     if (changes === undefined && attachments.length === 0) return false;
     const id = idOf(entry.author, entry.number);
     if (this.#indexed.has(id)) return false;
@@ -150,7 +158,8 @@ export class FileIndex {
   }
 
   #isTakenBack(message: string): boolean {
-    return this.#changesOf(message).some(({ changes }) => changes!.isTakenBack);
+    const isErased = ({ entry }: FileUse): boolean => entry.takeBack !== undefined && this.#counts(entry, message);
+    return this.#byMessage.at(message).some(isErased) || this.#changesOf(message).some(isFinal);
   }
 
   /** A change of one copy of a message counts for all. */

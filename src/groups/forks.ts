@@ -7,13 +7,14 @@
 import { isPeerId } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
-import { forkedIdOf, forkOrigin } from './copies.ts';
+import { forkedIdOf, forkOrigin, partsOfOrigin } from './copies.ts';
 import { idOf } from './log.ts';
 import type { Entry, MessageLog, Said } from './log.ts';
-import { shortHash } from './seal.ts';
+import { isLinkTo, shortHashOfMessage } from './seal.ts';
 import { isRecord } from './summaries.ts';
 import type { AskedReplica } from './sync.ts';
-import { entryOf, listOf } from './wire.ts';
+import { listOf } from './wire.ts';
+import type { MessageCodec } from './wire.ts';
 
 /** The name of the replica. */
 export const FORK = 'fork';
@@ -29,7 +30,8 @@ export interface ForksPort {
   readonly our: PeerId;
   readonly log: MessageLog;
   readonly saved: ReadonlyMap<string, unknown>;
-  /** The entries with valid signatures among these. */
+  readonly codec: MessageCodec;
+  /** The valid entries among these. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   /** Numbers that members may have seen must not be used again. */
   forked(): void;
@@ -57,7 +59,7 @@ export class Forks implements AskedReplica {
     const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined];
     return numbers.flatMap((number) => {
       const entry = log.get(peer, number ?? 0);
-      return entry === undefined ? [] : [[entry.number, shortHash(entry.signed)] as const];
+      return entry === undefined ? [] : [[entry.number, shortHashOfMessage(entry.signed)] as const];
     });
   }
 
@@ -67,7 +69,7 @@ export class Forks implements AskedReplica {
     const forked = (Array.isArray(tips) ? (tips as readonly unknown[]).slice(0, 2) : []).flatMap((tip) => {
       const [number, hash] = Array.isArray(tip) ? (tip as readonly unknown[]) : [];
       const ours = typeof number === 'number' ? log.get(our, number) : undefined;
-      if (ours === undefined || hash === shortHash(ours.signed)) return [];
+      if (ours === undefined || hash === shortHashOfMessage(ours.signed)) return [];
       return this.#copied.includes(hash as string) ? [] : ours.number;
     });
     this.#upTo = Math.max(this.#upTo, ...forked);
@@ -80,7 +82,7 @@ export class Forks implements AskedReplica {
     if (entry.author !== our) return;
     this.#hasChanges ||= entry.changes !== undefined;
     const before = log.get(our, entry.number - 1);
-    if (before === undefined || entry.link === '' || entry.link === shortHash(before.signed)) return;
+    if (before === undefined || entry.link === '' || isLinkTo(entry.link, before.signed)) return;
     this.#upTo = Math.max(this.#upTo, before.number);
     this.#isDue = true;
   }
@@ -102,7 +104,7 @@ export class Forks implements AskedReplica {
 
   wish(): unknown {
     const ours = this.#ours.filter(({ number }) => number <= this.#upTo).slice(-MAX_COMPARED);
-    const known = [...ours.map(({ signed }) => shortHash(signed)), ...this.#copied.slice(-MAX_COMPARED)];
+    const known = [...ours.map(({ signed }) => shortHashOfMessage(signed)), ...this.#copied.slice(-MAX_COMPARED)];
     return { author: this.#port.our, from: ours[0]?.number ?? 1, to: this.#upTo, known };
   }
 
@@ -114,7 +116,7 @@ export class Forks implements AskedReplica {
     const [others, hashes] = [[] as Uint8Array[], new Set(known)];
     let bytes = 0;
     for (const { signed } of range.slice(-MAX_COMPARED))
-      if (!hashes.has(shortHash(signed)) && (bytes === 0 || bytes + signed.length <= maxBytes)) {
+      if (!hashes.has(shortHashOfMessage(signed)) && (bytes === 0 || bytes + signed.length <= maxBytes)) {
         others.push(signed);
         bytes += signed.length;
       }
@@ -127,11 +129,11 @@ export class Forks implements AskedReplica {
     // Only our own signature on two messages with one number proves a fork.
     const pairs = this.#port.read(listOf(bytes).slice(0, MAX_COMPARED)).flatMap((theirs) => {
       const ours = theirs.author === our ? log.get(our, theirs.number) : undefined;
-      return ours === undefined || shortHash(ours.signed) === shortHash(theirs.signed) ? [] : [[theirs, ours] as const];
+      return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed) ? [] : [[theirs, ours] as const];
     });
     // The members' versions were written first.
     const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
-      ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHash(signed)),
+      ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHashOfMessage(signed)),
     );
     if (due.length > 0 && !this.#isReported) this.#port.forked();
     this.#isReported ||= due.length > 0;
@@ -148,7 +150,7 @@ export class Forks implements AskedReplica {
     const copied = new Set(this.#copied);
     const copies = this.#ours.filter((entry) => forkedIdOf(entry) !== undefined && entry.changes === undefined);
     for (const change of new Set([...forked, ...(copies.length === 0 ? [] : this.#ours)])) {
-      if (change.changes === undefined || change.origin !== undefined || copied.has(shortHash(change.signed))) continue;
+      if (change.changes === undefined || change.origin !== undefined || copied.has(shortHashOfMessage(change.signed))) continue;
       const { id, isTakenBack, hash } = change.changes;
       const versions = hash === undefined ? copies.filter((copy) => forkedIdOf(copy) === id) : [];
       const number = Number(id.split('/')[1]);
@@ -162,14 +164,16 @@ export class Forks implements AskedReplica {
 
   #copy(entry: Entry, changes: Said['changes'] = entry.changes): void {
     // Decoded anew, since the app may have changed the object in its history.
-    this.#port.say({ data: entryOf(entry.signed)!.data, changes, origin: forkOrigin(entry) });
+    const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
+    // An erased message has nothing to say again. Its take-back notes that it is dealt with.
+    this.#port.say({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
   }
 
   /** Whether the hash chain in our log leads from an entry back to an earlier one. */
   #follows(entry: Entry, earlier: Entry): boolean {
     for (let one = entry; one.number > earlier.number;) {
       const before = this.#port.log.get(entry.author, one.number - 1);
-      if (before === undefined || one.link !== shortHash(before.signed)) return false;
+      if (before === undefined || !isLinkTo(one.link, before.signed)) return false;
       one = before;
     }
     return true;
@@ -181,6 +185,6 @@ export class Forks implements AskedReplica {
 
   /** The hashes of forked messages that we have said again. */
   get #copied(): readonly string[] {
-    return this.#ours.flatMap((entry) => (forkedIdOf(entry) === undefined ? [] : entry.origin!.slice(-32)));
+    return this.#ours.flatMap((entry) => (forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? [])));
   }
 }

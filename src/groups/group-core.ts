@@ -23,13 +23,11 @@ import { peopleIn } from './people.ts';
 import type { Plan } from './presence.ts';
 import type { GroupProtocol } from './protocol.ts';
 import type { CoreRoles } from './roles/core-roles.ts';
+import { APP_VALUES } from './saved-group.ts';
 import type { Replica } from './sync.ts';
-import { entryOf } from './wire.ts';
 
 /** How often we look whether shared data have changed, in ms (our choice: a little less than between ticks). */
 const LOOK_EVERY_MS = 4_000;
-/** Where the values of the app begin. */
-export const APP_VALUES = 'app/';
 /** Where our places at keepers begin, which each group has anew. */
 const KEEPERS = 'keeper';
 
@@ -250,7 +248,7 @@ export class GroupCore {
     const { log, kept, sync } = this.#parts;
     const isChanged = this.membership.merge(statements);
     const lacking = messages.filter(({ author, number }) => log.get(author, number) === undefined);
-    const news = lacking.filter(({ signed }) => kept.take(entryOf(signed, this.protocol.version)!, this.nowMs));
+    const news = lacking.filter(({ signed }) => kept.take(this.protocol.messages.entryOf(signed)!, this.nowMs));
     if (isChanged || news.length > 0) sync.changed();
   }
 

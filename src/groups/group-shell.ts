@@ -19,7 +19,7 @@ import type { Answer } from './batched-commands.ts';
 import { topicOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
-import { APP_VALUES, GroupCore } from './group-core.ts';
+import { GroupCore } from './group-core.ts';
 import type { Keep } from './kept-messages.ts';
 import type { Membership, Profile } from './membership.ts';
 import type { Keeper } from './group.ts';
@@ -29,6 +29,7 @@ import type { News } from './news.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
 import { protocolOf } from './protocol.ts';
 import { ReceiptSender } from './receipt-sender.ts';
+import { APP_VALUES } from './saved-group.ts';
 import { loadSchemaCode } from './schema-loader.ts';
 
 /** The mark of what neighbours tell each other. */

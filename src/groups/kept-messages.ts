@@ -4,18 +4,19 @@ import type { PeerId } from '../ids.ts';
 import { AppEntries } from './app-entries.ts';
 import { isOfApp } from './app-log.ts';
 import { Blocks } from './blocks.ts';
+import type { Eraser } from './erasure/eraser.ts';
 import { brokenKey } from './forks.ts';
 import { floorKey } from './log.ts';
 import type { Entry, MessageLog } from './log.ts';
 import type { Membership } from './membership.ts';
 import { MOVED } from './moved.ts';
 import type { Outcome } from './outcome.ts';
+import type { GroupProtocol } from './protocol.ts';
 import { Retractions, RETRACTIONS } from './retractions.ts';
 import type { RetractionsPort } from './retractions.ts';
 import type { VoidQuota } from './roles/void-quota.ts';
 import { HAS_LATER } from './saved-group.ts';
-import { shortHash } from './seal.ts';
-import { entriesIn, entryOf } from './wire.ts';
+import { isLinkTo } from './seal.ts';
 
 /** How much this device stores. */
 export interface Keep {
@@ -38,13 +39,17 @@ interface Stored {
   readonly maxSavedBytes: number;
   /** The tombstones have changed. */
   retracted(): void;
+  /** The content of this entry has to leave the store's files and the keepers, too. */
+  erased(author: PeerId, number: number): void;
 }
 
 export class KeptMessages {
   readonly #our: PeerId;
   readonly #log: MessageLog;
   readonly #members: Membership;
-  readonly #rules: number;
+  readonly #protocol: GroupProtocol;
+  /** `undefined` if this version of the group protocol only hides messages. */
+  readonly #eraser: Eraser | undefined;
   readonly #outcome: () => Outcome;
   #keep: Keep;
   readonly blocks: Blocks;
@@ -54,18 +59,20 @@ export class KeptMessages {
   voids: VoidQuota | undefined;
   /** New for the app. */
   #fresh: Entry[] = [];
+  /** Entries whose erased forms are in {@link #fresh}. */
+  readonly #replaced: Entry[] = [];
 
   /** @param outcome what follows from the current event */
   constructor(
     our: PeerId,
     log: MessageLog,
     members: Membership,
-    rules: number,
+    protocol: GroupProtocol,
     keep: Keep,
     outcome: () => Outcome,
-    { saved, contexts, maxSavedBytes, retracted }: Stored,
+    { saved, contexts, maxSavedBytes, retracted, erased }: Stored,
   ) {
-    [this.#our, this.#log, this.#members, this.#rules] = [our, log, members, rules];
+    [this.#our, this.#log, this.#members, this.#protocol] = [our, log, members, protocol];
     [this.#keep, this.#outcome] = [keep, outcome];
     this.blocks = new Blocks({
       get: (author, number) => log.get(author, number),
@@ -79,25 +86,42 @@ export class KeptMessages {
       maxSavedBytes,
       isFull: () => this.#keep.isFull === true,
       voids: () => this.voids,
-      read: (list) => entriesIn(list, contexts, rules),
+      read: (list) => protocol.messages.entriesIn(list, contexts),
       outcome,
     });
     const isOutsideLog = ({ author, number }: Entry): boolean => log.get(author, number) === undefined;
     const port: RetractionsPort = {
       personOf: (device) => members.members.get(device)?.person,
-      read: (list) => entriesIn(list, contexts, rules),
+      read: (list) => protocol.messages.entriesIn(list, contexts),
       save: (list) => {
         this.#save(RETRACTIONS, list);
         retracted();
       },
-      came: (entries) => this.#fresh.push(...entries.filter(isOutsideLog)),
-      evicted: (entries) => this.#tellDropped(entries.filter(isOutsideLog)),
+      came: (entries) => {
+        this.#eraser?.retained(entries, true);
+        this.#fresh.push(...entries.filter(isOutsideLog));
+      },
+      evicted: (entries) => {
+        this.#eraser?.dropped(entries);
+        this.#tellDropped(entries.filter(isOutsideLog));
+      },
     };
     const tombstones = (saved.get(RETRACTIONS) ?? []) as readonly Uint8Array[];
     this.retractions = new Retractions(
       port,
-      tombstones.flatMap((signed) => entryOf(signed, rules) ?? []),
+      tombstones.flatMap((signed) => protocol.messages.entryOf(signed) ?? []),
     );
+    this.#eraser = protocol.eraser?.({
+      log,
+      members,
+      saved,
+      erased,
+      tombstones: () => this.retractions.entries,
+      save: (key, value) => this.#save(key, value),
+      replace: (entry, rest) => this.#replace(entry, rest),
+      take: (entry) => this.take(entry, entry.seenAt!),
+      trim: (author) => this.blocks.trim(author, log.floor(author)),
+    });
   }
 
   /** All that the app may read, tombstones included. Each author's are by number. */
@@ -130,9 +154,16 @@ export class KeptMessages {
     return { ...this.#keep, ...(isFull ? { isFull } : { bytes }) };
   }
 
+  /** False for an entry without content, unless it holds a take-back by the same person. */
+  accepts(entry: Entry): boolean {
+    return this.#eraser?.accepts(entry) !== false;
+  }
+
   /** @returns whether the message is stored, and was not before */
   take(given: Entry, nowMs: number): boolean {
-    const entry = seen(given, nowMs);
+    const arrived = seen(given, nowMs);
+    const entry = this.#eraser === undefined ? arrived : this.#eraser.arrived(arrived);
+    if (entry === undefined) return false;
     const { author, number, signed: bytes } = entry;
     if (this.#keep.isFull === true && author !== this.#our) {
       if (!isOfApp(entry)) this.#fresh.push(entry);
@@ -145,9 +176,10 @@ export class KeptMessages {
     this.voids?.changed([entry]);
     if (this.#log.hasLater && !hasLater) this.#save(HAS_LATER, true);
     this.blocks.save(author, number, bytes.length);
+    this.#eraser?.stored(entry);
     if (isOfApp(entry)) this.apps.added(entry);
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
-    if (this.#rules === 1 && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
+    if (this.#protocol.isSuperseded && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
     const before = this.#log.get(author, number - 1);
     if (given.follows === undefined || given.follows !== before?.signed) this.#compare(before, entry);
     this.#compare(entry, this.#log.get(author, number + 1));
@@ -160,28 +192,47 @@ export class KeptMessages {
   recount(): readonly Entry[] {
     const dropped = this.#log.recount();
     this.#drop(dropped, false);
-    return dropped;
+    const unproven = this.#eraser?.recount() ?? [];
+    for (const entry of unproven) this.#log.remove(entry);
+    this.#drop(unproven, false);
+    return [...dropped, ...unproven];
   }
 
   /** Saves what came with this event, and tells the app. */
   tell(): void {
+    if (this.#eraser?.flush() === true) {
+      // A take-back may be longer than the content that it replaces.
+      this.#prune();
+      this.blocks.join();
+    }
+    this.#eraser?.saveIndex();
     this.blocks.flush();
     this.apps.tell();
     this.#tellFresh();
   }
 
   #tellFresh(): void {
+    if (this.#replaced.length > 0) this.#tellDropped(this.#replaced.splice(0));
     if (this.#fresh.length > 0) this.#outcome().news.push({ type: 'messages', entries: this.#fresh.splice(0) });
   }
 
   /** Each message names the one before it. */
   #compare(before: Entry | undefined, after: Entry | undefined): void {
-    if (before === undefined || after === undefined || after.link === '' || after.link === shortHash(before.signed))
+    if (before === undefined || after === undefined || after.link === '' || isLinkTo(after.link, before.signed))
       return;
     this.#save(brokenKey(after.author), before.number);
     const person = this.#members.members.get(after.author)?.person ?? after.author;
     const reason = `signed two different messages with the number ${before.number}`;
     this.#outcome().news.push({ type: 'event', event: { name: 'two-faced', person, reason } });
+  }
+
+  /** To the app, the message is dropped and an erased one comes, so that no cache holds on to the content. */
+  #replace(entry: Entry, erased: Entry): void {
+    this.#log.replace(erased);
+    this.voids?.changed([erased]);
+    this.blocks.replace(entry.author, entry.number);
+    this.#replaced.push(entry);
+    this.#fresh.push(erased);
   }
 
   #prune(): void {
@@ -225,7 +276,9 @@ export class KeptMessages {
     }
     this.apps.revoke(entries.filter(isOfApp));
     const chat = entries.filter((entry) => !isOfApp(entry));
+    this.#eraser?.dropped(chat);
     const tombstones = new Set(this.retractions.keep(chat));
+    this.#eraser?.retained([...tombstones], false);
     this.#tellDropped(chat.filter((entry) => !tombstones.has(entry)));
   }
 
@@ -243,10 +296,14 @@ export class KeptMessages {
 
 /** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
 function seen(given: Entry, seenAt: number): Entry {
-  if (given.origin !== undefined || given.isLater === true || given.size !== undefined)
+  if (isRare(given))
     return Object.assign({}, given, { seenAt, follows: undefined });
   const { author, number, at, order, data, link, signed, previousApp, changes } = given;
   if (changes !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp, changes };
   if (previousApp !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp };
   return { author, number, at, order, data, link, signed, seenAt };
+}
+
+function isRare({ origin, takeBack, isBlank, isLater, size }: Entry): boolean {
+  return origin !== undefined || takeBack !== undefined || isBlank === true || isLater === true || size !== undefined;
 }

@@ -10,41 +10,66 @@ import type { ClosedBlock } from './app-log.ts';
 import { BLOCK } from './blocks.ts';
 import { merged, placeOf, withNumber } from './by-number.ts';
 
+/** An edit or a take-back of an earlier message of the same person. */
+export interface Change {
+  readonly id: string;
+  readonly isTakenBack: boolean;
+  /** The hash of that message, or its start. */
+  readonly hash?: string;
+  /** The origin of that message, so that the change names its copies, too. Since group protocol v3. */
+  readonly origin?: string;
+}
+
 /** What an author says. A new field belongs here, and into the two functions below. */
 export interface Said {
   readonly data: unknown;
-  /** It says an earlier message of the same person anew, or takes that back. `hash` begins that message's hash. */
-  readonly changes?: { readonly id: string; readonly isTakenBack: boolean; readonly hash?: string } | undefined;
+  readonly changes?: Change | undefined;
   /** Names the message that this is a copy of. Of one person's copies with the same origin, one shows. */
   readonly origin?: string | undefined;
   /** The number of the author's last app entry before this one, if there is any. See `app-log.ts`. */
   readonly previousApp?: number | undefined;
 }
 
-/** A message for its author to sign. Others ignore fields that they do not know. */
+/**
+ * The fields of a message for its author to sign. Others ignore fields that they do not know.
+ * @param content the data, or a commitment to them
+ */
 export function bodyOf(
   number: number,
   at: number,
-  { data, changes, origin, previousApp }: Said,
+  content: unknown,
+  { changes, origin, previousApp }: Said,
   link: Uint8Array,
   ...order: readonly number[]
 ): readonly unknown[] {
-  const change = changes === undefined ? null : [changes.id, changes.isTakenBack, ...[changes.hash ?? []].flat()];
-  if (previousApp !== undefined) return [number, at, data, link, ...order, change, origin ?? null, previousApp];
+  const change = changes === undefined ? null : fieldsOf(changes);
+  if (previousApp !== undefined) return [number, at, content, link, ...order, change, origin ?? null, previousApp];
   const more = origin === undefined ? (change === null ? [] : [change]) : [change, origin];
-  return [number, at, data, link, ...order, ...more];
+  return [number, at, content, link, ...order, ...more];
 }
 
-export function saidIn([number, , data, , , changes, origin, previous]: readonly unknown[]): Said {
-  const [id, isTakenBack, hash] = Array.isArray(changes) ? (changes as readonly unknown[]) : [];
-  const plain =
-    typeof id === 'string'
-      ? { data, changes: { id, isTakenBack: isTakenBack === true, ...(typeof hash === 'string' && { hash }) } }
-      : { data };
+export function saidIn([number, , , , , change, origin, previous]: readonly unknown[], data: unknown): Said {
+  const changes = Array.isArray(change) ? changeIn(change) : undefined;
+  const plain = changes === undefined ? { data } : { data, changes };
   const isLinked =
     Number.isSafeInteger(previous) && (previous as number) > 0 && (previous as number) < (number as number);
   const said = isLinked ? Object.assign(plain, { previousApp: previous as number }) : plain;
   return typeof origin === 'string' && origin !== '' ? { ...said, origin } : said;
+}
+
+function fieldsOf({ id, isTakenBack, hash, origin }: Change): readonly unknown[] {
+  if (origin !== undefined) return [id, isTakenBack, hash ?? null, origin];
+  return hash === undefined ? [id, isTakenBack] : [id, isTakenBack, hash];
+}
+
+function changeIn([id, isTakenBack, hash, origin]: readonly unknown[]): Change | undefined {
+  if (typeof id !== 'string') return undefined;
+  const change = { id, isTakenBack: isTakenBack === true, ...(typeof hash === 'string' && { hash }) };
+  return typeof origin === 'string' && origin !== '' ? { ...change, origin } : change;
+}
+
+export function isTakeBack(said: Pick<Said, 'changes'>): boolean {
+  return said.changes?.isTakenBack === true && !isOfApp(said);
 }
 
 /** A message as this device stores it. */
@@ -64,6 +89,10 @@ export interface Entry extends Said {
   follows?: Uint8Array | undefined;
   /** As its author signed it. */
   readonly signed: Uint8Array;
+  /** Set if the content is erased: the take-back that stands in its place. Then `data` is `null`. */
+  readonly takeBack?: Entry | undefined;
+  /** True if only the header is genuine, as when a keeper's copy of the content was overwritten. Never stored. */
+  readonly isBlank?: boolean;
   /** What it takes on disk, in bytes, if it was there before. */
   readonly size?: number;
   /** The first version cannot read it. */
@@ -146,6 +175,11 @@ export class MessageLog {
     return (entries[placeOf(entries, from)]?.number ?? Infinity) <= to;
   }
 
+  /** One author's messages without app entries, by number. {@link replace} may run while a caller iterates. */
+  messagesBy(author: PeerId): readonly Entry[] {
+    return this.#lines.get(author)?.entries ?? [];
+  }
+
   /** One author's messages and app entries after a number, by number. */
   entriesBy(author: PeerId, after: number = 0): readonly Entry[] {
     const chat = this.#lines.get(author)?.entries ?? [];
@@ -187,6 +221,21 @@ export class MessageLog {
     } else if (hasRoom) this.apps.add(entry);
     else this.apps.lack(author, number);
     return true;
+  }
+
+  /** Stores another form of a stored message in its place. */
+  replace(entry: Entry): void {
+    const line = this.#lines.get(entry.author)!;
+    const [before] = line.entries.splice(placeOf(line.entries, entry.number), 1, entry);
+    this.#resize(line, 0, bytesOf(entry) - bytesOf(before!));
+  }
+
+  /** Makes a gap of a stored message, so that others can give it again. */
+  remove({ author, number }: Entry): void {
+    const line = this.#lines.get(author)!;
+    this.#resize(line, -1, -bytesOf(line.entries.splice(placeOf(line.entries, number), 1)[0]!));
+    if (number > line.floor) line.gaps = joined([...line.gaps, [number, number]]);
+    if (line.gaps.length > MAX_GAPS) raise(line, line.gaps[0]![1]);
   }
 
   #witness({ author, previousApp }: Entry): void {
@@ -419,13 +468,18 @@ function has({ floor, high, gaps }: Line, number: number): boolean {
 /** The gaps of a line without the messages of later versions. */
 function gapsForFirst({ gaps, entries }: StoredLine): readonly Range[] {
   const hidden = entries.flatMap(({ number, isLater }): Range[] => (isLater === true ? [[number, number]] : []));
-  const joined: [number, number][] = [];
-  for (const [from, to] of [...gaps, ...hidden].sort(([a], [b]) => a - b)) {
-    const last = joined.at(-1);
+  return joined([...gaps, ...hidden]);
+}
+
+/** Sorts ranges that do not overlap, and merges adjacent ones. */
+function joined(ranges: readonly Range[]): readonly Range[] {
+  const all: [number, number][] = [];
+  for (const [from, to] of ranges.toSorted(([a], [b]) => a - b)) {
+    const last = all.at(-1);
     if (last !== undefined && last[1] === from - 1) last[1] = to;
-    else joined.push([from, to]);
+    else all.push([from, to]);
   }
-  return joined;
+  return all;
 }
 
 /** Gives up all gaps up to `floor`. */

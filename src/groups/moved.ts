@@ -8,5 +8,5 @@ import { bodyOf } from './seal.ts';
 export const MOVED = 'This group has moved. Update hearsay.';
 
 export function hasFirstRules({ signed }: Pick<Entry, 'signed'>): boolean {
-  return (bodyOf(signed) as readonly unknown[]).length === 4;
+  return (bodyOf(signed) as readonly unknown[] | undefined)?.length === 4;
 }

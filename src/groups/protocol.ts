@@ -6,8 +6,13 @@ import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import type { Credentials } from './credentials.ts';
 import type * as EarlierRules from './earlier-rules-code.ts';
+import { DETACHED_MESSAGES } from './erasure/detached-messages.ts';
+import { Eraser } from './erasure/eraser.ts';
+import type { EraserPort } from './erasure/eraser.ts';
 import type { Membership } from './membership.ts';
 import * as roleCode from './roles/role-code.ts';
+import { COUNTED_MESSAGES, TIMED_MESSAGES } from './wire.ts';
+import type { MessageCodec } from './wire.ts';
 
 export interface GroupProtocol {
   /** The number in credentials and invites. It also selects the wire format and the key derivation. */
@@ -18,6 +23,10 @@ export interface GroupProtocol {
   readonly roles?: typeof roleCode;
   /** Makes an empty membership log with this version's rules. Call {@link load} before. */
   membership(our: PeerId, creator: PeerId): Membership;
+  /** The format of stored messages. */
+  readonly messages: MessageCodec;
+  /** Makes the part that erases messages that were taken back. Without it, they are only hidden. */
+  eraser?(port: EraserPort): Eraser;
   /** The replicas that anti-entropy transfers ahead of all others, in this order. */
   readonly firstReplicas: readonly string[];
   /** The purpose of an invite link that also makes its user a pal. A node that does not know it asks for an update. */
@@ -60,6 +69,7 @@ const V1: GroupProtocol = {
   version: 1,
   load: loadEarlierRules,
   membership: (our, creator) => new earlierRules.FirstMembers(our, creator),
+  messages: TIMED_MESSAGES,
   firstReplicas: ['roll', 'secrets'],
   invitePurpose: undefined,
   isSuperseded: true,
@@ -79,6 +89,7 @@ const V2: GroupProtocol = {
   version: 2,
   load: loadEarlierRules,
   membership: (our, creator) => new earlierRules.LaterMembers(our, creator),
+  messages: COUNTED_MESSAGES,
   // Statements from before the group moved come ahead of those that build on them.
   firstReplicas: ['more', 'roll', 'secrets'],
   invitePurpose: 'group',
@@ -102,6 +113,8 @@ const V3: GroupProtocol = {
   load: undefined,
   roles: roleCode,
   membership: (our, creator) => new roleCode.RankedMembership(our, creator),
+  messages: DETACHED_MESSAGES,
+  eraser: (port) => new Eraser(port),
 };
 
 /** The version that a group speaks now. */

@@ -10,7 +10,7 @@ import { AUTHOR_BYTES, isGenuine } from './seal.ts';
 import type { Keyring } from './seal.ts';
 import { isRecord } from './summaries.ts';
 import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './sync.ts';
-import { entriesIn, listOf } from './wire.ts';
+import { listOf } from './wire.ts';
 
 /** Statements in one difference: more than 256 devices need. Each costs a signature check. */
 const MAX_STATEMENTS = 2_048;
@@ -71,11 +71,10 @@ export function secretsReplica(roll: Membership, ring: Keyring, changed: () => v
   };
 }
 
-/** @param take adds a message, and says whether it is new */
+/** @param read verifies messages @param take adds one, and says whether it is new */
 export function logReplica(
   log: MessageLog,
-  contexts: readonly Uint8Array[],
-  rules: number,
+  read: (list: readonly Uint8Array[]) => readonly Entry[],
   take: (entry: Entry) => boolean,
 ): VersionedReplica & PartialReplica {
   return {
@@ -91,7 +90,7 @@ export function logReplica(
             missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes, true))),
           }
         : undefined,
-    merge: (bytes) => entriesIn(withAuthors(listOf(bytes)), contexts, rules).filter(take).length > 0,
+    merge: (bytes) => read(withAuthors(listOf(bytes))).filter(take).length > 0,
   };
 }
 

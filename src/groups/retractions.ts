@@ -6,7 +6,7 @@ import type { PeerId } from '../ids.ts';
 import { encodePayload } from '../marks/payload.ts';
 import type { Entry } from './log.ts';
 import { idsOf, wantedBy } from './replicas.ts';
-import { shortHash } from './seal.ts';
+import { isDetached, shortHashOfMessage } from './seal.ts';
 import type { SetReplica } from './sync.ts';
 import { listOf } from './wire.ts';
 
@@ -14,8 +14,10 @@ import { listOf } from './wire.ts';
 export const RETRACTIONS = 'retractions';
 /** Tombstones of a group (our choice: 17 KiB of summary). Past it, the person who has most loses the oldest. */
 const MAX_RETRACTIONS = 512;
-/** An honest take-back has half as many bytes. */
+/** An honest take-back of group protocol v2 has half as many bytes. */
 const MAX_BYTES = 512;
+/** The same since v3, whose hashes are longer. */
+export const MAX_TAKE_BACK_BYTES = 1_024;
 
 export interface RetractionsPort {
   /** `undefined` for a device that was never a member. */
@@ -37,7 +39,7 @@ export class Retractions implements SetReplica {
 
   constructor(port: RetractionsPort, saved: readonly Entry[]) {
     this.#port = port;
-    this.#all = new Map(saved.map((entry) => [shortHash(entry.signed), entry]));
+    this.#all = new Map(saved.map((entry) => [shortHashOfMessage(entry.signed), entry]));
   }
 
   get entries(): readonly Entry[] {
@@ -46,12 +48,12 @@ export class Retractions implements SetReplica {
 
   /** Keeps the take-backs among these entries. @returns those that it holds now */
   keep(entries: readonly Entry[]): readonly Entry[] {
-    const kept = entries.filter(({ changes, signed }) => changes?.isTakenBack === true && signed.length <= MAX_BYTES);
+    const kept = entries.filter(({ changes, signed }) => changes?.isTakenBack === true && fits(signed));
     if (kept.length === 0) return kept;
     const before = this.entries;
-    for (const entry of kept) this.#all.set(shortHash(entry.signed), entry);
+    for (const entry of kept) this.#all.set(shortHashOfMessage(entry.signed), entry);
     while (this.#all.size > MAX_RETRACTIONS) this.#evictOne();
-    const isHeld = ({ signed }: Entry): boolean => this.#all.has(shortHash(signed));
+    const isHeld = ({ signed }: Entry): boolean => this.#all.has(shortHashOfMessage(signed));
     this.#port.save(this.entries.map(({ signed }) => signed));
     if (before.length + kept.length > MAX_RETRACTIONS) this.#port.evicted(before.filter((entry) => !isHeld(entry)));
     return kept.filter(isHeld);
@@ -72,7 +74,7 @@ export class Retractions implements SetReplica {
   }
 
   merge(bytes: Uint8Array): boolean {
-    const list = listOf(bytes).filter((one) => one.length <= MAX_BYTES && !this.#all.has(shortHash(one)));
+    const list = listOf(bytes).filter((one) => fits(one) && !this.#all.has(shortHashOfMessage(one)));
     const genuine = this.#port.read(list.slice(0, MAX_RETRACTIONS));
     const news = this.keep(genuine.filter(({ author }) => this.#port.personOf(author) !== undefined));
     this.#port.came(news);
@@ -91,4 +93,8 @@ export class Retractions implements SetReplica {
     const [oldest] = largest![1].sort(([a, one], [b, other]) => one.order - other.order || (a < b ? -1 : 1));
     this.#all.delete(oldest![0]);
   }
+}
+
+function fits(signed: Uint8Array): boolean {
+  return signed.length <= (isDetached(signed) ? MAX_TAKE_BACK_BYTES : MAX_BYTES);
 }

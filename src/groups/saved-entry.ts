@@ -68,6 +68,10 @@ export class SavedEntry implements Entry {
     return this.#all.signed;
   }
 
+  get takeBack(): Entry['takeBack'] {
+    return this.#all.takeBack;
+  }
+
   get isLater(): boolean {
     return this.#all.isLater === true;
   }

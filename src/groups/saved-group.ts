@@ -10,8 +10,12 @@ import type { Membership } from './membership.ts';
 import { SavedEntry } from './saved-entry.ts';
 import type { SavedPlace } from './saved-entry.ts';
 import type { Keyring } from './seal.ts';
-import { entryOf } from './wire.ts';
+import type { MessageCodec } from './wire.ts';
 
+/** The keys of the app's values begin like this. */
+export const APP_VALUES = 'app/';
+/** Among them, followed by the id of an erased entry: the hashes and keys of its files, until those are deleted. */
+export const ERASED_FILES = 'erased-files/';
 /** Where the core saves single numbers. */
 export const NEXT_NUMBER = 'next';
 export const LAST_PASSING = 'passing';
@@ -50,7 +54,7 @@ export interface SavedValues extends ReadonlyMap<string, unknown> {
 /** @returns the signed entries of the map */
 export function restore(
   saved: SavedValues,
-  rules: number,
+  codec: MessageCodec,
   members: Membership,
   ring: Keyring,
   log: MessageLog,
@@ -63,7 +67,7 @@ export function restore(
   ring.use(members.secrets);
   const read = (author: PeerId, number: number): Entry => {
     const [seenAt, signed] = savedMessage(saved, author, number);
-    const entry = entryOf(signed, rules);
+    const entry = codec.entryOf(signed);
     if (entry !== undefined) return Object.assign(entry, { seenAt });
     return { author, number, at: 0, order: 0, seenAt, data: undefined, link: '', signed, isUnreadable: true };
   };

@@ -20,9 +20,12 @@ import { shelfAt } from './shelf-seal.ts';
 export type Use = 'said' | 'now' | 'sync';
 
 export const AUTHOR_BYTES = 32;
-/** Bytes of the hash that links a message to the one before. */
+/** Bytes of the hash that links a message of group protocol v1 or v2 to the one before. */
 export const LINK_BYTES = 16;
-const BODY_AT: number = AUTHOR_BYTES + 64;
+export const BODY_AT: number = AUTHOR_BYTES + 64;
+/** The CBOR heads of byte strings with a length of one byte and of two. A v3 header is one, other bodies are not. */
+const SHORT_HEADER = 0x58;
+const LONG_HEADER = 0x59;
 const KEY_ID_BYTES = 8;
 const NONCE_BYTES = 12;
 const SEALED_AT: number = KEY_ID_BYTES + NONCE_BYTES;
@@ -31,7 +34,7 @@ export const SECRET_BYTES = 32;
 /** Keys that we remember. Messages that were on their way while the key changed need an old one. */
 const MAX_KEYS = 16;
 /** A message of 1 MiB, with room for its number, its time and its link. */
-const MAX_BODY_BYTES: number = 2 ** 20 + 1_024;
+export const MAX_BODY_BYTES: number = 2 ** 20 + 1_024;
 
 const encoder = new TextEncoder();
 const ASSOCIATED: Readonly<Record<Use, Uint8Array>> = {
@@ -56,6 +59,33 @@ export function linkTo(before: Uint8Array | undefined): Uint8Array {
   return before === undefined ? new Uint8Array(0) : primitives().sha256(before).slice(0, LINK_BYTES);
 }
 
+/** Whether a message has the format of group protocol v3, in which the content follows a signed header. */
+export function isDetached(signed: Uint8Array): boolean {
+  return signed[BODY_AT] === SHORT_HEADER || signed[BODY_AT] === LONG_HEADER;
+}
+
+/** The part of a message that its signature and its hash cover. Erasing the content leaves it as it is. */
+export function headerOf(signed: Uint8Array): Uint8Array {
+  if (!isDetached(signed)) return signed;
+  const [first, second] = [signed[BODY_AT + 1] ?? 0, signed[BODY_AT + 2] ?? 0];
+  return signed.subarray(0, BODY_AT + (signed[BODY_AT] === SHORT_HEADER ? 2 + first : 3 + first * 256 + second));
+}
+
+/** The hash by which changes and copies name a message: 64 hex digits in the format of v3, and 32 in earlier ones. */
+export function hashOfMessage(signed: Uint8Array): string {
+  return isDetached(signed) ? primitives().sha256Hex(headerOf(signed)) : shortHash(signed);
+}
+
+/** Its first 32 digits, for summaries. A collision there only keeps the author's own entries from spreading. */
+export function shortHashOfMessage(signed: Uint8Array): string {
+  return shortHash(headerOf(signed));
+}
+
+/** Whether a link, in hex and of either length, names this message. */
+export function isLinkTo(link: string, signed: Uint8Array): boolean {
+  return link !== '' && primitives().sha256Hex(headerOf(signed)).startsWith(link);
+}
+
 /** @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE` */
 export function signed(our: PeerId, sign: (bytes: Uint8Array) => Uint8Array, body: unknown): Uint8Array {
   const encoded = encodePayload(body, MAX_BODY_BYTES);
@@ -77,7 +107,7 @@ export function isGenuine(contexts: readonly Uint8Array[], bytes: Uint8Array): b
 /** Pre-verifies signed bytes with WebCrypto, so that {@link isGenuine} finds the result cached. For browsers. */
 export async function preverify(context: Uint8Array, bytes: Uint8Array): Promise<void> {
   const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
-  await primitives().ed25519Preverify?.(author, concat([context, bytes.subarray(BODY_AT)]), signature);
+  await primitives().ed25519Preverify?.(author, concat([context, headerOf(bytes).subarray(BODY_AT)]), signature);
 }
 
 /** Interns the last author's id: its messages share one string, which maps then hash only once. */

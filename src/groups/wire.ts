@@ -15,7 +15,7 @@ import { orElse } from '../or-else.ts';
 import { bodyOf as messageBody, saidIn } from './log.ts';
 import type { Entry, Said } from './log.ts';
 import type { SignedStatement, Statement } from './roll.ts';
-import { authorOf, bodyOf, isGenuine, LINK_BYTES, linkTo, shortHash } from './seal.ts';
+import { authorOf, bodyOf, isGenuine, isLinkTo, LINK_BYTES, linkTo, shortHash } from './seal.ts';
 import { isRecord } from './summaries.ts';
 import type { SyncMessage } from './sync.ts';
 
@@ -70,6 +70,8 @@ const message = z.discriminatedUnion('type', [
 export const MAX_KIND_CHARACTERS = 80;
 /** More messages than anybody writes, and later than any time in ms since 1970. */
 const MAX_ORDER: number = 2 ** 42;
+/** Enough to tell two messages with one number apart. */
+const CHANGE_HASH_DIGITS = 8;
 /** Statements in bytes, with fields that we do not know: those about places, and all others. */
 const MAX_STATEMENT_BYTES: number = 64 * 1_024;
 const MAX_OTHER_BYTES = 4_096;
@@ -87,71 +89,106 @@ export function statementOf(signed: Uint8Array): SignedStatement | undefined {
   return { id: shortHash(signed), by: authorOf(signed), statement: read, signed, ...(isLater && { isLater }) };
 }
 
-/**
- * Reads a message: its number, its time, its data, the hash of the author's message before it, and in newer groups its
- * place in the order. Check the signature as well. By hand, since a schema takes as long as everything else that a
- * newcomer does with 10,000 messages.
- */
-export function entryOf(signed: Uint8Array, rules: number = 1): Entry | undefined {
-  const body = bodyOf(signed);
-  if (!Array.isArray(body)) return undefined;
-  const [number, at, , link, count] = body as readonly unknown[];
-  if (!isNatural(number) || number === 0) return undefined;
-  const author = authorOf(signed);
-  if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== LINK_BYTES))
-    return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isLater: true, isUnreadable: true };
-  const isFirst = body.length === 4;
-  // Somebody who counts too far cannot be the last one for ever: from there on, the time decides.
-  const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
-  // Somebody may have said it with the first rules, and the group has moved since.
-  const order = rules === 1 || isFirst ? at : counted;
-  const said = saidIn(body);
-  const { data } = said;
-  const plain: Entry = {
-    author,
-    number,
-    at,
-    order,
-    data,
-    link: readHex(link, 0, link.length),
-    signed,
-    follows: undefined,
-  };
-  const entry = body.length > 5 ? Object.assign(plain, said) : plain;
-  return rules === 1 && !isFirst ? { ...entry, isLater: true } : entry;
-}
-
-/** Where a new message stands. Without `at`, it has the form of group protocol v1, whose order is its time. */
+/** Where a new message stands. */
 interface Position {
   readonly author: PeerId;
   readonly number: number;
   readonly order: number;
-  readonly at: number | undefined;
+  readonly at: number;
   /** The author's message before it. */
   readonly before: Entry | undefined;
 }
 
-/** Signs a new message. The reverse of {@link entryOf}. */
-export function signedEntry(position: Position, said: Said, sign: (body: unknown) => Uint8Array): Entry {
-  const { author, number, order, at = order, before } = position;
+/** The format of stored messages in one version of the group protocol. */
+export interface MessageCodec {
+  /** Reads a message that was verified before. */
+  entryOf(signed: Uint8Array): Entry | undefined;
+  /**
+   * Reads the messages that their authors signed, and leaves out all others.
+   * @param contexts the prefix of this version's signatures, and then those from before an upgrade
+   */
+  entriesIn(list: readonly Uint8Array[], contexts: readonly Uint8Array[]): readonly Entry[];
+  /** Signs a new message. */
+  signed(position: Position, said: Said, sign: (body: unknown) => Uint8Array): Entry;
+}
+
+/** The format of group protocol v1: number, time, data and link. The time is also the place in the order. */
+export const TIMED_MESSAGES: MessageCodec = {
+  entryOf: timedEntryOf,
+  entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => isGenuine(contexts, bytes)),
+  signed: (position, said, sign) => inlineEntry({ ...position, at: position.order }, said, sign),
+};
+
+/** The format of v2, which adds a Lamport timestamp and the optional fields of {@link Said}. It also reads v1's. */
+export const COUNTED_MESSAGES: MessageCodec = {
+  entryOf: countedEntryOf,
+  entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => isGenuine(contexts, bytes)),
+  signed: (position, said, sign) => inlineEntry(position, withShortChange(said), sign, position.order),
+};
+
+function timedEntryOf(signed: Uint8Array): Entry | undefined {
+  const body = bodyOf(signed);
+  if (!Array.isArray(body)) return undefined;
+  const entry = entryIn(body, body[2], signed, LINK_BYTES);
+  return entry === undefined || body.length === 4 ? entry : { ...entry, order: entry.at, isLater: true };
+}
+
+function countedEntryOf(signed: Uint8Array): Entry | undefined {
+  const body = bodyOf(signed);
+  return Array.isArray(body) ? entryIn(body, body[2], signed, LINK_BYTES) : undefined;
+}
+
+/**
+ * Reads the signed fields of a message. By hand, since a schema takes as long as everything else that a newcomer does
+ * with 10,000 messages.
+ */
+export function entryIn(
+  body: readonly unknown[],
+  data: unknown,
+  signed: Uint8Array,
+  linkBytes: number,
+): Entry | undefined {
+  const [number, at, , link, count] = body;
+  if (!isNatural(number) || number === 0) return undefined;
+  const author = authorOf(signed);
+  if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
+    return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isLater: true, isUnreadable: true };
+  // Somebody who counts too far cannot be the last one for ever: from there on, the time decides.
+  const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
+  // Somebody may have said it under v1, and the group has moved since.
+  const order = body.length === 4 ? at : counted;
+  const entry: Entry = { author, number, at, order, data, link: readHex(link, 0, link.length), signed, follows: undefined };
+  return body.length > 5 ? Object.assign(entry, saidIn(body, data)) : entry;
+}
+
+/** Signs a message whose data are among its signed fields. */
+function inlineEntry(position: Position, said: Said, sign: (body: unknown) => Uint8Array, ...count: number[]): Entry {
+  const { author, number, order, at, before } = position;
   const link = linkTo(before?.signed);
-  const signed = sign(messageBody(number, at, said, link, ...(position.at === undefined ? [] : [order])));
+  const signed = sign(messageBody(number, at, said.data, said, link, ...count));
   return { ...said, author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
 }
 
-/** Messages that members signed. Each names the one before it, so one signature proves a whole run of its author. */
-export function entriesIn(
+/** A change of v2 has only the start of its target's hash, and not the target's origin. */
+function withShortChange(said: Said): Said {
+  if (said.changes === undefined) return said;
+  const { id, isTakenBack, hash } = said.changes;
+  return { ...said, changes: { id, isTakenBack, ...(hash !== undefined && { hash: hash.slice(0, CHANGE_HASH_DIGITS) }) } };
+}
+
+/** Each message names the one before it, so one signature proves a whole run of its author. */
+export function provenIn(
   list: readonly Uint8Array[],
-  contexts: readonly Uint8Array[],
-  rules: number,
+  entryOf: (signed: Uint8Array) => Entry | undefined,
+  isSigned: (signed: Uint8Array) => boolean,
 ): readonly Entry[] {
   const entries: Entry[] = [];
   let next: Entry | undefined;
   for (const bytes of [...list].reverse()) {
-    const entry = entryOf(bytes, rules);
-    const isLinked = entry !== undefined && next?.author === entry.author && next.link === shortHash(bytes);
+    const entry = entryOf(bytes);
+    const isLinked = entry !== undefined && next?.author === entry.author && isLinkTo(next.link, bytes);
     if (isLinked) next!.follows = bytes;
-    next = isLinked || isGenuine(contexts, bytes) ? entry : undefined;
+    next = entry !== undefined && (isLinked || isSigned(bytes)) ? entry : undefined;
     if (next !== undefined) entries.push(next);
   }
   return entries.reverse();

@@ -13,7 +13,8 @@ import { contextOf } from '../../src/groups/credentials.ts';
 import type { Credentials } from '../../src/groups/credentials.ts';
 import { authorOf, bodyOf, isGenuine, Keyring, signed } from '../../src/groups/seal.ts';
 import type { Use } from '../../src/groups/seal.ts';
-import { entryOf, passingOf, syncMessagesOf } from '../../src/groups/wire.ts';
+import { protocolOf } from '../../src/groups/protocol.ts';
+import { passingOf, syncMessagesOf } from '../../src/groups/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { issueCertificate } from '../../src/transport/channel/certificate.ts';
 import { Direction, REKEY_AFTER } from '../../src/transport/channel/channel.ts';
@@ -163,7 +164,7 @@ function openSealed(
     return { says: toJson({ use, message }), again: ring.seal(use, encodePayload(message)) };
   }
   const [author, body] = [authorOf(content), bodyOf(content)];
-  expect([isGenuine([context], content), use === 'said' ? entryOf(content, rules) : passingOf(content)]).toEqual([
+  expect([isGenuine([context], content), use === 'said' ? protocolOf({ rules }).messages.entryOf(content) : passingOf(content)]).toEqual([
     true,
     expect.objectContaining({ author }),
   ]);

@@ -6,9 +6,9 @@ import { waitingIn } from '../../groups/bring-along.ts';
 import type { GroupHandle } from '../../groups/group-handle.ts';
 import type { GroupShell } from '../../groups/group-shell.ts';
 import type { Entry } from '../../groups/log.ts';
+import { protocolOf } from '../../groups/protocol.ts';
 import { refusalOf } from '../../groups/refusals.ts';
 import type { Voids } from '../../groups/roles/voids.ts';
-import { entryOf } from '../../groups/wire.ts';
 import type { PeerId, RumorId } from '../../ids.ts';
 import { rumorId } from '../../marks/rumor-bytes.ts';
 import type { Run } from '../../wrapper/audiences.ts';
@@ -110,12 +110,12 @@ export class Channel {
 
   /** The newest messages that removals have revoked, and the void ones. */
   revoked(): readonly LoggedMessage[] {
-    const { apps, rules } = this.#shell;
+    const { apps } = this.#shell;
     const { voids } = this;
     const hidden = [...(voids?.ranges.keys() ?? [])].flatMap((device) =>
       this.log.by(device).filter((one) => voids!.hides(one)),
     );
-    const removed = apps.revoked.map((signed) => entryOf(signed, rules)!);
+    const removed = apps.revoked.map((signed) => protocolOf(this.#shell).messages.entryOf(signed)!);
     return [...removed, ...hidden].flatMap((entry) => this.readRevoked(entry) ?? []);
   }
 
