@@ -125,7 +125,9 @@ export class FileIndex {
 
   #add(entry: Entry): boolean {
     const changes = changeIn(entry);
-    const attachments = attachmentsIn(entry.takeBack ? this.#erasedFilesOf(idOf(entry.author, entry.number)) : entry.data);
+    const attachments = attachmentsIn(
+      entry.takeBack ? this.#erasedFilesOf(idOf(entry.author, entry.number)) : entry.data,
+    );
     if (changes === undefined && attachments.length === 0) return false;
     const id = idOf(entry.author, entry.number);
     if (this.#indexed.has(id)) return false;

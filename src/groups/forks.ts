@@ -129,7 +129,9 @@ export class Forks implements AskedReplica {
     // Only our own signature on two messages with one number proves a fork.
     const pairs = this.#port.read(listOf(bytes).slice(0, MAX_COMPARED)).flatMap((theirs) => {
       const ours = theirs.author === our ? log.get(our, theirs.number) : undefined;
-      return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed) ? [] : [[theirs, ours] as const];
+      return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed)
+        ? []
+        : [[theirs, ours] as const];
     });
     // The members' versions were written first.
     const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
@@ -150,7 +152,8 @@ export class Forks implements AskedReplica {
     const copied = new Set(this.#copied);
     const copies = this.#ours.filter((entry) => forkedIdOf(entry) !== undefined && entry.changes === undefined);
     for (const change of new Set([...forked, ...(copies.length === 0 ? [] : this.#ours)])) {
-      if (change.changes === undefined || change.origin !== undefined || copied.has(shortHashOfMessage(change.signed))) continue;
+      if (change.changes === undefined || change.origin !== undefined || copied.has(shortHashOfMessage(change.signed)))
+        continue;
       const { id, isTakenBack, hash } = change.changes;
       const versions = hash === undefined ? copies.filter((copy) => forkedIdOf(copy) === id) : [];
       const number = Number(id.split('/')[1]);
@@ -185,6 +188,8 @@ export class Forks implements AskedReplica {
 
   /** The hashes of forked messages that we have said again. */
   get #copied(): readonly string[] {
-    return this.#ours.flatMap((entry) => (forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? [])));
+    return this.#ours.flatMap((entry) =>
+      forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? []),
+    );
   }
 }

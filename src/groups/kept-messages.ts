@@ -218,8 +218,7 @@ export class KeptMessages {
 
   /** Each message names the one before it. */
   #compare(before: Entry | undefined, after: Entry | undefined): void {
-    if (before === undefined || after === undefined || after.link === '' || isLinkTo(after.link, before.signed))
-      return;
+    if (before === undefined || after === undefined || after.link === '' || isLinkTo(after.link, before.signed)) return;
     this.#save(brokenKey(after.author), before.number);
     const person = this.#members.members.get(after.author)?.person ?? after.author;
     const reason = `signed two different messages with the number ${before.number}`;
@@ -296,8 +295,7 @@ export class KeptMessages {
 
 /** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
 function seen(given: Entry, seenAt: number): Entry {
-  if (isRare(given))
-    return Object.assign({}, given, { seenAt, follows: undefined });
+  if (isRare(given)) return Object.assign({}, given, { seenAt, follows: undefined });
   const { author, number, at, order, data, link, signed, previousApp, changes } = given;
   if (changes !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp, changes };
   if (previousApp !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp };

@@ -157,7 +157,16 @@ export function entryIn(
   const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
   // Somebody may have said it under v1, and the group has moved since.
   const order = body.length === 4 ? at : counted;
-  const entry: Entry = { author, number, at, order, data, link: readHex(link, 0, link.length), signed, follows: undefined };
+  const entry: Entry = {
+    author,
+    number,
+    at,
+    order,
+    data,
+    link: readHex(link, 0, link.length),
+    signed,
+    follows: undefined,
+  };
   return body.length > 5 ? Object.assign(entry, saidIn(body, data)) : entry;
 }
 
@@ -173,7 +182,10 @@ function inlineEntry(position: Position, said: Said, sign: (body: unknown) => Ui
 function withShortChange(said: Said): Said {
   if (said.changes === undefined) return said;
   const { id, isTakenBack, hash } = said.changes;
-  return { ...said, changes: { id, isTakenBack, ...(hash !== undefined && { hash: hash.slice(0, CHANGE_HASH_DIGITS) }) } };
+  return {
+    ...said,
+    changes: { id, isTakenBack, ...(hash !== undefined && { hash: hash.slice(0, CHANGE_HASH_DIGITS) }) },
+  };
 }
 
 /** Each message names the one before it, so one signature proves a whole run of its author. */

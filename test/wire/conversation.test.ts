@@ -164,10 +164,10 @@ function openSealed(
     return { says: toJson({ use, message }), again: ring.seal(use, encodePayload(message)) };
   }
   const [author, body] = [authorOf(content), bodyOf(content)];
-  expect([isGenuine([context], content), use === 'said' ? protocolOf({ rules }).messages.entryOf(content) : passingOf(content)]).toEqual([
-    true,
-    expect.objectContaining({ author }),
-  ]);
+  expect([
+    isGenuine([context], content),
+    use === 'said' ? protocolOf({ rules }).messages.entryOf(content) : passingOf(content),
+  ]).toEqual([true, expect.objectContaining({ author })]);
   const identity = identityOf(keys, author === identityOf(keys, 'ann').id ? 'ann' : 'bob');
   return {
     says: toJson({ use, author, body }),

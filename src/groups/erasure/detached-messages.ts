@@ -48,7 +48,8 @@ export const DETACHED_MESSAGES: MessageCodec = {
     // A difference mostly has the take-backs of its erased messages, which spares a signature check for each.
     const proven = new Set(entries.filter(isTakeBack).map(({ signed }) => hashOfMessage(signed)));
     return entries.filter(
-      ({ takeBack }) => takeBack === undefined || proven.has(hashOfMessage(takeBack.signed)) || isSigned(takeBack.signed),
+      ({ takeBack }) =>
+        takeBack === undefined || proven.has(hashOfMessage(takeBack.signed)) || isSigned(takeBack.signed),
     );
   },
 

@@ -6,6 +6,7 @@ import type { PeerId } from '../../ids.ts';
 import { isOfApp } from '../app-log.ts';
 import type { Entry, MessageLog } from '../log.ts';
 import type { Membership } from '../membership.ts';
+import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
 import { groupBy } from '../v3/grant-tree.ts';
 import { voidsOf } from './voids.ts';
 import type { Voids } from './voids.ts';
@@ -16,8 +17,6 @@ export const MAX_VOID_MESSAGES = 1_024;
 export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
 /** They also take at most this share of the room for other entries, so a device that is full can still shrink. */
 const VOID_SHARE = 1 / 8;
-/** More than a take-back of an unchanged client has, in bytes. */
-const MAX_TAKE_BACK_BYTES = 512;
 
 interface Size {
   readonly messages: number;

@@ -1,4 +1,5 @@
 /** Erasure in the cores of a v3 group: saved values, anti-entropy, and entries that a changed client gives. */
+import { expect, test } from '@jest/globals';
 import { concat } from '../../../src/concat.ts';
 import { BLOCK } from '../../../src/groups/blocks.ts';
 import { contextOf } from '../../../src/groups/credentials.ts';
@@ -105,7 +106,11 @@ test('a message in a block is erased after a restart, and the block is saved as 
   bob.restart();
   takeBack(ann, message);
   expect(holders(circle)).toEqual([]);
-  expect(keysAt(bob).map((key) => key.split('/')[0]).sort()).toEqual(['block', 'm', 'm']);
+  expect(
+    keysAt(bob)
+      .map((key) => key.split('/')[0])
+      .sort(),
+  ).toEqual(['block', 'm', 'm']);
   bob.restart();
   expect(numbersAt(bob, ann)).toEqual(numbersAt(ann, ann));
 });

@@ -156,7 +156,7 @@ test('take-backs of a reader are no void messages, unless they take nothing back
   const world = new Timed();
   const [ann, bob] = await withReader(world);
   // An eighth of this holds no more than ten take-backs.
-  await ann.open({ keep: { bytes: 12_000 } });
+  await ann.open({ keep: { bytes: 20_000 } });
   await done(world, ann.trip.setRole(bob.id, 'member'));
   await done(world, Promise.all(Array.from({ length: 20 }, () => bob.trip.send('regret'))));
   await done(world, ann.trip.setRole(bob.id, 'reader'));
