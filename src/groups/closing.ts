@@ -77,7 +77,8 @@ export class Closing {
     await group.shell!.eraseApps();
     await group.files.remove();
     await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
-    await group.shell!.earlier?.command((core) => core.wipe());
+    // Members who have not heard of an upgrade can only learn of it, and so of the goodbye, in the earlier topic.
+    await group.shell!.commandEarlier((core) => core.wipe(isHeard ? '' : APP_VALUES));
     await this.#stop();
     await this.#port.left(group.name, isHeard);
   }

@@ -15,8 +15,14 @@ const COPIED = 'copied';
 /** Copies everything from one running group to another, once, also if the node ends meanwhile. */
 export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void> {
   const note = { [COPIED]: from.name };
-  if (to.saved(COPIED)[COPIED] === from.name) return;
-  if (to.succeeds(from)) return to.adopt(from, note);
+  const isCopied = to.saved(COPIED)[COPIED] === from.name;
+  if (to.succeeds(from)) {
+    if (!isCopied) await to.adopt(from, note);
+    if (!protocolOf(from).isUpgradable) return;
+    // Open documents would carry changes both ways, past the removals and roles of v3.
+    await Promise.all([from.command((core) => core.unshareAll()), from.commandEarlier((core) => core.unshareAll())]);
+  }
+  if (isCopied || to.succeeds(from)) return;
   const news = (await firstValueFrom(from.news$)) as Extract<News, { type: 'all' }>;
   // Decoded anew, since the app may have changed the objects in its history.
   const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);

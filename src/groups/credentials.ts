@@ -32,9 +32,14 @@ export function credentialsOf({ creator, secret, rules, began, purpose }: Creden
   return { creator, secret, rules, began, purpose };
 }
 
-/** Where a group of protocol v1 goes on under v2. */
+/** The protocol version of a group. */
+export function versionOf({ rules = 1 }: Pick<Credentials, 'rules'>): number {
+  return rules;
+}
+
+/** Where a group goes on under the next protocol version. */
 export function successorOf({ rules = 1, began = rules, ...group }: Credentials): Credentials {
-  return { ...group, rules: RULES, began };
+  return { ...group, rules: rules + 1, began };
 }
 
 /**
@@ -68,11 +73,12 @@ export function idOfGroup({ began, ...credentials }: Credentials): string {
     .slice(0, 32);
 }
 
-/** The same, and what stood there before the group moved to these rules, if it did. */
+/** The same, and then the context of each earlier version that the group has had, the newest first. */
 export function contextsOf({ began, ...credentials }: Credentials, kind?: SignedKind): readonly Uint8Array[] {
-  const all = [contextOf(credentials, kind)];
-  if (began !== undefined) all.push(contextOf({ ...credentials, rules: began }, kind));
-  return all;
+  const now = versionOf(credentials);
+  return [3, 2, 1]
+    .filter((rules) => rules <= now && rules >= (began ?? now))
+    .map((rules) => contextOf({ ...credentials, rules }, kind));
 }
 
 function nameFor(use: string, { creator, secret, rules = 1 }: Credentials): Uint8Array {

@@ -11,7 +11,7 @@ import type { PeerId } from '../ids.ts';
 import { isPersonName } from '../marks/names.ts';
 import { refusalOf } from '../pals/invite-table.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
-import { credentialsOf, idOfGroup, NEWEST_RULES } from './credentials.ts';
+import { credentialsOf, idOfGroup, NEWEST_RULES, versionOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import { earlierInvites, forgetEarlier } from './earlier-invites.ts';
 import type { Past } from './membership.ts';
@@ -55,10 +55,10 @@ export interface SavedGroup extends Credentials {
   /** The maker of the link, if another member honoured it. */
   readonly invitedBy?: Contact;
   /**
-   * A group that we wrote in alone, and that this one takes the place of. It goes once everything is here. An earlier
-   * version noted in `isCopied` that it is.
+   * The group that this one takes the place of: itself under the previous protocol version, or one that we wrote in
+   * alone. It goes once nobody needs it.
    */
-  readonly before?: Credentials & { readonly isCopied?: boolean };
+  readonly before?: Predecessor;
   /** Our user left it on another device, and has not opened it here since. `false`: has opened it. */
   readonly isHidden?: boolean | undefined;
   /** The id of a private group that our user chose to bring along into this one. */
@@ -69,6 +69,19 @@ export interface SavedGroup extends Credentials {
   readonly past?: Past;
   /** The node runs on a copy of its directory since we last opened the group. */
   readonly isRestored?: boolean;
+}
+
+export interface Predecessor extends Credentials {
+  /** Earlier releases noted here that the successor has everything. */
+  readonly isCopied?: boolean;
+  readonly before?: Predecessor;
+}
+
+/** The credentials of a group, with those of the topics in which it ran under earlier protocol versions. */
+export function withEarlier(group: SavedGroup | Predecessor): Predecessor {
+  const { before } = group;
+  const isSame = before !== undefined && idOfGroup(before) === idOfGroup(group);
+  return { ...credentialsOf(group), ...(isSame && { before: withEarlier(before) }) };
 }
 
 /** A group that this device has left, and whose members have yet to hear of that. */
@@ -211,7 +224,7 @@ export function directoryAgent(port: DirectoryPort): Agent {
       // It has to be redeemed before.
       if (!invite.by.includes(src)) return refuse('bad-invite');
       // A link that is older than the group can lead an old node here.
-      if ((group.rules ?? 1) > Number(rules)) return refuse('update-hearsay');
+      if (versionOf(group) > Number(rules)) return refuse('update-hearsay');
       return port.letIn(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };
@@ -244,7 +257,7 @@ function obey(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[
     if (group === undefined) return [];
     return [
       forget(GROUP + command.name),
-      save(FAREWELL + idOfGroup(group), { group: credentialsOf(group), sinceMs: now }),
+      save(FAREWELL + idOfGroup(group), { group: withEarlier(group), sinceMs: now }),
     ];
   }
   if (command.type === 'farewell-over') return [forget(FAREWELL + command.id)];

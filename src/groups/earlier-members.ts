@@ -47,7 +47,7 @@ function* entryOf(
 }
 
 /** One for each device that somebody removed, perhaps several times. */
-function removalsIn(places: readonly Place[], statements: readonly SignedStatement[]): readonly Said[] {
+export function removalsIn(places: readonly Place[], statements: readonly SignedStatement[]): readonly Said[] {
   const found = new Map<
     string,
     { readonly by: PeerId; readonly last: SignedStatement<Removal>; readonly ends: string[] }

@@ -73,6 +73,7 @@ export class Farewells {
     const tick = (): void => {
       cancel = clock.after(TICK_MS, tick);
       shell.command((core) => core.tick()).catch(() => undefined);
+      shell.tickEarlier();
     };
     tick();
     const out = stayOut(shell, this.#port.our);
@@ -86,6 +87,7 @@ export class Farewells {
         end = await endOf('member');
       }
       if (end === false) return;
+      await shell.commandEarlier((core) => core.wipe());
       await shell.command((core) => core.wipe());
     } finally {
       cancel();

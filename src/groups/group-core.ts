@@ -15,7 +15,7 @@ import { directReceipt } from './group-receipts.ts';
 import type { Keep } from './kept-messages.ts';
 import type { Entry, Said } from './log.ts';
 import type { Membership, Past } from './membership.ts';
-import { MOVED } from './moved.ts';
+import { MOVED, UPGRADE_NOTICE } from './moved.ts';
 import type { Neighbours } from './neighbours.ts';
 import type { News } from './news.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
@@ -24,6 +24,7 @@ import type { Plan } from './presence.ts';
 import type { GroupProtocol } from './protocol.ts';
 import type { CoreRoles } from './roles/core-roles.ts';
 import { APP_VALUES } from './saved-group.ts';
+import { SHARED } from './shared-data.ts';
 import type { Replica } from './sync.ts';
 
 /** How often we look whether shared data have changed, in ms (our choice: a little less than between ticks). */
@@ -73,12 +74,12 @@ export class GroupCore {
     return event.outcome;
   }
 
-  /** Call it every few seconds. */
-  tick(): void {
+  /** Call it every few seconds. @param maySign `false` in a topic that this device has left by an upgrade */
+  tick(maySign: boolean = true): void {
     const { event, ring, kept, shared, neighbours, sync, ephemeral } = this.#parts;
     const { nowMs } = event;
     // Ahead of the keepers' tick, which encrypts.
-    this.membership.rotateIfStale();
+    if (maySign) this.membership.rotateIfStale();
     neighbours.catchUp(ephemeral.signs.tick());
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
@@ -91,7 +92,7 @@ export class GroupCore {
       this.keepers.run((keeping) => keeping.tick(nowMs));
       kept.blocks.join();
     }
-    this.membership.tick();
+    if (maySign) this.membership.tick();
   }
 
   /** The wall clock of the current event. */
@@ -116,7 +117,7 @@ export class GroupCore {
       entries: this.roles?.voids.visible(kept.entries) ?? kept.entries,
       people: peopleIn(this.members),
       map: this.map.values,
-      hasMoved: this.protocol.isSuperseded && log.last.some(({ data }) => data === MOVED),
+      hasMoved: this.members.hasMoved ?? (this.protocol.isSuperseded && log.last.some(({ data }) => data === MOVED)),
       ...neighbours.state,
     };
   }
@@ -206,6 +207,13 @@ export class GroupCore {
     this.membership.remove(devices, unseen);
   }
 
+  /** Tells the members of a group of protocol v2 that it goes on under v3. */
+  announceUpgrade(): void {
+    if (this.members.hasMoved !== false) return;
+    this.say(UPGRADE_NOTICE);
+    this.membership.announceUpgrade();
+  }
+
   opens(letter: Uint8Array): boolean {
     return this.membership.opens(letter);
   }
@@ -218,6 +226,11 @@ export class GroupCore {
 
   unshare(name: string): void {
     this.#parts.shared.unshare(name);
+  }
+
+  unshareAll(): void {
+    const { shared } = this.#parts;
+    for (const name of shared.names) shared.unshare(name.slice(SHARED.length));
   }
 
   changed(name?: string): void {
@@ -246,7 +259,7 @@ export class GroupCore {
   /** Merges what members said meanwhile where the group was before. */
   bring(statements: readonly Uint8Array[], messages: readonly Entry[]): void {
     const { log, kept, sync } = this.#parts;
-    const isChanged = this.membership.merge(statements);
+    const isChanged = statements.length > 0 && this.membership.merge(statements);
     const lacking = messages.filter(({ author, number }) => log.get(author, number) === undefined);
     const news = lacking.filter(({ signed }) => kept.take(this.protocol.messages.entryOf(signed)!, this.nowMs));
     if (isChanged || news.length > 0) sync.changed();

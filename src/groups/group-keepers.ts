@@ -253,7 +253,8 @@ export class GroupKeepers {
 
   /** A friend says where it can be dialled, so that other members find it. */
   introduced(keeper: PeerId, addresses: unknown): void {
-    this.#port.told.introduced(keeper, addresses);
+    // After an upgrade, this device numbers its entries of the map in the topic of v3 alone.
+    if (this.#port.members.hasMoved !== true) this.#port.told.introduced(keeper, addresses);
   }
 
   /** A keeper refused a letter, or was gone before it got one. */

@@ -144,7 +144,7 @@ export class GroupMembers {
    */
   opens(letter: Uint8Array): boolean {
     const { ring, sync, keepers, isGenuine } = this.#port;
-    const content = this.#letters && openLetter(this.#letters, letter);
+    const content = this.#letters && openLetter(this.#letters, letter, ring.letterTag);
     if (content === undefined) return false;
     const list = listOf(content);
     const isNews = list.filter((one) => ring.add(one)).length > 0;
@@ -158,7 +158,7 @@ export class GroupMembers {
   merge(statements: readonly Uint8Array[]): boolean {
     const { our, sync, outcome } = this.#port;
     const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
-    const { members: before, suspended } = this.#members;
+    const { members: before, suspended, hasMoved } = this.#members;
     const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter(
       (one) => !this.#members.has(this.#members.idOf(one)),
     );
@@ -167,6 +167,7 @@ export class GroupMembers {
     this.useSecrets();
     const dropped = this.#port.changed(inside);
     outcome().news.push({ type: 'people', people: peopleIn(this.#members) });
+    if (hasMoved === false && this.#members.hasMoved === true) outcome().news.push({ type: 'moved' });
     const wasIn = this.isIn;
     this.isIn = this.#isActive(our);
     if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
@@ -174,6 +175,22 @@ export class GroupMembers {
     if (this.isIn && !wasIn) this.introduce();
     this.#reportUndone(this.#members.suspended.filter((device) => !suspended.includes(device)));
     return true;
+  }
+
+  /** Takes those secrets from the group's earlier topic that a statement names, and that this device lacks. */
+  bringSecrets(secrets: readonly Uint8Array[]): void {
+    const { ring, sync } = this.#port;
+    if (!ring.addNamed(secrets, this.#members.secrets)) return;
+    this.useSecrets();
+    sync.changed();
+  }
+
+  /** Signs that the group goes on under protocol v3, unless a member has. */
+  announceUpgrade(): void {
+    const { keepers, now } = this.#port;
+    if (!this.isIn || this.#members.hasMoved !== false) return;
+    this.say(this.#members.upgrade!());
+    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
   }
 
   useSecrets(): void {

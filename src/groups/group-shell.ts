@@ -89,7 +89,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   topic!: Topic;
   /** Of the topic. */
   readonly name: string;
-  /** Where this group was before, as long as some members are only there. */
+  /** The topic of the protocol version that this group had before, as long as somebody may only be there. */
   earlier: GroupShell | undefined;
   /** Members may ask for them. */
   files: Pick<GroupFiles, 'asked'> | undefined;
@@ -196,6 +196,16 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     });
   }
 
+  /** Runs a {@link command} in the topic of each earlier protocol version that this device is still in. */
+  async commandEarlier(run: (core: GroupCore) => void): Promise<void> {
+    await Promise.all([this.earlier?.command(run), this.earlier?.commandEarlier(run)]);
+  }
+
+  /** Call it every few seconds. */
+  tickEarlier(): void {
+    this.commandEarlier((core) => core.tick(!core.protocol.isUpgradable)).catch(() => undefined);
+  }
+
   #refusal(reason: string): HearsayError {
     return new HearsayError('HEARSAY_REFUSED', {
       field: this.name,
@@ -223,6 +233,11 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return (this.#values.saved.get('roll') as readonly Uint8Array[] | undefined) ?? [];
   }
 
+  /** The secrets of the current key that this device has. */
+  get secrets(): readonly Uint8Array[] {
+    return (this.#values.saved.get('secrets') as readonly Uint8Array[] | undefined) ?? [];
+  }
+
   /** Whether that group goes on in this one. */
   succeeds({ rules, name }: GroupShell): boolean {
     return rules < this.rules && name === topicOf({ ...this.#credentials, rules });
@@ -235,6 +250,9 @@ export class GroupShell implements TopicEvents, ValuesEvents {
       core.save(values);
     });
     this.#restart(false);
+    // Letters that wait were offered before this topic had the key for them.
+    this.#noFriends();
+    this.findKeepers();
   }
 
   /** The membership log. It may be ahead of the disk by the commit that is being written. */
@@ -264,12 +282,6 @@ export class GroupShell implements TopicEvents, ValuesEvents {
 
   get goodbye(): GroupCore['goodbye'] {
     return this.#core.goodbye;
-  }
-
-  /** Whether every member has spoken in group protocol v2, and can get letters. */
-  get hasEverybody(): boolean {
-    const { members } = this;
-    return [...members.members.values()].every(({ device, isIn }) => !isIn || members.letterKey(device) !== undefined);
   }
 
   /** The id of the group's shelf at a keeper. */

@@ -320,9 +320,21 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   follow(person: PeerId): Promise<void>;
   /**
-   * Moves a group that an early version of hearsay made to the rules of today. It keeps its name, people, messages and
-   * documents, and a lost device can be removed by any other. Members follow by themselves. Those with the early
-   * version read that they have to update. In a newer group, this does nothing.
+   * The version of the group protocol that this group speaks: 1, 2 or 3. Roles and erasure need 3. It rises when a
+   * member calls {@link upgrade}.
+   */
+  readonly protocolVersion: number;
+  /**
+   * Moves a group of protocol v1 or v2 to v3, for good. Any member can, also offline. The group keeps its name, people,
+   * messages, documents and files, this object goes on working, and the creator becomes the owner. Members follow by
+   * themselves. Those whose release lacks v3 get a message that tells them to update, and nothing newer until they
+   * have. In a group of protocol v3, this does nothing.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_STORE_FAILED`
+   */
+  upgrade(): Promise<void>;
+  /**
+   * Moves a group of protocol v1 to v2, as {@link upgrade} moves it to v3. Prefer that, unless a member's release speaks
+   * v2 and cannot be updated. In a newer group, this does nothing.
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_STORE_FAILED`
    */
   renew(): Promise<void>;

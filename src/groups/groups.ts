@@ -84,6 +84,8 @@ const GROUP: Readonly<Record<keyof Group, true>> = {
   proposals: true,
   follow: true,
   renew: true,
+  upgrade: true,
+  protocolVersion: true,
   leave: true,
   close: true,
   share: true,

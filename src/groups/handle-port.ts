@@ -39,8 +39,8 @@ export interface HandlePort {
   isAwaited(name: string): boolean;
   /** This device has signed its goodbye. */
   remembers(name: string, past: Past): Promise<void>;
-  /** Goes on with the rules of today, in the same object. */
-  moves(): Promise<void>;
+  /** Goes on under that protocol version, in the same handle, unless the group has reached it. */
+  moves(version: number): Promise<void>;
   /** The group was left for good. @param isHeard `false` if the goodbye has yet to reach somebody */
   left(name: string, isHeard: boolean): Promise<void>;
 }

@@ -128,7 +128,7 @@ export class KeyMail {
   /** Call it once the content of a letter is merged. */
   answer(letter: readonly Uint8Array[]): void {
     const { ring, members } = this.#port;
-    const given = letter.filter(({ length }) => length === SECRET_BYTES).map((one) => ring.hashOf(one));
+    const given = letter.filter(({ length }) => length === SECRET_BYTES).flatMap((one) => ring.namesOf(one));
     const last = letter.findLast(({ length }) => length > SECRET_BYTES);
     if (last === undefined || given.includes(ring.hashOf(CONTINUED))) return;
     const writer = authorOf(last);
@@ -206,7 +206,7 @@ export class KeyMail {
         if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf });
       for (const [to, key] of this.#receivers(one.to))
         for (const part of one.parts ?? []) {
-          const bytes = sealLetter(key, part);
+          const bytes = sealLetter(key, part, ring.letterTag);
           if (bytes !== undefined) this.#port.post(keeper, { to, bytes, shelf });
         }
       return { ...one, at: [...one.at, keeper] };

@@ -24,6 +24,14 @@ export class LaterMembers extends RosterView<Members> implements Membership {
     return shortHash(signed);
   }
 
+  get hasMoved(): boolean {
+    return this.all.isUpgraded;
+  }
+
+  isBehind(device: PeerId): boolean {
+    return this.letterKey(device) === undefined;
+  }
+
   hasSpoken(device: PeerId): boolean {
     return this.#earlier.lastOf(device, 'profile') !== undefined || this.all.profileBy(device) !== undefined;
   }
@@ -109,6 +117,10 @@ export class LaterMembers extends RosterView<Members> implements Membership {
       );
     }
     yield this.all.newSecret(our, newSecret());
+  }
+
+  *upgrade(): Iterable<object> {
+    yield this.all.upgrade(this.our);
   }
 
   *introduce(profile: Profile, _nowMs: number, letterKey: () => Uint8Array): Iterable<Statement> {

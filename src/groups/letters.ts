@@ -12,28 +12,32 @@ export const LETTER_KEY_BYTES = 32;
 export const LETTER_OVERHEAD_BYTES: number = LETTER_KEY_BYTES + 16;
 /** Each letter has a key of its own, so all can have the same nonce. */
 const NONCE = new Uint8Array(12);
-const TAG: Uint8Array = new TextEncoder().encode('hearsay/1 letter\0');
 
 export function letterKeyOf(secret: Uint8Array): Uint8Array {
   return primitives().x25519PublicKey(secret);
 }
 
-/** @returns `undefined` if nobody can have that key */
-export function sealLetter(to: Uint8Array, content: Uint8Array): Uint8Array | undefined {
+/** @param tag see `Keyring.letterTag` @returns `undefined` if nobody can have that key */
+export function sealLetter(to: Uint8Array, content: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
   const secret = primitives().randomBytes(LETTER_KEY_BYTES);
   const from = letterKeyOf(secret);
-  const key = keyOf(from, to, primitives().x25519(secret, to));
-  return key && concat([from, primitives().seal(key, NONCE, content, TAG)]);
+  const key = keyOf(tag, from, to, primitives().x25519(secret, to));
+  return key && concat([from, primitives().seal(key, NONCE, content, tag)]);
 }
 
 /** @returns `undefined` if it is for somebody else, or was altered */
-export function openLetter(secret: Uint8Array, letter: Uint8Array): Uint8Array | undefined {
+export function openLetter(secret: Uint8Array, letter: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
   if (letter.length <= LETTER_KEY_BYTES) return undefined;
   const from = letter.subarray(0, LETTER_KEY_BYTES);
-  const key = keyOf(from, letterKeyOf(secret), primitives().x25519(secret, from));
-  return key && primitives().open(key, NONCE, letter.subarray(LETTER_KEY_BYTES), TAG);
+  const key = keyOf(tag, from, letterKeyOf(secret), primitives().x25519(secret, from));
+  return key && primitives().open(key, NONCE, letter.subarray(LETTER_KEY_BYTES), tag);
 }
 
-function keyOf(from: Uint8Array, to: Uint8Array, shared: Uint8Array | undefined): Uint8Array | undefined {
-  return shared && primitives().sha256(concat([TAG, from, to, shared]));
+function keyOf(
+  tag: Uint8Array,
+  from: Uint8Array,
+  to: Uint8Array,
+  shared: Uint8Array | undefined,
+): Uint8Array | undefined {
+  return shared && primitives().sha256(concat([tag, from, to, shared]));
 }

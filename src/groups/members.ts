@@ -53,6 +53,20 @@ export class Members extends Roster {
     return ends.some((end) => !earlier.has(end) && !end.statement.keeps.includes(id));
   }
 
+  /** Whether an `upgrade` counts. The key of a link cannot sign one: its holder may be no member. */
+  get isUpgraded(): boolean {
+    return this.counted('unknown').some(
+      ({ statement }) =>
+        'isUpgrade' in statement &&
+        statement.isUpgrade &&
+        this.census.places.some(({ add, isKey }) => add === statement.place && !isKey),
+    );
+  }
+
+  upgrade(by: PeerId): object {
+    return { type: 'upgrade', ...this.origin(by) };
+  }
+
   /** Whether that device can let one more in. */
   mayAdd(by: PeerId): boolean {
     const place = this.placeOf(by);

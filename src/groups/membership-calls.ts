@@ -1,6 +1,6 @@
 /**
- * The calls by which an app changes the members of a group, or its protocol version: `invite`, `remove` and `renew`.
- * `departures.ts` carries out a removal.
+ * The calls by which an app changes the members of a group, or its protocol version: `invite`, `remove`, `renew` and
+ * `upgrade`. `departures.ts` carries out a removal.
  */
 import { flagsOf, optionsOf } from '../arguments.ts';
 import { expect } from '../errors.ts';
@@ -13,7 +13,7 @@ import type { Group } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
 import { MOVED } from './moved.ts';
 import type { GroupProtocol } from './protocol.ts';
-import { nobodyError, refusalOf } from './refusals.ts';
+import { closedError, nobodyError, refusalOf } from './refusals.ts';
 import type { Standing } from './standing.ts';
 
 /** The part of a group's handle that these calls need. */
@@ -32,7 +32,6 @@ export class MembershipCalls {
   readonly #group: MembershipCallsHost;
   readonly #port: Port;
   readonly #standing: Standing;
-  #moving: Promise<void> | undefined;
 
   constructor(group: MembershipCallsHost, port: Port, standing: Standing) {
     this.#group = group;
@@ -77,13 +76,28 @@ export class MembershipCalls {
   async renew(): Promise<void> {
     const group = this.#group;
     await group.admitted();
-    if (!group.protocol.isSuperseded) return;
-    await group.command((core) => core.say({ data: MOVED }));
-    await this.move();
+    const { protocol } = group;
+    if (!protocol.isSuperseded) return;
+    await group.command((core) => core.protocol.isSuperseded && core.say({ data: MOVED }));
+    await this.move(protocol);
   }
 
-  /** Continues under the newest protocol version. If it fails, the next start tries again. */
-  move(): Promise<void> {
-    return (this.#moving ??= this.#port.moves().finally(() => (this.#moving = undefined)));
+  /** A group of protocol v1 goes by way of v2, where release 9ff840f looks for it. */
+  async upgrade(): Promise<void> {
+    const group = this.#group;
+    if (isNewest(group.protocol)) return;
+    await this.renew();
+    await group.command((core) => core.announceUpgrade());
+    await this.move();
+    if (!isNewest(group.protocol)) throw closedError(group.name);
   }
+
+  /** Continues under the protocol version after that one. If it fails, the next start tries again. */
+  move({ successor }: GroupProtocol = this.#group.protocol): Promise<void> {
+    return this.#port.moves(successor);
+  }
+}
+
+function isNewest({ successor, version }: GroupProtocol): boolean {
+  return successor === version;
 }

@@ -81,6 +81,10 @@ export interface Roles {
 export interface Membership {
   /** `undefined` before group protocol v3. */
   readonly roles?: Roles;
+  /** Whether a member has announced the upgrade to v3. `undefined` except in group protocol v2. */
+  readonly hasMoved?: boolean;
+  /** Whether a member has signed no profile under this version, so that it may still be in an earlier topic. */
+  isBehind?(device: PeerId): boolean;
   readonly members: ReadonlyMap<PeerId, Member>;
   /** The hashes of the secrets that members need besides the first one. In order, and the same for all. */
   readonly secrets: readonly string[];
@@ -154,6 +158,8 @@ export interface Membership {
   revoke(grant: string): Iterable<object>;
   /** A new secret takes the place of all others. */
   renew(newSecret: () => string): Iterable<object>;
+  /** Announces the upgrade to v3. Only group protocol v2 has it. */
+  upgrade?(): Iterable<object>;
   /** The statements that this device still owes the group. @param key for letters to this device */
   introduce(profile: Profile, nowMs: number, key: () => Uint8Array): Iterable<object>;
 }

@@ -1,7 +1,7 @@
 /** Joins the groups of friends, and finds names for them among our own. */
 import { HearsayError } from '../errors.ts';
 import { isName } from '../marks/names.ts';
-import { credentialsOf, idOfGroup } from './credentials.ts';
+import { credentialsOf, idOfGroup, versionOf } from './credentials.ts';
 import type { Welcome } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
 import type { Keep } from './kept-messages.ts';
@@ -89,6 +89,8 @@ export class Newcomer {
     const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
     if (known !== undefined) {
       await this.#directory.change(known, { invite, ...asHost, isAwaited: true });
+      // Somebody who was out has not heard of an upgrade, and the new grant is in the newer topic alone.
+      await this.#running.move(known, versionOf(welcome));
       return this.#running.open(known, keep, false);
     }
     // A private group that another device of ours has brought since then is none that our user meant to share.

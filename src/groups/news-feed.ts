@@ -104,7 +104,7 @@ export class NewsFeed<T> {
     if (isFirst || heartbeats.isDue(nowMs)) heartbeats.beat();
     const ticked = group.command((core) => core.tick()).catch(() => undefined);
     group.personal.save();
-    this.shell.earlier?.command((core) => core.tick()).catch(() => undefined);
+    this.shell.tickEarlier();
     heartbeats.listPeople();
     await ticked;
     await joining.sayWaiting();

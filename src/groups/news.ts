@@ -36,7 +36,7 @@ export type News =
       readonly people: readonly KnownPerson[];
       /** What members wrote into the map that all have, by key. */
       readonly map: ReadonlyMap<string, unknown>;
-      /** Somebody has moved the group to the rules of today. */
+      /** Somebody has moved the group to the next protocol version. */
       readonly hasMoved: boolean;
     } & SyncState)
   | { readonly type: 'moved' }

@@ -33,6 +33,10 @@ export interface GroupProtocol {
   readonly invitePurpose: 'group' | 'group-v3' | undefined;
   /** True if `renew` moves the group to a newer version. */
   readonly isSuperseded: boolean;
+  /** True if a statement moves the group to the newest version. */
+  readonly isUpgradable: boolean;
+  /** The version to which the group can move. The newest one names itself. */
+  readonly successor: number;
   /** True if a message sorts by its wall-clock time. Otherwise it has a Lamport timestamp beside that time. */
   readonly ordersByTime: boolean;
   /** Messages can be edited and taken back, and members replicate the tombstones. */
@@ -73,6 +77,8 @@ const V1: GroupProtocol = {
   firstReplicas: ['roll', 'secrets'],
   invitePurpose: undefined,
   isSuperseded: true,
+  isUpgradable: false,
+  successor: 2,
   ordersByTime: true,
   hasEdits: false,
   hasOrigins: false,
@@ -94,6 +100,8 @@ const V2: GroupProtocol = {
   firstReplicas: ['more', 'roll', 'secrets'],
   invitePurpose: 'group',
   isSuperseded: false,
+  isUpgradable: true,
+  successor: 3,
   ordersByTime: false,
   hasEdits: true,
   hasOrigins: true,
@@ -110,6 +118,7 @@ const V3: GroupProtocol = {
   ...V2,
   version: 3,
   invitePurpose: 'group-v3',
+  isUpgradable: false,
   load: undefined,
   roles: roleCode,
   membership: (our, creator) => new roleCode.RankedMembership(our, creator),
@@ -117,9 +126,16 @@ const V3: GroupProtocol = {
   eraser: (port) => new Eraser(port),
 };
 
+/** v3 in a group that began under an earlier version, whose statements still count. */
+const UPGRADED: GroupProtocol = {
+  ...V3,
+  load: loadEarlierRules,
+  membership: (our, creator) => new earlierRules.UpgradedMembership(our, creator),
+};
+
 /** The version that a group speaks now. */
-export function protocolOf({ rules = 1 }: Pick<Credentials, 'rules'>): GroupProtocol {
-  return rules === 1 ? V1 : rules === 2 ? V2 : V3;
+export function protocolOf({ rules = 1, began }: Pick<Credentials, 'rules' | 'began'>): GroupProtocol {
+  return rules === 1 ? V1 : rules === 2 ? V2 : began === undefined ? V3 : UPGRADED;
 }
 
 /** The version under which a group was created. It differs from {@link protocolOf} once the group has moved. */

@@ -6,7 +6,7 @@ import type { ErrorCode } from '../errors.ts';
 export type Refusals = Readonly<Record<string, readonly [ErrorCode, string]>>;
 
 const REFUSALS: Refusals = {
-  'no-roles': ['HEARSAY_NOT_SUPPORTED', '"$" has no roles. Make a new group, on a node with `groupProtocol: 3`.'],
+  'no-roles': ['HEARSAY_NOT_SUPPORTED', '"$" has no roles. To move it to group protocol v3, call upgrade().'],
   'not-a-member': ['HEARSAY_NOT_A_MEMBER', 'You are no longer in "$".'],
   'not-yet': [
     'HEARSAY_NOT_A_MEMBER',
@@ -14,7 +14,7 @@ const REFUSALS: Refusals = {
   ],
   'old-rules': [
     'HEARSAY_NOT_SUPPORTED',
-    'Members of "$" may have an earlier version, which could not show that. To move the group to new rules, call renew().',
+    'Members of "$" may have an earlier version, which could not show that. To move the group to the newest protocol version, call upgrade().',
   ],
   'not-yours': ['HEARSAY_REFUSED', 'Only those who let somebody in can remove them. Mute hides what a person writes.'],
   'no-removals-left': [
@@ -46,7 +46,7 @@ export function unheardError(name: string, people: readonly string[]): HearsayEr
   });
 }
 
-export function closedError(name: string, cause: HearsayError): HearsayError {
+export function closedError(name: string, cause?: HearsayError): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', {
     field: 'group',
     message: `The group "${name}" is closed. To open it again, call node.group("${name}").`,

@@ -62,9 +62,7 @@ export function secretsReplica(roll: Membership, ring: Keyring, changed: () => v
     lacks: (theirs) => missing().some((hash) => idsOf(theirs).includes(hash)),
     missing: (theirs) => packed(ring.secrets(roll.secrets.filter(wantedBy(theirs)))),
     merge: (bytes) => {
-      const wanted = missing();
-      const isNew =
-        listOf(bytes).filter((secret) => wanted.includes(ring.hashOf(secret)) && ring.add(secret)).length > 0;
+      const isNew = ring.addNamed(listOf(bytes), roll.secrets);
       if (isNew) changed();
       return isNew;
     },

@@ -7,8 +7,9 @@ import type { FilesPlace } from '../files/port.ts';
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import type { Invites } from '../pals/invites.ts';
-import { credentialsOf, RULES, successorOf, topicOf } from './credentials.ts';
-import type { SavedGroup } from './directory-agent.ts';
+import { NEWEST_RULES, successorOf, topicOf, versionOf } from './credentials.ts';
+import { withEarlier } from './directory-agent.ts';
+import type { Predecessor, SavedGroup } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
 import type { Farewells } from './farewells.ts';
 import type { Person } from './group.ts';
@@ -61,6 +62,8 @@ export class RunningGroups {
   readonly #visits = new Map<string, Promise<unknown>>();
   /** Settle when an {@link enter} is over, by group id. */
   readonly #entering = new Map<string, Promise<unknown>>();
+  /** Settle when a {@link move} is over, by name. */
+  readonly #moves = new Map<string, Promise<unknown>>();
   #farewells: Farewells | undefined;
   /** Set by `node.me` once this device has others, or a backup. */
   own: OwnDevices | undefined;
@@ -91,7 +94,11 @@ export class RunningGroups {
     if (this.#directory.farewells.length === 0) return;
     const code = await loadEnding();
     if (this.#isClosed) return;
-    const run = (group: SavedGroup): Promise<GroupShell> => code.runGroup(this.#port, group, this.#everything);
+    const run = async (group: SavedGroup): Promise<GroupShell> => {
+      const shell = await code.runGroup(this.#port, group, this.#everything);
+      shell.earlier = group.before && (await run(group.before).catch(() => undefined));
+      return shell;
+    };
     this.#farewells ??= new code.Farewells({
       our: this.#port.our,
       clock: this.#port.clock,
@@ -186,13 +193,27 @@ export class RunningGroups {
     return this.#replace(name, group, keep);
   }
 
-  /** Goes on with the rules of today, under the same name. */
-  async renew(name: string): Promise<void> {
-    const group = this.#directory.groups.get(name);
-    if (group === undefined || (group.rules ?? 1) >= RULES) return;
-    const { shell } = await this.openForFriends(name);
-    const handle = await this.#replace(name, { ...group, ...successorOf(group) }, shell!.kept);
-    handle.release();
+  /** Takes a group to that protocol version, one version at a time. Callers take turns. */
+  async move(name: string, version: number): Promise<void> {
+    while (this.#moves.has(name)) await this.#moves.get(name);
+    const moving = this.#move(name, Math.min(version, NEWEST_RULES)).finally(() => this.#moves.delete(name));
+    this.#moves.set(name, Promise.allSettled([moving]));
+    return moving;
+  }
+
+  async #move(name: string, version: number): Promise<void> {
+    const due = (): SavedGroup | undefined => {
+      const group = this.#directory.groups.get(name);
+      return group !== undefined && versionOf(group) < version ? group : undefined;
+    };
+    while (due() !== undefined) {
+      await loadEnding();
+      const handle = await this.openForFriends(name);
+      const group = due();
+      // A group that is being left has its goodbye in this topic. One that is closing moves at its next start.
+      if (group === undefined || handle.isEnding) return;
+      (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.kept)).release();
+    }
   }
 
   async #replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
@@ -200,7 +221,7 @@ export class RunningGroups {
     const old = this.#directory.groups.get(name);
     const early = old && (await this.openForFriends(name));
     const handle = early ?? this.#handle(name, code);
-    const before = old && credentialsOf(old);
+    const before = old && withEarlier(old);
     handle.hold();
     const saved = this.#directory.save(name, { ...group, ...(before && { before }) });
     const follow = async (): Promise<AnyHandle> => {
@@ -265,7 +286,7 @@ export class RunningGroups {
       leaves: async (group, devices) => this.own?.leaves(group, devices),
       isAwaited: (group) => this.#directory.groups.get(group)?.isAwaited === true,
       remembers: (group, past) => this.#directory.command({ type: 'past', name: group, past }),
-      moves: () => this.renew(name),
+      moves: (version) => this.move(name, version),
       left: async (group, isHeard) => {
         await this.#port.invites.leave(group);
         await (isHeard ? this.#directory.save(group, undefined) : this.#directory.sayFarewell(group));
@@ -287,7 +308,7 @@ export class RunningGroups {
     if (group.isRestored === true) await this.#restored(handle, app);
     if (before === undefined) await handle.followShell(app);
     else {
-      const old = handle.shell ?? (await runGroup(this.#port, before, keep));
+      const old = handle.shell ?? (await this.#runPredecessor(name, before, keep));
       try {
         if (before.isCopied !== true) await (await loadEnding()).copyGroup(old, app);
       } catch (error) {
@@ -304,6 +325,17 @@ export class RunningGroups {
     return handle;
   }
 
+  async #runPredecessor(name: string, group: Predecessor, keep: Keep): Promise<GroupShell> {
+    const shell = await (await load()).runGroup(this.#port, group, keep);
+    if (group.before === undefined) return shell;
+    const old = await this.#runPredecessor(name, group.before, keep).catch(async (error: unknown) => {
+      await shell.close();
+      throw error;
+    });
+    this.#forget(name, old, shell).catch(() => undefined);
+    return shell;
+  }
+
   /** Our next messages must not take the numbers of those that we lack. */
   async #restored(handle: AnyHandle, app: GroupShell): Promise<void> {
     await app.command((core) => core.restored());
@@ -317,11 +349,23 @@ export class RunningGroups {
 
   /** Nobody waits for this, since it may begin while the directory is letting somebody in. */
   async #forget(name: string, old: GroupShell, app: GroupShell): Promise<void> {
-    if (app.succeeds(old)) await (await loadEnding()).stayBehind(old, app);
+    if (app.succeeds(old)) {
+      app.earlier = old;
+      await (await loadEnding()).stayBehind(old, app);
+      app.earlier = undefined;
+    }
+    await old.commandEarlier((core) => core.wipe());
     await old.command((core) => core.wipe());
     await old.close();
     // By now, the group may have moved on.
     const { before } = this.#directory.groups.get(name) ?? {};
-    if (before !== undefined && topicOf(before) === old.name) await this.#directory.change(name, { before: undefined });
+    if (before !== undefined) await this.#directory.change(name, { before: without(old.name, before) });
   }
+}
+
+/** The predecessors that are newer than the one with that topic. */
+function without(topic: string, { before, ...group }: Predecessor): Predecessor | undefined {
+  if (topicOf(group) === topic) return undefined;
+  const rest = before && without(topic, before);
+  return { ...group, ...(rest && { before: rest }) };
 }

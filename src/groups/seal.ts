@@ -161,12 +161,29 @@ export class Keyring {
     return this.#rules < 3 ? shortHash(secret) : primitives().sha256Hex(secret);
   }
 
+  /** The same with the short hash, which the statements from before an upgrade to v3 have. */
+  namesOf(secret: Uint8Array): readonly string[] {
+    const hash = this.hashOf(secret);
+    return [hash, hash.slice(0, 2 * LINK_BYTES)];
+  }
+
   /** @returns whether it is new */
   add(secret: Uint8Array): boolean {
-    const hash = this.hashOf(secret);
-    if (secret.length !== SECRET_BYTES || this.#secrets.has(hash)) return false;
-    this.#secrets.set(hash, secret);
+    const names = this.namesOf(secret);
+    if (secret.length !== SECRET_BYTES || this.#secrets.has(names[0]!)) return false;
+    for (const name of names) this.#secrets.set(name, secret);
     return true;
+  }
+
+  /** Adds only the secrets that these hashes name. @returns whether any is new */
+  addNamed(secrets: readonly Uint8Array[], hashes: readonly string[]): boolean {
+    const isNamed = (secret: Uint8Array): boolean => this.namesOf(secret).some((name) => hashes.includes(name));
+    return secrets.filter((secret) => isNamed(secret) && this.add(secret)).length > 0;
+  }
+
+  /** The domain tag of letters. A device keeps its key for letters in an upgrade, and v2 must not read those of v3. */
+  get letterTag(): Uint8Array {
+    return encoder.encode(`hearsay/${this.#rules < 3 ? 1 : 3} letter\0`);
   }
 
   has(hash: string): boolean {

@@ -60,7 +60,7 @@ const known = z.discriminatedUnion('type', [
 const KNOWN: ReadonlySet<unknown> = new Set(known.def.options.flatMap(({ shape }) => shape.type.def.values));
 const unknown = z.pipe(
   z.object({ type: z.string(), place, count }),
-  z.transform((read): Statement => ({ ...read, type: 'unknown' })),
+  z.transform((read): Statement => ({ ...read, type: 'unknown', isUpgrade: read.type === 'upgrade' })),
 );
 
 /** Check the signature as well. */

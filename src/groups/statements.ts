@@ -121,6 +121,8 @@ export interface Forget extends Origin {
 /** Of a later version. We only store it and pass it on. */
 interface Unknown extends Origin {
   readonly type: 'unknown';
+  /** In v2: its type is `upgrade`. Release 9ff840f does not know that one, so it counts like any unknown type. */
+  readonly isUpgrade?: boolean;
 }
 
 type OfV2 = Add | Removal | Agreement | Profile | NewSecret | Unknown;

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../groups/backed-up-files.ts';
-import { NEWEST_RULES, RULES, topicOf } from '../groups/credentials.ts';
+import { credentialsOf, idOfGroup, NEWEST_RULES, RULES, topicOf } from '../groups/credentials.ts';
 import { FAREWELL, GROUPS } from '../groups/directory-agent.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import { isRecord } from '../groups/group-code.ts';
@@ -133,11 +133,21 @@ export async function readGroups(store: Store): Promise<Content['saved']> {
     ([name, list]) =>
       [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(FAREWELL)))] as const,
   );
+  for (const [, list] of lists)
+    for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
   // What we wrote alone may still wait to be said in a friend's group.
   const topics = lists
     .flatMap(([, list]) => groupsIn(list))
     .flatMap(([, group]) => [group, ...(group.before === undefined ? [] : [group.before])]);
   return Object.fromEntries([...lists, ...(await Promise.all(topics.map((one) => read(topicOf(one)))))]);
+}
+
+/** A restored device is no member in the topic that a group has left. If the move has only begun, it repeats it. */
+async function inOneTopic(group: SavedGroup, store: Store): Promise<SavedGroup> {
+  const { before, ...rest } = group;
+  if (before === undefined || idOfGroup(before) !== idOfGroup(group)) return group;
+  const hasMoved = (await store.readAgent(topicOf(group)))?.saved.has('roll') === true;
+  return hasMoved ? rest : { ...rest, ...credentialsOf(before) };
 }
 
 /** The peers that the user added. */

@@ -184,7 +184,9 @@ export class MyGroups {
     const { our, directory, running } = this.#port;
     const notes = notedGroups(this.#notes);
     const outdated = [...this.#here].filter(([id, [, group]]) => rulesOf(notes.get(id)) > rulesOf(group));
-    const renewed = await Promise.allSettled(outdated.map(([, [name]]) => running.renew(name)));
+    const renewed = await Promise.allSettled(
+      outdated.map(([id, [name]]) => running.move(name, rulesOf(notes.get(id)))),
+    );
     const others = this.#mine.inside.filter((device) => device !== our);
     const busy = new Set([...this.#here.keys(), ...directory.farewells.map(({ group }) => idOfGroup(group))]);
     // Without a device of ours in it, nobody would let us in.

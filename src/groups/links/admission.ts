@@ -8,7 +8,7 @@ import type { Effect } from '../../agent.ts';
 import type { PeerId } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
 import { isPersonName } from '../../marks/names.ts';
-import { contextOf, contextsOf, credentialsOf, idOfGroup } from '../credentials.ts';
+import { contextOf, contextsOf, credentialsOf, idOfGroup, versionOf } from '../credentials.ts';
 import type { SavedGroup } from '../directory-agent.ts';
 import type { GroupCore } from '../group-core.ts';
 import type { AnyHandle } from '../open-groups.ts';
@@ -17,6 +17,7 @@ import { isGenuine } from '../seal.ts';
 import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, LinkPort, Offer, Shown } from './link-port.ts';
 import { keyGrantIn, redemption } from './link-statements.ts';
+import type { KeyGrant } from './link-statements.ts';
 
 /** How long a member waits for others who may know that a link has ended, in ms (our choice). */
 const CATCH_UP_MS = 1_000;
@@ -57,14 +58,13 @@ export class Admission {
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
-    const { rules = 1 } = saved;
     // The log may be ahead of the disk, and a welcome must not outlive the grant behind it.
     await handle.command(() => undefined);
     const { members } = handle.shell!;
     const keys = keysOf(members, link);
     if (keys.length === 0) return refuse('unknown-link');
     if (!members.mayRead(this.#port.node.our)) return refuse('not-a-member');
-    if (!(rules <= Number(version))) return refuse('update-hearsay');
+    if (!(versionOf(saved) <= Number(version))) return refuse('update-hearsay');
     const { name } = handle;
     if (members.mayRead(from)) {
       await this.#changed(handle);
@@ -75,7 +75,7 @@ export class Admission {
     const offer = offerOf(members, link, Number(places), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
-    return fact([], 'link', { name, id, context: contextOf(saved), grants } satisfies Offer);
+    return fact([], 'link', { name, id, context: contextFor(saved, offer[0]!), grants } satisfies Offer);
   }
 
   /** Only members and holders of a link know the id of a group. */
@@ -114,11 +114,16 @@ export class Admission {
     if (key === undefined || members.mayRead(device) || !members.mayRead(this.#port.node.our)) return;
     if (!isPersonName(name) || !Array.isArray(signatures)) return;
     const left = signatures.filter((one): one is Uint8Array => isBytes(one) && one.length === SIGNATURE_BYTES);
-    const context = contextOf(found.saved);
+    const context = contextFor(found.saved, key);
     const statements = redemption(context, key, { device, name }, () => left.shift() ?? new Uint8Array(0));
     if (!statements.every((one) => isGenuine([context], one))) return;
     core.bring(statements, []);
     // An event that throws saves nothing, so the key stays free.
     if (!members.mayRead(device)) throw refusalOf('full', found.handle.name);
   }
+}
+
+/** A key signs under the protocol version of its grant, which may be from before an upgrade. */
+function contextFor(group: SavedGroup, { signed }: KeyGrant): Uint8Array {
+  return contextsOf(group).find((context) => isGenuine([context], signed)) ?? contextOf(group);
 }

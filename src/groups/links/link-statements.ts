@@ -73,27 +73,30 @@ export function redemption(
   const encoded = (hex: string): string | Uint8Array => (reign === undefined ? hex : bytesOf(hex));
   const place = encoded(grant.id);
   const add = say({ type: 'add', place, count: count + 1, device: encoded(device), isOwn: false, name, reign });
-  return [add, say({ ...ending([grant], [idOf(add, reign)]), place, count: count + 2 })];
+  return [add, say({ ...ending([grant], [idOf(add, reign)], reign !== undefined), place, count: count + 2 })];
 }
 
 /** The statements by which this device ends the grants of keys. Devices that a key has admitted stay. */
 export function* withdrawal(members: Membership, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
-  const step = keys[0]?.reign === undefined ? MAX_ENDS : 1;
+  // After an upgrade, keys that were granted under v2 end by statements of v3.
+  const isV3 = members.roles !== undefined;
+  const step = isV3 ? 1 : MAX_ENDS;
   for (let from = 0; from < keys.length; from += step) {
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
     // An `add` has the same origin as any other statement that this device would sign now.
     const [{ place, count }] = members.letIn(some[0]!.key, false, KEY_NAME, nowMs) as [Record<string, unknown>];
-    yield { ...ending(some, keeps), place, count };
+    yield { ...ending(some, keeps, isV3), place, count };
   }
 }
 
 /** A removal of keys, without its origin. @param keeps the ids of their statements that still count */
-function ending(keys: readonly KeyGrant[], keeps: readonly string[]): object {
-  const { id, key, reign } = keys[0]!;
-  return reign === undefined
-    ? { type: 'remove', device: key, ends: keys.map((one) => one.id), keeps, upTo: 0 }
-    : { type: 'remove', grant: bytesOf(id), keeps: keeps.map(bytesOf), last: 0 };
+function ending(keys: readonly KeyGrant[], keeps: readonly string[], isV3: boolean): object {
+  const { id, key } = keys[0]!;
+  const widened = (one: string): Uint8Array => bytesOf(one.padEnd(2 * ID_BYTES, '0'));
+  return isV3
+    ? { type: 'remove', grant: widened(id), keeps: keeps.map(widened), last: 0 }
+    : { type: 'remove', device: key, ends: keys.map((one) => one.id), keeps, upTo: 0 };
 }
 
 function idOf(statement: Uint8Array, reign: KeyGrant['reign']): string {

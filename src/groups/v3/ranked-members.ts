@@ -43,9 +43,9 @@ export class RankedMembers extends Roster<RankedCensus> {
     return this.census;
   }
 
-  /** @returns whether anything changed */
-  merge(statements: readonly Said[]): boolean {
-    const tree = new GrantTree(this.creator, [...this.census.stored.values(), ...statements]);
+  /** @param lasting the stored statements that stay @returns whether anything changed */
+  merge(statements: readonly Said[], lasting: readonly Said[] = this.statements): boolean {
+    const tree = new GrantTree(this.creator, [...lasting, ...statements]);
     // The creator's reign is no decision that a saved profile would have to yield to.
     const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
     const census = censusFrom(tree, wanted ?? CREATION, this.#our);

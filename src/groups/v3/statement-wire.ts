@@ -16,14 +16,17 @@ const encoder = new TextEncoder();
 
 const bytes = z.custom<Uint8Array>(isBytes);
 const bytes32 = bytes.check(z.refine(({ length }) => length === ID_BYTES));
-const id = z.pipe(
+/** The id of a statement from before an upgrade has 16 bytes, which zeros fill up on the wire. */
+const idIn = (read: Uint8Array): string => readHex(read, 0).replace(/^(.{32})0{32}$/, '$1');
+const id = z.pipe(bytes32, z.transform(idIn));
+const hex32 = z.pipe(
   bytes32,
   z.transform((read) => readHex(read, 0)),
 );
-const device = id as z.ZodMiniType<string, unknown> as z.ZodMiniType<PeerId, unknown>;
+const device = hex32 as z.ZodMiniType<string, unknown> as z.ZodMiniType<PeerId, unknown>;
 const grant = z.pipe(
   bytes.check(z.refine(({ length }) => length === 0 || length === ID_BYTES)),
-  z.transform((read) => (read.length === 0 ? CREATION : readHex(read, 0))),
+  z.transform((read) => (read.length === 0 ? CREATION : idIn(read))),
 );
 const number = z.int().check(z.minimum(0));
 const ids = z.array(id);
@@ -73,7 +76,7 @@ const known = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('secret'),
     ...origin,
-    hash: id,
+    hash: hex32,
     replaces: ids,
     out: z.optional(bytes),
     forgot: z.optional(numbered(grant)),
@@ -124,6 +127,6 @@ function encoded(value: unknown): unknown {
   if (Array.isArray(value) || value instanceof Map) return [...value].map(encoded);
   if (typeof value !== 'string') return value;
   const written = new Uint8Array(value === CREATION ? 0 : ID_BYTES);
-  writeHex(value, written, 0, written.length);
+  writeHex(value.padEnd(2 * ID_BYTES, '0'), written, 0, written.length);
   return written;
 }
