@@ -10,6 +10,8 @@ import { build } from 'esbuild';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-code.ts';
+/** Only groups use it, so it shares their chunk. */
+const TOPICS = 'src/topic/topic-code.ts';
 /** A part that reaches one of these files runs only beside the code of groups. */
 const OF_GROUPS = [
   'src/groups/group-core.ts',
@@ -47,12 +49,13 @@ export async function importsOfNode(extension) {
         if (kind === 'import-statement' && !external) reached.add(path);
     return part !== GROUPS && OF_GROUPS.some((file) => reached.has(file));
   };
+  const importsOf = (part) => (part === GROUPS ? [NODE, TOPICS] : usesGroups(part) ? [NODE, GROUPS] : [NODE]);
   const linesOf = (part, files) =>
     files
       .map((file) => `import {} from './${posix.relative(posix.dirname(part), file.replace('.ts', extension))}';\n`)
       .join('');
   return new Map([
     [NODE, linesOf(NODE, WITH_NODE)],
-    ...parts.map(({ path }) => [path, linesOf(path, usesGroups(path) ? [NODE, GROUPS] : [NODE])]),
+    ...parts.map(({ path }) => [path, linesOf(path, importsOf(path))]),
   ]);
 }

@@ -1,4 +1,4 @@
-/** The time of the last backup, which every start reads. The rest of the backup code is loaded on demand. */
+/** The time of the last backup, which a device reads without loading the rest of the backup code. */
 import { dataIn } from '../marks/payload.ts';
 import type { NodeOnDisk } from './backup-content.ts';
 

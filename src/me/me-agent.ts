@@ -25,6 +25,8 @@ export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
 /** Saved by a restore, until the other devices have had their chance to bring newer trust settings. */
 export const IS_RESTORED = 'restored';
+/** Where the credentials of the group of our devices are saved. */
+export const OUR_GROUP = 'group';
 
 /** Where a new device gets its {@link Answer}s. @param token of the link, in hex @param name of the device */
 export function linkPath(token: string, device: PeerId, name: string): string {

@@ -8,53 +8,33 @@ import { optionsOf } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
 import type { ErrorCode } from '../errors.ts';
 import { faceOf } from '../face.ts';
-import { RULES } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import type { GroupApp } from '../groups/group-app.ts';
 import type { GroupsPort } from '../groups/groups.ts';
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
-import { memberHash } from '../pals/invite-table.ts';
-import { parseInvite } from '../pals/invite.ts';
 import type { BlockChange } from '../pals/pals-handle.ts';
 import type { NodeEvent } from '../peers/events.ts';
-import type { Hold } from './backup-apps.ts';
-import type { NodeOnDisk } from './backup-content.ts';
 import type { Backup } from './backup.ts';
-import type { Door } from './door.ts';
-import type { KnockPort } from './knock.ts';
-import { lastBackupMs } from './last-backup.ts';
-import { FRIEND, IS_RESTORED, ME, meAgent } from './me-agent.ts';
+import type { DevicePort, Linking, LinkingPort } from './linking.ts';
+import { FRIEND, ME, meAgent, OUR_GROUP } from './me-agent.ts';
 import type { Knock, MeCommand } from './me-agent.ts';
 import type { Device, Me, SavedBackup, StillThere } from './me.ts';
 import type { MyDevices, MyDevicesPort } from './my-devices.ts';
-import type { MyTrust } from './my-trust.ts';
 import type { KnownDevices } from './shown-devices.ts';
 
-const load = /* @__PURE__ */ lazily(async () => ({
-  ...(await import('./my-devices.ts')),
-  ...(await import('./my-trust.ts')),
-  ...(await import('./door.ts')),
-  ...(await import('./knock.ts')),
-}));
-
-const loadBackups = /* @__PURE__ */ lazily(() => import('./backup.ts'));
+const load = /* @__PURE__ */ lazily(() => import('./linking.ts'));
 const loadFriends = /* @__PURE__ */ lazily(async () => ({
   ...(await import('./shown-devices.ts')),
   ...(await import('./lost-by-friends.ts')),
 }));
 
 /** What `node.me` needs besides the parts that all groups need. */
-export interface MePort extends Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'place' | 'rename'> {
+export interface MePort
+  extends DevicePort, Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'place' | 'rename'> {
   /** The peers with a link now. */
   linked(): readonly PeerId[];
   readonly events$: Observable<NodeEvent>;
-  device(): NodeOnDisk;
-  /** What our user is called, if somebody has said so. */
-  givenName(): string | undefined;
-  /** Another device has changed a block or a config, or there are other warnings. */
-  trustChanged(): void;
-  readonly hold: Hold;
 }
 
 const FACE: Readonly<Record<keyof Me, true>> = {
@@ -69,8 +49,7 @@ const FACE: Readonly<Record<keyof Me, true>> = {
   revoke: true,
 };
 
-/** Where the group of our devices is saved, and our user's name as all devices know it. */
-const GROUP = 'group';
+/** Where our user's name is saved, as all devices know it. */
 const NAME = 'name';
 
 /** A refused call must not create the group of our devices. */
@@ -79,17 +58,13 @@ function noneYet(code: ErrorCode, what: string, id: string): HearsayError {
 }
 
 export class MeHandle implements Me {
-  readonly #port: MyDevicesPort & KnockPort & Pick<MePort, 'device' | 'givenName' | 'trustChanged' | 'hold'>;
+  readonly #port: LinkingPort;
   readonly #devices$: BehaviorSubject<readonly Device[]>;
   readonly devices$: Observable<readonly Device[]>;
   #app!: GroupApp;
-  #mine: MyDevices | undefined;
-  #beginning: Promise<MyDevices> | undefined;
-  #door: Door | undefined;
-  #backedUpMs: number | undefined;
+  #linking: Linking | undefined;
   /** The devices of each friend who has several, by each of them. */
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
-  #trust: MyTrust | undefined;
   /** Set while a starting device may lack a block or a config that another one has. Never rejects. */
   learnsTrust: Promise<void> | undefined;
 
@@ -118,11 +93,10 @@ export class MeHandle implements Me {
   }
 
   async start(): Promise<void> {
-    this.#backedUpMs = await lastBackupMs(this.#port.device());
     this.#app = await this.#port.run(
       ME,
       meAgent({
-        knocked: (knock: Knock) => this.#door?.knocked(knock),
+        knocked: (knock: Knock) => this.#linking?.door?.knocked(knock),
         shown: async (...shown) => {
           const { meetDevices, removeLost, returnMissing } = await loadFriends();
           const known = await meetDevices(
@@ -139,18 +113,11 @@ export class MeHandle implements Me {
     );
     for (const [key, known] of this.#app.peek('/') as ReadonlyMap<string, unknown>)
       if (key.startsWith(FRIEND)) this.#learn(known as KnownDevices);
-    const group = this.#app.peek(GROUP) as SavedGroup | undefined;
+    const group = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
     if (group === undefined) return;
-    const learnt = this.#learnTrust(await this.#open(group, false)).catch(() => undefined);
+    const linking = await this.#load();
+    const learnt = linking.learnTrust(await linking.resume(group)).catch(() => undefined);
     this.learnsTrust = learnt.finally(() => (this.learnsTrust = undefined));
-  }
-
-  /** A backup is older than what the other devices have, so they get some seconds to answer. */
-  async #learnTrust(mine: MyDevices): Promise<void> {
-    const isRestored = this.#app.peek(IS_RESTORED) === true;
-    if (isRestored) await mine.answered().then(() => mine.settled());
-    await this.#trust!.settled();
-    if (isRestored) await this.#command({ type: 'save', key: IS_RESTORED, value: undefined });
   }
 
   get devices(): readonly Device[] {
@@ -165,46 +132,23 @@ export class MeHandle implements Me {
     const { confirm } = optionsOf(options);
     const rule = 'to be a function that asks your user whether the new device is theirs';
     expect(typeof confirm === 'function', 'confirm', rule, confirm);
-    const mine = await this.#begin();
-    const { clock, invites } = this.#port;
-    const { Door: AnyDoor } = await load();
-    this.#door ??= new AnyDoor({
-      clock,
-      invites,
-      letIn: async (device, speaks) => ({
-        ...(await (await this.#begin()).letIn(device, speaks)),
-        trust: await this.#trust!.forWelcome(this.#port.limits.maxPayloadBytes / 2),
-      }),
-      answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),
-    });
-    const link = await this.#door.open(confirm);
-    // Everything is ready when the new device comes.
-    void mine.settled();
-    return link;
+    return (await this.#load()).link(confirm);
   }
 
   async remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]> {
     const { now = false } = optionsOf(options);
     expect(typeof now !== 'string', 'now', 'to be true or false', now);
     if (this.#mine === undefined) throw noneYet('HEARSAY_NOT_A_MEMBER', 'other device', id);
-    return (await this.#begin()).remove(id, now);
+    return (await this.#linking!.begin()).remove(id, now);
   }
 
   async backup(): Promise<Required<Backup>> {
-    const { makeBackup } = await loadBackups();
-    const mine = await this.#begin();
-    await mine.settled();
-    await this.#trust!.settled();
-    const device = this.#port.device();
-    const { data, words, leftOut, unseen } = await makeBackup(device, this.#port.givenName(), this.#port.hold);
-    await mine.revocation.note(unseen, device.nowMs);
-    this.#backedUpMs = device.nowMs;
-    return { data, words, leftOut };
+    return (await this.#load()).backup();
   }
 
   get backedUpMs(): number | undefined {
     const [last] = this.#mine?.revocation.backups.filter(({ by }) => by === this.#port.our) ?? [];
-    return last && (last.atMs ?? this.#backedUpMs);
+    return last && (last.atMs ?? this.#linking!.backedUpMs);
   }
 
   get backups(): readonly SavedBackup[] {
@@ -213,37 +157,12 @@ export class MeHandle implements Me {
 
   async revoke(id: string): Promise<readonly StillThere[]> {
     if (this.#mine === undefined) throw noneYet('HEARSAY_BAD_BACKUP', 'backup', id);
-    return (await this.#begin()).revocation.revoke(id);
+    return (await this.#linking!.begin()).revocation.revoke(id);
   }
 
   /** Makes this a device of the person who made the link. The link that did so before changes nothing. */
   async join(link: string, showCode: (code: string) => void = () => undefined): Promise<void> {
-    const { token, inviter } = parseInvite(link, 0, 'device');
-    const invite = memberHash(token);
-    const before = this.#app.peek(GROUP) as SavedGroup | undefined;
-    if (before?.invite === invite) return;
-    // We may have been removed without hearing of it, so a new link of a known device knocks, too.
-    const isKnown = this.devices.some(({ id, isThis }) => id === inviter && !isThis);
-    if (this.devices.length > 1 && !isKnown)
-      throw new HearsayError('HEARSAY_GROUP_EXISTS', {
-        field: 'link',
-        message: 'This device is linked to others already. Remove it there first.',
-      });
-    const { knock } = await load();
-    const { by, name, person, trust, ...credentials } = await knock(this.#port, link, showCode);
-    // Before this device is one of ours on disk, so that it never runs an app without them.
-    await (await this.#myTrust()).settled(trust);
-    // Backups from before go on working in their groups, so they have to stay in the list.
-    const backups = this.#mine?.is(credentials) === false ? this.#mine.revocation.notes : {};
-    await (this.#mine?.is(credentials) === true && isKnown ? this.#mine.close() : this.#mine?.wipe());
-    // Before friends see this device.
-    await this.#port.rename(name);
-    await this.#port.agree(name);
-    await this.#port.pals.meet(by);
-    const mine = await this.#save({ ...credentials, person, invite }, true);
-    await mine.joined();
-    await this.#trust!.settled();
-    if (mine.inside.includes(this.#port.our)) await mine.revocation.adopt(backups);
+    await (await this.#load()).join(link, showCode);
   }
 
   /** Our user has another name, which the other devices take, too. */
@@ -265,16 +184,16 @@ export class MeHandle implements Me {
   /** See `Trust.personOf`. */
   personOf(peer: PeerId): PeerId | undefined {
     if (peer !== this.#port.our && !this.isOurs(peer)) return this.#friends.get(peer)?.creator;
-    return (this.#app.peek(GROUP) as SavedGroup | undefined)?.creator ?? peer;
+    return (this.#app.peek(OUR_GROUP) as SavedGroup | undefined)?.creator ?? peer;
   }
 
   /** Our user has changed a block, or the config of that app. */
   trustChanged(what?: BlockChange | string): void {
-    this.#trust?.changed(what);
+    this.#linking?.trust.changed(what);
   }
 
   get warnings(): readonly AgentEvent[] {
-    return this.#trust?.warnings ?? [];
+    return this.#linking?.trust.warnings ?? [];
   }
 
   isOurs(peer: PeerId): boolean {
@@ -284,46 +203,20 @@ export class MeHandle implements Me {
   /** Before the node closes. */
   async close(): Promise<void> {
     this.#devices$.complete();
-    this.#trust?.close();
+    this.#linking?.trust.close();
     await this.#mine?.close().catch(() => undefined);
   }
 
-  /** The group of our devices. Whoever asks for it meanwhile gets the same. */
-  #begin(): Promise<MyDevices> {
-    return (this.#beginning ??= this.#beginNow().finally(() => (this.#beginning = undefined)));
-  }
-
-  /** If there is none, or a thief has removed us from it, we begin a new one. */
-  async #beginNow(): Promise<MyDevices> {
-    const { our, newSecret } = this.#port;
-    if (this.#mine?.inside.includes(our) === true) return this.#mine;
-    await this.#mine?.wipe();
-    return this.#save({ creator: our, secret: newSecret(), rules: RULES, purpose: 'me' }, false);
-  }
-
-  async #save(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
-    await this.#command({ type: 'save', key: GROUP, value: group });
-    return this.#open(group, isNew);
-  }
-
-  async #open(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
-    const { MyDevices: AnyDevices } = await load();
-    await this.#myTrust();
-    const mine = await AnyDevices.open(this.#port, group, () => this.#changed(), isNew);
-    this.#mine = this.#port.running.own = mine;
-    this.#changed();
-    return mine;
-  }
-
-  async #myTrust(): Promise<MyTrust> {
-    const { MyTrust: AnyTrust } = await load();
-    return (this.#trust ??= new AnyTrust({
-      ...this.#port,
-      store: this.#port.device().store,
-      saved: () => this.#app.peek('/') as ReadonlyMap<string, unknown>,
-      save: (key, value) => this.#command({ type: 'save', key, value }),
-      devices: () => this.#mine,
+  async #load(): Promise<Linking> {
+    const code = await load();
+    return (this.#linking ??= new code.Linking(this.#port, this.#app, {
+      devices: () => this.devices,
+      changed: () => this.#changed(),
     }));
+  }
+
+  get #mine(): MyDevices | undefined {
+    return this.#linking?.mine;
   }
 
   #learn({ creator, inside, removed }: KnownDevices): void {
