@@ -24,7 +24,8 @@ import type { Device, StillThere } from './me.ts';
 import { MyFriends } from './my-friends.ts';
 import type { MyFriendsPort } from './my-friends.ts';
 import { mergedKey, MyGroups } from './my-groups.ts';
-import { DEVICE, FOLLOWS, leftKey, NAME, Notes, SPEAKS } from './notes.ts';
+import { missesGroups } from './noted-groups.ts';
+import { DEVICE, FOLLOWS, leftKey, NAME, Notes, SPEAKS, UPDATE_NOTICE } from './notes.ts';
 import { Revocation } from './revocation.ts';
 import { returnedStatements, shownDevices } from './shown-devices.ts';
 
@@ -123,7 +124,7 @@ export class MyDevices implements OwnDevices {
       id: idOfGroup(group),
       notes: this.#notes,
       groups: this.#groups,
-      nameOf: (device) => this.#notes.get(DEVICE + device) as string | undefined,
+      nameOf: (device) => this.#notes.nameOf(device),
     });
     this.#friends = new MyFriends(port, this.#notes, () => ({
       inside: this.inside,
@@ -189,7 +190,7 @@ export class MyDevices implements OwnDevices {
     return this.inside
       .map((id) => ({
         id,
-        name: String(this.#notes.get(DEVICE + id) ?? id.slice(0, 8)),
+        name: this.#notes.nameOf(id) ?? id.slice(0, 8),
         isThis: id === our,
         online: id === our || this.#online.has(id),
       }))
@@ -312,10 +313,11 @@ export class MyDevices implements OwnDevices {
   async #settle(): Promise<boolean> {
     const { our, deviceName } = this.#port;
     if (this.#isNew || !this.inside.includes(our) || this.#news.closed) return true;
+    const isAhead = this.inside.some((device) => device !== our && missesGroups(this.#notes, device));
     await this.#notes.write({
       [SPEAKS + our]: NEWEST_RULES,
       [FOLLOWS + our]: this.inside.map(short).sort(),
-      [DEVICE + our]: deviceName,
+      [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
     });
     await this.#settleName();
     // A failure with the friends must not hold up the groups.

@@ -47,6 +47,11 @@ export function speaks(notes: Notes, device: PeerId, version: number): boolean {
   return version <= RULES || Number(notes.get(SPEAKS + device)) >= version;
 }
 
+/** Whether a device is too old for one of our groups. */
+export function missesGroups(notes: Notes, device: PeerId): boolean {
+  return [...notedGroups(notes).values()].some((group) => isTooOld(notes, device, rulesOf(group)));
+}
+
 /** Whether a device is known not to speak this version. One that was linked a moment ago has written nothing yet. */
 export function isTooOld(notes: Notes, device: PeerId, version: number): boolean {
   return notes.get(DEVICE + device) !== undefined && !speaks(notes, device, version);

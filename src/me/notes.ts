@@ -19,6 +19,11 @@ export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/
 /** For a friend's device that was added without our user: the one whose friendship and labels it inherited. */
 export const VIA = 'via/';
 export const DEVICE = 'device/';
+/**
+ * Follows a device's name under {@link DEVICE} while another device is too old for one of our groups. The list of
+ * devices is the only place where release 9ff840f shows a text of ours without joining a group.
+ */
+export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
 /** For each device that obeys shared trust settings, as release 9ff840f does not: the devices that it knows. */
 export const FOLLOWS = 'follows/';
 /** What a device has signed for its last backup. */
@@ -48,6 +53,12 @@ export class Notes {
 
   get(key: string): unknown {
     return (this.#unsaid.has(key) ? this.#unsaid : this.#map).get(key) ?? undefined;
+  }
+
+  /** The name that a device has given itself. */
+  nameOf(device: PeerId): string | undefined {
+    const name = this.get(DEVICE + device);
+    return typeof name === 'string' ? name.replace(UPDATE_NOTICE, '') : undefined;
   }
 
   /** Whether a device of ours runs release 9ff840f: it has named itself, but does not say what it follows. */

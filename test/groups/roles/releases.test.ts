@@ -50,7 +50,7 @@ test.each([{}, { befriend: false }, { device: true }])(
 );
 
 test.each(['before', 'after'])(
-  'an own device on 9ff840f that was linked %s the group stays out, is reported, and joins after its update',
+  'an own device on 9ff840f that was linked %s the group stays out, is told to update, is reported, and joins after its update',
   async (when) => {
     const world = new Timed();
     const laptop = await world.device('Ann');
@@ -60,12 +60,26 @@ test.each(['before', 'after'])(
     await laptop.say('hello');
     expect([phone.node.groups, laptop.people]).toEqual([[], ['Ann: 1']]);
     expect(laptop.events).toEqual([{ name: 'not-linked', reason: expect.stringContaining('too old') }]);
+    const told = ({ node }: Device): boolean[] => node.me.devices.map(({ name }) => name.includes('update hearsay'));
+    expect([told(phone), told(laptop)]).toEqual([
+      [false, true],
+      [false, false],
+    ]);
     await update();
     await phone.open();
     await world.settle();
     expect([phone.texts, phone.people, rolesAt(phone)]).toEqual([['hello'], ['Ann: 2'], 'Ann: owner']);
+    expect(told(phone)).toEqual([false, false]);
   },
 );
+
+test('an own device on 9ff840f is told nothing while it has all groups', async () => {
+  const world = new Timed(2);
+  const [laptop] = await world.group('Ann');
+  const [phone] = await oldDevice(world, 'Ann', await laptop.newLink());
+  expect([phone.node.groups, laptop.events]).toEqual([['trip'], []]);
+  expect(phone.node.me.devices[1]!.name).toBe(laptop.node.me.devices[0]!.name);
+});
 
 test('a device that is linked gets a group of protocol v3 at once, and no warning', async () => {
   const world = new Timed();
