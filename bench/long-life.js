@@ -13,7 +13,9 @@ import { MemoryLevel } from 'memory-level';
 import { filter, firstValueFrom, timeout } from 'rxjs';
 
 /** @type {typeof import('../dist/index.js')} The bundle that Node gets. Single files would pad each start. */
-const { createIdentity, createNode, MemoryNetwork } = await import(new URL('../dist/bundled/index.js', import.meta.url).href);
+const { createIdentity, createNode, MemoryNetwork } = await import(
+  new URL('../dist/bundled/index.js', import.meta.url).href
+);
 
 const SAMPLES = 5;
 const INVITES = 1_000;

@@ -67,9 +67,11 @@ export class RankedMembers extends Roster<RankedCensus> {
       one.statement.type === 'add' && !census.counted.has(one.id) && census.isOpen(census.tree.placeOf(one));
     const refused = this.statements.filter(isRefused).map(({ id }) => id);
     const hasAuthority = (one: Said): boolean => !census.voids.has(one.id) && census.authority.allows(one);
+    // A removal may count for the followers of another owner, who would undo each rotation of ours.
+    const isInOurReign = ({ by }: Said): boolean => this.profileBy(by)?.reign === census.authority.terms.reign;
     return {
       removalsOf: (grant) => census.removalsOf(grant).filter(hasAuthority),
-      isOverruled: (grant) => !census.removalsOf(grant).every(hasAuthority),
+      isOverruled: (grant) => !census.removalsOf(grant).every(hasAuthority) && this.current.every(isInOurReign),
       isWithheld,
       refused,
     };

@@ -330,6 +330,15 @@ describe('succession', () => {
     expect(bob.invite('Dan').roles['Bob']).toBe('owner');
   });
 
+  test('devices that follow different owners do not replace the key for ever over a removal', () => {
+    const { bob, cat, mal } = group();
+    bob.say(bob.log.roles.propose());
+    bob.tick();
+    bob.remove(mal);
+    settle(bob, cat);
+    expect([bob.log.isIn(mal.id), cat.log.isIn(mal.id), cat.log.secrets]).toEqual([false, true, bob.log.secrets]);
+  });
+
   test('a handover by a device that was removed meanwhile is a proposal for those who did not follow', () => {
     const { ann, bob, cat, all } = group();
     const phone = ann.link('Phone');
