@@ -190,6 +190,16 @@ const ELSEWHERE = {
       'groups/group-keepers.ts MAX_ASKED',
       'groups/keeping.ts MAX_KEEPERS',
     ],
+    [
+      'Traffic of a group for [redactions](never-together.md#messages-that-are-taken-back) at one keeper: at once, and then an hour',
+      'groups/redaction/uploads.ts BURST_BYTES',
+      'groups/redaction/uploads.ts HOURLY_BYTES',
+    ],
+    [
+      "Stretches of a group's chains in which a device can redact its uploads, and the items of each. Past it, it forgets the oldest.",
+      'groups/redaction/uploads.ts MAX_SPANS',
+      'groups/redaction/uploads.ts SPAN_ITEMS',
+    ],
     ['One letter. More goes into several.', 'keep/wire.ts MAX_LETTER_BYTES'],
     ['Keepers that are friends of other members only', 'groups/group-keepers.ts MAX_TOLD'],
     [

@@ -116,10 +116,14 @@ export class CoreParts {
     this.packets = this.neighbours.packets;
     const common: Common = { our, saved, members, log, ring, sync, outcome, now: () => event.nowMs };
     const told = new ToldKeepers(() => (protocol.hasMap && credentials.purpose === undefined ? this.map : undefined));
-    this.keepers = new GroupKeepers(
-      { ...common, told, shared: this.shared.names, merged: () => sync.changed() },
-      saved,
-    );
+    const isErasing = protocol.eraser !== undefined;
+    this.keepers = new GroupKeepers({
+      ...common,
+      told,
+      isErasing,
+      shared: this.shared.names,
+      merged: () => sync.changed(),
+    });
     const take = (entry: Entry): boolean => kept.take(entry, event.nowMs);
     const read = (list: readonly Uint8Array[]): readonly Entry[] => protocol.messages.entriesIn(list, contexts);
     this.messages = logReplica(log, read, (entry) => {

@@ -8,10 +8,13 @@ import type { Post, Put } from '../keep/wire.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
 import { mix32 } from '../random.ts';
 import type { Keeper } from './group.ts';
+import type * as KeeperCode from './keeper-code.ts';
 import type { Keeping } from './keeping.ts';
 import { KeyMail } from './key-mail.ts';
 import type { News } from './news.ts';
 import type { Membership } from './membership.ts';
+import type { Redacted, Redaction, Uploads } from './redaction/uploads.ts';
+import { UNREDACTED } from './saved-group.ts';
 import type { Keyring } from './seal.ts';
 import type { Progress } from './shelf.ts';
 import type { Replica, Sync } from './sync.ts';
@@ -32,12 +35,16 @@ export type KeeperWish =
       readonly after: number;
     }
   | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put }
+  | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
   | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
 
 export interface GroupKeepersPort {
   readonly our: PeerId;
   readonly members: Membership;
   readonly ring: Keyring;
+  readonly saved: ReadonlyMap<string, unknown>;
+  /** Whether a take-back erases the content of a message. */
+  readonly isErasing: boolean;
   readonly sync: Pick<Sync, 'neighbours' | 'lacks'>;
   /** Names of shared data that our app has open, as replicas. */
   readonly shared: ReadonlySet<string>;
@@ -80,6 +87,8 @@ const TOO_LARGE =
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
   #keeping: Keeping | undefined;
+  /** Set together with `#keeping`, if the group erases. */
+  #uploads: Uploads | undefined;
   readonly #replicas = new Map<string, Replica>();
   /** Our places in the keepers' chains, as the disk had them at the start. */
   readonly #places: ReadonlyMap<string, Progress | undefined>;
@@ -99,10 +108,9 @@ export class GroupKeepers {
   /** The reasons for a {@link review} that has yet to run. */
   readonly #due = new Set<ReviewReason>();
 
-  /** @param saved what the group has on disk */
-  constructor(port: GroupKeepersPort, saved: ReadonlyMap<string, unknown>) {
+  constructor(port: GroupKeepersPort) {
     this.#port = port;
-    const { ring } = port;
+    const { ring, saved } = port;
     const keys = [...saved.keys()].filter((key) => key.startsWith(PLACES));
     this.#places = new Map(
       keys.map((key) => [key.slice(PLACES.length), (saved.get(key) as Progress | null) ?? undefined]),
@@ -127,15 +135,26 @@ export class GroupKeepers {
     return this.#keeping === undefined && (this.isAsking || this.#port.shared.size > 0);
   }
 
-  /** No keeper is asked before this call and a {@link review}. @param Code loaded on demand in a page */
-  attach(Code: typeof Keeping): void {
+  /** No keeper is asked before this call and a {@link review}. @param code loaded on demand in a page */
+  attach(code: Pick<typeof KeeperCode, 'Keeping' | 'Uploads'>): void {
     if (this.#keeping !== undefined) return;
     const port = this.#port;
     const { ring } = port;
     const wish = (one: KeeperWish): void => void port.outcome().wishes.push(one);
     const save = (key: string, place: Progress | null | undefined): void =>
       void port.outcome().saves.push([PLACES + key, place]);
-    this.#keeping = new Code(
+    if (port.isErasing)
+      this.#uploads = new code.Uploads(
+        {
+          our: port.our,
+          now: () => port.now(),
+          save: (key, value) => void port.outcome().saves.push([key, value]),
+          shelfAt: (keeper) => this.shelfAt(keeper),
+          redact: (job) => wish({ type: 'redact', keeper: job.keeper, job }),
+        },
+        port.saved,
+      );
+    this.#keeping = new code.Keeping(
       {
         our: port.our,
         isInside: (keeper) => this.#isInside(keeper),
@@ -145,6 +164,7 @@ export class GroupKeepers {
         shelf: (keeper) => (this.#isInside(keeper) ? ring.shelfInside(keeper) : ring.shelf(keeper)),
         merged: () => port.merged(),
         hashOf: tipOf,
+        sealErasable: (name, item, upload) => (name === 'log' ? this.#uploads?.seal(item, upload) : undefined),
         encode: (value) => encodePayload(value, Infinity),
         decode: dataIn,
         follow: (keeper, shelf) => wish({ type: 'follow', keeper, shelf, isInside: this.#isInside(keeper) }),
@@ -185,8 +205,16 @@ export class GroupKeepers {
   }
 
   /** Call it in the event that drops the content of a message. The content then leaves our disk, and the keepers'. */
-  erased(_author: PeerId, _number: number): void {
-    this.#port.outcome().isErasure = true;
+  erased(author: PeerId, number: number): void {
+    const outcome = this.#port.outcome();
+    outcome.isErasure = true;
+    if (this.#uploads === undefined) outcome.saves.push([`${UNREDACTED}${author}/${number}`, true]);
+    else this.#uploads.erased(author, number);
+  }
+
+  /** A wish of the type `redact` is over. */
+  redacted(job: Redaction, how: Redacted): void {
+    this.run(() => this.#uploads?.redacted(job, how));
   }
 
   /** The id of the group's shelf at a keeper. */
@@ -194,9 +222,10 @@ export class GroupKeepers {
     return this.#port.ring.shelf(keeper)?.id;
   }
 
-  /** The group was left: what others keep here for it goes, too. */
+  /** The group was left: what others keep here for it goes, too, and the store purges its files. */
   wipe(): void {
     const { our, ring, outcome } = this.#port;
+    outcome().isErasure = true;
     outcome().wishes.push({ type: 'drop', keeper: our, shelf: ring.shelfInside(our).id });
   }
 
@@ -211,6 +240,7 @@ export class GroupKeepers {
     if (shelves !== this.#shelves) for (const id of ids) this.#mail.noteShelf(id, true);
     this.#shelves = shelves;
     this.#mail.look({ keeping: ids, answering: this.#keeping.answering, isClosed: this.#keeping.isClosed });
+    this.#uploads?.look(this.#keeping.answering, (keeper) => this.#keeping!.isPutting(keeper, 'log'));
     const keepers = this.#keepers;
     const told = JSON.stringify(keepers);
     if (told !== this.#told) this.#port.outcome().news.push({ type: 'keepers', keepers });
@@ -218,11 +248,14 @@ export class GroupKeepers {
     if (this.#port.told.hasNews) this.#port.told.tell(ids.filter((id) => this.#friends.includes(id)));
   }
 
-  /** A keeper does not have everything before it has our letters: without them, nobody finds the new shelf. */
+  /**
+   * A keeper does not have everything before it has our letters: without them, nobody finds the new shelf. Our user
+   * should also stay for a redaction.
+   */
   get #keepers(): readonly Keeper[] {
     return [...(this.#keeping?.keepers ?? [])].map(([id, hasAll]) => ({
       id,
-      hasAll: hasAll && !this.#mail.isWaiting(id),
+      hasAll: hasAll && !this.#mail.isWaiting(id) && this.#uploads?.isBusy(id) !== true,
     }));
   }
 

@@ -131,6 +131,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
       said: (run) => this.#do((core) => core.keepers.run((keeping) => run(keeping, core.nowMs)), undefined, true),
       introduced: (keeper, addresses) => this.#core.keepers.introduced(keeper, addresses),
       returned: (keeper) => this.#do((core) => core.keepers.returned(keeper)),
+      redacted: (job, how) => this.#do((core) => core.keepers.redacted(job, how)),
     });
   }
 
@@ -148,7 +149,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     const ends = [keepers.onFriends(() => this.#befriend()), keepers.onLetters((...letter) => this.#opens(...letter))];
     // The subject outlives the node, which ends its groups without closing each shell.
     const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
-      if (loaded !== undefined) this.#core.keepers.attach(loaded.Keeping);
+      if (loaded !== undefined) this.#core.keepers.attach(loaded);
       this.#befriend();
     });
     this.#noFriends = () => [...ends, () => code.unsubscribe()].forEach((end) => end());
@@ -402,7 +403,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     const { saved } = this.#values;
     const device = { our, saved, limits, sign };
     const core = new GroupCore(device, clock.now(), this.#credentials, this.#profile, keep, newSecret);
-    if (keeperCode$.value !== undefined) core.keepers.attach(keeperCode$.value.Keeping);
+    if (keeperCode$.value !== undefined) core.keepers.attach(keeperCode$.value);
     return core;
   }
 

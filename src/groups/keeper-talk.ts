@@ -4,7 +4,9 @@ import type { KeeperLinks } from '../keep/keeper-links.ts';
 import type { MemberShelves } from '../keep/member-shelves.ts';
 import type { ShelfLinks } from '../keep/shelf-links.ts';
 import type { KeeperWish } from './group-keepers.ts';
+import { keeperCode$ } from './keeper-loader.ts';
 import type { Keeping } from './keeping.ts';
+import type { Redacted, Redaction } from './redaction/uploads.ts';
 
 export interface KeeperTalkPort {
   readonly our: PeerId;
@@ -17,6 +19,7 @@ export interface KeeperTalkPort {
   introduced(keeper: PeerId, addresses: unknown): void;
   /** A keeper refused a letter, or was gone before it got one. */
   returned(keeper: PeerId): void;
+  redacted(job: Redaction, how: Redacted): void;
 }
 
 export class KeeperTalk {
@@ -36,12 +39,15 @@ export class KeeperTalk {
 
   perform(wish: KeeperWish): void {
     const { keeper } = wish;
-    const { keepers, said, returned } = this.#port;
+    const { our, keepers, said, returned, redacted } = this.#port;
     if (wish.type === 'find') return keepers.find(keeper, wish.addresses);
     if (wish.type === 'post')
       return keepers.post(keeper, wish.post, (refused) => {
         if (refused !== undefined) returned(keeper);
       });
+    // The wish comes from that code, so it has loaded.
+    if (wish.type === 'redact')
+      return void keeperCode$.value!.redact(keepers, our, wish.job).then((how) => redacted(wish.job, how));
     const shelf = wish.type === 'put' ? wish.put.shelf : wish.shelf;
     if (wish.type === 'follow') return this.#follow(keeper, shelf, wish.isInside);
     const links: ShelfLinks = this.#inside.has(shelf) ? this.#port.members : keepers;

@@ -17,6 +17,7 @@ import type { PeerId } from '../ids.ts';
 import { MAX_SUMMARY_BYTES, PART_BYTES } from '../keep/wire.ts';
 import type { ChainState, Put, ShelfState } from '../keep/wire.ts';
 import { readItem, writeItem } from './chain.ts';
+import { unwrap } from './redaction/replaceable-item.ts';
 import {
   chainIn,
   chainOf,
@@ -34,7 +35,7 @@ import {
   stateOf,
   summaryAfter,
 } from './shelf.ts';
-import type { Chain, Job, Progress, SealedShelf, Shelf } from './shelf.ts';
+import type { Chain, Job, Progress, SealedShelf, Shelf, Upload } from './shelf.ts';
 import type { Replica } from './sync.ts';
 
 export interface KeepingPort {
@@ -49,6 +50,8 @@ export interface KeepingPort {
   shelf(keeper: PeerId): SealedShelf | undefined;
   /** Names an item, as the keeper does. */
   hashOf(item: Uint8Array): string;
+  /** Encrypts an item of a replica whose content may have to be erased later. `undefined` for all others. */
+  sealErasable?(name: string, item: Uint8Array, upload: Upload): Uint8Array | undefined;
   encode(value: unknown): Uint8Array;
   /** @returns `undefined` for garbage */
   decode(bytes: Uint8Array): unknown;
@@ -163,6 +166,13 @@ export class Keeping {
         return [...this.#replicas.keys()].some((name) => this.#port.wants(shelf.keeper, name));
       return [...shelf.chains.values()].some(({ job }) => job !== undefined && job.type !== 'put');
     });
+  }
+
+  /** Whether a put of this replica is on its way to that keeper. */
+  isPutting(keeper: PeerId, name: string): boolean {
+    return [...this.#shelves.values()].some(
+      (one) => one.keeper === keeper && one.chains.get(name)?.job?.type === 'put',
+    );
   }
 
   add(name: string, replica: Replica): void {
@@ -299,10 +309,11 @@ export class Keeping {
     const job = chain?.job;
     if (shelf === undefined || chain === undefined || job?.type !== 'read') return;
     const content = chain.sealed.open(bytes);
-    const item = content && readItem(content);
+    const opened = content && unwrap(content);
+    const item = opened && readItem(opened.item);
     const isNext = item !== undefined && comesNext(item, job);
     if (!isNext) this.#accuse(shelf, chain, 'changed', nowMs);
-    job.tip = this.#port.hashOf(bytes);
+    job.tip = opened?.tip ?? this.#port.hashOf(bytes);
     job.bytes += bytes.length;
     job.untilMs = nowMs + PATIENCE_MS;
     const isTooMuch = job.bytes > MAX_READ_BYTES;
@@ -590,7 +601,10 @@ export class Keeping {
     const content = concat([Uint8Array.of(sent, of), part]);
     // Without a difference, only the summary changes.
     const isEmpty = bytes.length === 0;
-    const item = isEmpty ? NOTHING : chain.sealed.seal(writeItem({ before: after || undefined, isWhole, content }));
+    const plain = writeItem({ before: after || undefined, isWhole, content });
+    const item = isEmpty
+      ? NOTHING
+      : this.#seal(shelf, chain, plain, { number: last + 1, part: sent, parts: of, difference: bytes });
     const place: Progress = isEmpty ? [last, after] : [last + 1, this.#port.hashOf(item)];
     const isSaid = isLast && isSure;
     const sealed = isSaid ? chain.sealed.seal(this.#port.encode([place[1], summary])) : NOTHING;
@@ -606,6 +620,11 @@ export class Keeping {
       mark: isSaid ? this.#markOf(chain, summary) : '',
       whole: isLast && isWhole ? of : 0,
     });
+  }
+
+  #seal(shelf: Shelf, chain: Chain, item: Uint8Array, where: Omit<Upload, 'keeper' | 'shelf' | 'chain'>): Uint8Array {
+    const upload = { ...where, keeper: shelf.keeper, shelf: shelf.sealed.id, chain: chain.sealed };
+    return this.#port.sealErasable?.(chain.name, item, upload) ?? chain.sealed.seal(item);
   }
 
   #reached(chain: Chain, summary: unknown = chain.summary): void {

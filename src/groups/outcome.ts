@@ -12,7 +12,7 @@ export interface Outcome {
   refused: string | undefined;
   /** `undefined` deletes a value. */
   readonly saves: (readonly [key: string, value: unknown])[];
-  /** The saves drop content that was taken back, so the store has to purge its files. */
+  /** The saves drop content that was taken back, or the whole group, so the store has to purge its files. */
   isErasure?: boolean;
   /** For the app. */
   readonly news: News[];

@@ -16,6 +16,8 @@ import type { MessageCodec } from './wire.ts';
 export const APP_VALUES = 'app/';
 /** Among them, followed by the id of an erased entry: the hashes and keys of its files, until those are deleted. */
 export const ERASED_FILES = 'erased-files/';
+/** Followed by an author and a number: a message that was erased before the keepers' code had loaded. */
+export const UNREDACTED = 'keeper-erased/';
 /** Where the core saves single numbers. */
 export const NEXT_NUMBER = 'next';
 export const LAST_PASSING = 'passing';

@@ -19,15 +19,14 @@ export function shelfAt(keeper: PeerId, secret: Uint8Array): SealedShelf {
   return { id: nameOf(key, 16), chain: (name) => chainWith(keyFor('chain', key, name)) };
 }
 
-function chainWith(key: Uint8Array): SealedChain {
+export function chainWith(key: Uint8Array): SealedChain {
   const forMarks = keyFor('mark', key, '');
   return {
     id: nameOf(key, 8),
+    key,
     mark: (content) => readHex(primitives().sha256(concat([forMarks, content])), 0, 8),
-    seal: (content) => {
-      const nonce = primitives().randomBytes(NONCE_BYTES);
-      return concat([nonce, primitives().seal(key, nonce, content, USE)]);
-    },
+    seal: (content, nonce = primitives().randomBytes(NONCE_BYTES)) =>
+      concat([nonce, primitives().seal(key, nonce, content, USE)]),
     open: (bytes) =>
       bytes.length < NONCE_BYTES
         ? undefined

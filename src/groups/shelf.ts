@@ -19,15 +19,30 @@ export interface SealedShelf {
 export interface SealedChain {
   /** 16 hex digits, which say nothing about the name. */
   readonly id: string;
+  readonly key: Uint8Array;
   /** A hash that only members can make: 16 hex digits. */
   mark(content: Uint8Array): string;
-  seal(content: Uint8Array): Uint8Array;
+  /** @param nonce random by default */
+  seal(content: Uint8Array, nonce?: Uint8Array): Uint8Array;
   /** @returns `undefined` for altered bytes, and for those of another chain */
   open(bytes: Uint8Array): Uint8Array | undefined;
 }
 
 /** Where we are in a chain: the last item that we have read, or need not read. */
 export type Progress = readonly [number: number, tip: string];
+
+/** Where one part of a difference goes. */
+export interface Upload {
+  readonly keeper: PeerId;
+  readonly shelf: string;
+  readonly chain: SealedChain;
+  /** Of the item. */
+  readonly number: number;
+  /** From 0 on. */
+  readonly part: number;
+  readonly parts: number;
+  readonly difference: Uint8Array;
+}
 
 export type Job =
   | { readonly type: 'ask'; untilMs: number }

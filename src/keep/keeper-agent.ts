@@ -14,16 +14,28 @@ import type { LetterLimits, WaitingLetter } from './letters.ts';
 import { Shelves } from './shelves.ts';
 import type { Change, Outcome, Saved, ShelfLimits } from './shelves.ts';
 import { tipOf } from './tip.ts';
-import { CLOSE, DROP, MAX_ITEM_BYTES, MAX_LETTER_BYTES, MAX_SUMMARY_BYTES, POST, PUT, RELEASE, TOOK } from './wire.ts';
-import type { Kept, Letter, Post, Put, ShelfState } from './wire.ts';
+import { isUploadedBy } from './uploader.ts';
+import {
+  CLOSE,
+  DROP,
+  MAX_ITEM_BYTES,
+  MAX_LETTER_BYTES,
+  MAX_SUMMARY_BYTES,
+  POST,
+  PUT,
+  RELEASE,
+  REPLACE,
+  TOOK,
+} from './wire.ts';
+import type { Kept, Letter, Post, Put, Replacement, ShelfState } from './wire.ts';
 
 /** Everything that is kept for others, apart from the node's own data. */
 export interface KeeperDisk {
   load(): Promise<readonly Saved[]>;
   /** @returns `undefined` for what is not there */
   read(keys: readonly string[]): Promise<readonly unknown[]>;
-  /** All or nothing. */
-  write(changes: readonly Change[]): Promise<void>;
+  /** All or nothing. @param isErasure everything that was deleted or overwritten until now must leave the files */
+  write(changes: readonly Change[], isErasure: boolean): Promise<void>;
 }
 
 export interface KeeperPort {
@@ -57,9 +69,10 @@ const ID = /^[0-9a-f]{32}$/;
 const id = z.string().check(z.regex(ID));
 const upTo = (max: number): z.ZodMiniType<Uint8Array> =>
   z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length <= max));
+const chainId = z.string().check(z.regex(/^[0-9a-f]{16}$/));
 const put = z.object({
   shelf: id,
-  chain: z.string().check(z.regex(/^[0-9a-f]{16}$/)),
+  chain: chainId,
   after: z.union([id, z.literal('')]),
   item: upTo(MAX_ITEM_BYTES),
   summary: upTo(MAX_SUMMARY_BYTES),
@@ -67,6 +80,13 @@ const put = z.object({
   whole: z.int().check(z.minimum(0)),
   beside: z.optional(id),
 }) satisfies z.ZodMiniType<Put, unknown>;
+const replacement = z.object({
+  shelf: id,
+  chain: chainId,
+  number: z.int(),
+  salt: id,
+  item: upTo(MAX_ITEM_BYTES),
+}) satisfies z.ZodMiniType<Replacement, unknown>;
 const post = z.object({
   to: z.custom<PeerId>(isPeerId),
   bytes: upTo(MAX_LETTER_BYTES),
@@ -80,7 +100,7 @@ export function keeperAgent(port: KeeperPort): Agent {
   return {
     open:
       port.mayUse === undefined
-        ? { pokes: [PUT, CLOSE, POST, TOOK, RELEASE], paths: ['/shelf', '/letters'] }
+        ? { pokes: [PUT, CLOSE, POST, TOOK, RELEASE, REPLACE], paths: ['/shelf', '/letters'] }
         : { pokes: [PUT], paths: ['/shelf'] },
     onInit: start,
     onLoad: start,
@@ -103,6 +123,8 @@ class Keeper {
   readonly #followed: string[] = [];
   /** Devices that took a letter. They may answer it, although the only shelf that they can name has expired. */
   readonly #readers = new Set<PeerId>();
+  /** Items were deleted or replaced since the last purge, or may have been in an earlier run. */
+  #hasRemains = false;
 
   constructor(port: KeeperPort) {
     this.#port = port;
@@ -123,13 +145,17 @@ class Keeper {
     });
     const letters = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as WaitingLetter] : []));
     this.#letters = new Letters(LETTER_LIMITS, letters);
-    return this.tidy(bowl);
+    const effects = await this.tidy(bowl);
+    // Only now, or every start would rewrite all shelves.
+    this.#hasRemains = saved.length > 0;
+    return effects;
   }
 
+  /** Also purges: no member can redact an item that we have dropped. */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
     // Some follow a shelf for longer than a month.
     const used = this.#followed.flatMap((path) => this.#shelves.use(path.slice('/shelf/'.length), now));
-    await this.#write([...used, ...this.#shelves.tidy(now)]);
+    await this.#write([...used, ...this.#shelves.tidy(now)], true);
     return [wait('/tidy', DAY_MS)];
   }
 
@@ -146,7 +172,13 @@ class Keeper {
       case RELEASE: {
         const given = id.safeParse(data).data;
         const changes = given === undefined ? 'bad-form' : this.#shelves.release(bowl.src, given);
-        return typeof changes === 'string' ? refuse(changes) : this.#done({ changes, news: [] });
+        if (typeof changes === 'string') return refuse(changes);
+        await this.#write(changes, true);
+        return [];
+      }
+      case REPLACE: {
+        const given = replacement.safeParse(data).data;
+        return given === undefined ? refuse('bad-form') : this.#replace(given, bowl);
       }
       case DROP:
         await this.#write(this.#shelves.drop(String(data)));
@@ -197,6 +229,20 @@ class Keeper {
     return typeof outcome === 'string' ? refuse(outcome) : this.#done(outcome);
   }
 
+  /** The length stays, so no share of the room changes. */
+  async #replace(
+    { shelf, chain, number, salt, item }: Replacement,
+    { src }: Bowl,
+  ): Promise<Effect | readonly Effect[]> {
+    const key = `item/${shelf}/${chain}/${number}`;
+    const [before] = await this.#port.disk.read([key]);
+    if (!isBytes(before) || !isUploadedBy(before, src, salt)) return refuse('not-yours');
+    if (item.length !== before.length) return refuse('bad-form');
+    this.#hasRemains = true;
+    await this.#write([{ key, value: item }], true);
+    return [];
+  }
+
   async #post({ to, bytes, shelf }: Post, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
     if (!this.#port.isFriend(src) && !this.#shelves.has(shelf) && !this.#readers.has(src)) return refuse('forbidden');
     const { letter, changes } = this.#letters.post(src, to, bytes, now);
@@ -222,8 +268,12 @@ class Keeper {
     return this.#port.mayUse?.(peer, shelf) ?? true;
   }
 
-  async #write(changes: readonly Change[]): Promise<void> {
-    if (changes.length > 0) await this.#port.disk.write(changes);
+  /** @param purges whether the remains of items must leave the files, if there are any */
+  async #write(changes: readonly Change[], purges = false): Promise<void> {
+    this.#hasRemains ||= changes.some(({ key, value }) => value === undefined && key.startsWith('item/'));
+    const isErasure = purges && this.#hasRemains;
+    if (changes.length > 0 || isErasure) await this.#port.disk.write(changes, isErasure);
+    if (isErasure) this.#hasRemains = false;
   }
 }
 

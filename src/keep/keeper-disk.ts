@@ -34,13 +34,13 @@ export function keeperDisk(store: Pick<Store, 'readAgent' | 'readValues' | 'appe
       }));
     },
     read: (keys) => store.readValues(name, keys),
-    write: (changes) =>
+    write: (changes, isErasure) =>
       new Promise((resolve, reject) => {
         const saves = changes.map(({ key, value }) => ({
           key,
           value: isBytes(key) ? (value as Uint8Array | undefined) : value === undefined ? value : encodePayload(value),
         }));
-        store.append({ agent: name, saves }, (error) => (error === undefined ? resolve() : reject(error)));
+        store.append({ agent: name, saves, isErasure }, (error) => (error === undefined ? resolve() : reject(error)));
       }),
   };
 }

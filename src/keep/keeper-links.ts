@@ -149,12 +149,16 @@ export class KeeperLinks extends ShelfLinks {
   }
 
   post(keeper: PeerId, post: Post, done: (refused: string | undefined) => void): void {
-    this.peers.poke(keeper, this.topic, POST, encodePayload(post), done);
+    this.poke(keeper, POST, post, done);
   }
 
   /** Deletes the shelf of a file. Keepers of release 9ff840f refuse that as `forbidden`. */
   release(keeper: PeerId, shelf: string, done: (refused: string | undefined) => void): void {
-    this.peers.poke(keeper, this.topic, RELEASE, encodePayload(shelf), done);
+    this.poke(keeper, RELEASE, shelf, done);
+  }
+
+  poke(keeper: PeerId, mark: string, data: unknown, done: (refused: string | undefined) => void): void {
+    this.peers.poke(keeper, this.topic, mark, encodePayload(data), done);
   }
 
   /** Letters for this device, also those that came before. @returns ends that */
@@ -185,6 +189,6 @@ export class KeeperLinks extends ShelfLinks {
   }
 
   #took(keeper: PeerId, number: number): () => void {
-    return () => this.peers.poke(keeper, this.topic, TOOK, encodePayload([number]), () => undefined);
+    return () => this.poke(keeper, TOOK, [number], () => undefined);
   }
 }

@@ -27,6 +27,8 @@ export const POST = 'post';
 export const TOOK = 'took';
 /** Deletes the shelf of a file, by its id. Only for the person who put the file there. */
 export const RELEASE = 'release';
+/** A {@link Replacement}. Keepers of release 9ff840f refuse it as `forbidden`. */
+export const REPLACE = 'replace';
 /** Deletes a shelf. Only for our own groups. */
 export const DROP = 'drop';
 
@@ -78,6 +80,17 @@ export interface Put {
   readonly whole: number;
   /** A shelf that the writer knows. A new one counts against the share of the same friend. */
   readonly beside?: string | undefined;
+}
+
+/** Other bytes for an item, also on a closed shelf. Only for the device that uploaded it, see uploader.ts. */
+export interface Replacement {
+  readonly shelf: string;
+  readonly chain: string;
+  readonly number: number;
+  /** Opens the commitment in the nonce of the item that is there. */
+  readonly salt: string;
+  /** Of the same length. */
+  readonly item: Uint8Array;
 }
 
 /** A few bytes for one device alone. Writers send them to keepers. */

@@ -8,7 +8,7 @@ import type { Credentials } from '../../src/groups/credentials.ts';
 import * as earlierRules from '../../src/groups/earlier-rules-code.ts';
 import { provideEarlierRules } from '../../src/groups/protocol.ts';
 import { GroupCore } from '../../src/groups/group-core.ts';
-import { Keeping } from '../../src/groups/keeping.ts';
+import * as keeperCode from '../../src/groups/keeper-code.ts';
 import type { Outcome } from '../../src/groups/outcome.ts';
 import type { Keep } from '../../src/groups/kept-messages.ts';
 import type { KeeperWish } from '../../src/groups/group-keepers.ts';
@@ -147,7 +147,7 @@ export class Member {
       KEEP,
       () => this.circle.newSecret(),
     );
-    this.core.keepers.attach(Keeping);
+    this.core.keepers.attach(keeperCode);
   }
 
   get credentials(): Credentials {

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,11 +10,13 @@ import { keeperAgent } from '../../src/keep/keeper-agent.ts';
 import { keeperDisk, keeperForMembers } from '../../src/keep/keeper-disk.ts';
 import type { ShelfLimits } from '../../src/keep/shelves.ts';
 import { tipOf } from '../../src/keep/tip.ts';
+import { nonceOf } from '../../src/keep/uploader.ts';
 import type { Letter, Put, ShelfState } from '../../src/keep/wire.ts';
 import { nodeLimits } from '../../src/limits.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import type { Store } from '../../src/store/store.ts';
 import { spawnFixture } from '../support/child.ts';
+import { filesWith } from '../support/raw-files.ts';
 import { bowlOf, CHAIN, FRIEND, itemNumber, SHELF } from './fixtures/items.ts';
 
 const STRANGER = '0'.repeat(64) as PeerId;
@@ -258,4 +261,40 @@ test('a letter waits for years, and its receiver may answer it without knowing a
   const [letter] = (await keeper.watch(`/letters/${STRANGER}`, STRANGER)) as [Letter];
   await keeper.poke('took', [letter.number], STRANGER);
   expect(await keeper.poke('post', answer, STRANGER)).toBeUndefined();
+});
+
+test('only the uploader replaces an item, also on a closed shelf, and only by one of the same length', async () => {
+  const dir = await place();
+  const { keeper, store } = await Keeper.open(dir);
+  const salt = 'a'.repeat(32);
+  const [before, item] = [Uint8Array.from([...nonceOf(FRIEND, salt), ...randomBytes(36)]), new Uint8Array(48).fill(7)];
+  await keeper.poke('put', put(1, { item: before }));
+  await keeper.poke('close', SHELF);
+  const state = await keeper.chain();
+  const replacement = { shelf: SHELF, chain: CHAIN, number: 1, salt, item };
+  expect([
+    await keeper.poke('replace', replacement, STRANGER),
+    await keeper.poke('replace', { ...replacement, salt: 'b'.repeat(32) }),
+    await keeper.poke('replace', { ...replacement, number: 2 }),
+    await keeper.poke('replace', { ...replacement, item: item.subarray(1) }),
+    await keeper.poke('replace', { ...replacement, number: 'one' }),
+  ]).toEqual(['not-yours', 'not-yours', 'not-yours', 'bad-form', 'bad-form']);
+  expect(filesWith(dir, before)).not.toEqual([]);
+  expect(await keeper.poke('replace', replacement)).toBeUndefined();
+  const [found] = (await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)) as [Uint8Array];
+  expect([Uint8Array.from(found), await keeper.chain()]).toEqual([item, state]);
+  await store.close();
+  expect(filesWith(dir, before)).toEqual([]);
+});
+
+test.each(['released', 'expired'])("the bytes of a file that is %s leave the keeper's files", async (how) => {
+  const dir = await place();
+  const { keeper, store } = await Keeper.open(dir);
+  const item = Uint8Array.from(randomBytes(48));
+  await keeper.poke('put', put(1, { chain: '0'.repeat(16), item }));
+  expect(filesWith(dir, item)).not.toEqual([]);
+  keeper.nowMs += 31 * DAY_MS;
+  await (how === 'released' ? keeper.poke('release', SHELF) : keeper.tidy());
+  await store.close();
+  expect(filesWith(dir, item)).toEqual([]);
 });

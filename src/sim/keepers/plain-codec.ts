@@ -42,6 +42,7 @@ function shelfOf(keeper: PeerId): SealedShelf {
 function chainOf(name: string): SealedChain {
   return {
     id: hashOf(bytesOf(name)),
+    key: new Uint8Array(0),
     mark: hashOf,
     seal: (content) => {
       const sealed = new Uint8Array(SEAL_BYTES + content.length);

@@ -3,7 +3,8 @@ import { primitives } from '../../crypto/index.ts';
 import * as earlierRules from '../../groups/earlier-rules-code.ts';
 import { GroupCore } from '../../groups/group-core.ts';
 import type { KeeperWish } from '../../groups/group-keepers.ts';
-import { Keeping } from '../../groups/keeping.ts';
+import * as keeperCode from '../../groups/keeper-code.ts';
+import type { Keeping } from '../../groups/keeping.ts';
 import type { Outcome } from '../../groups/outcome.ts';
 import { provideEarlierRules } from '../../groups/protocol.ts';
 import type { PeerId } from '../../ids.ts';
@@ -81,7 +82,7 @@ export class Resident {
         { messages: 10_000, bytes: 2 ** 24 },
         this.#newSecret,
       );
-      this.core.keepers.attach(Keeping);
+      this.core.keepers.attach(keeperCode);
     };
     this.#begin();
   }
