@@ -321,7 +321,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
   follow(person: PeerId): Promise<void>;
   /**
    * The version of the group protocol that this group speaks: 1, 2 or 3. Roles and erasure need 3. It rises when a
-   * member calls {@link upgrade}.
+   * member calls {@link upgrade}, and {@link people$} emits then.
    */
   readonly protocolVersion: number;
   /**

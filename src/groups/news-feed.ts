@@ -65,6 +65,7 @@ export class NewsFeed<T> {
   /** Follows this shell from now on. Resolves with its first news, and once it has our user's name. */
   async follow(shell: GroupShell): Promise<void> {
     const [group, { view, joining }] = [this.#group, this.#port];
+    const { people$ } = this.#port.heartbeats.attendance;
     this.unfollow();
     joining.isLive = false;
     const before = this.shell as GroupShell | undefined;
@@ -72,7 +73,8 @@ export class NewsFeed<T> {
     shell.files = group.files;
     if (joining.isSwitching) joining.stage$.next('joining');
     group.personal.restore(shell);
-    view.history.clear(before !== undefined && shell.succeeds(before));
+    const hasMoved = before !== undefined && shell.succeeds(before);
+    view.history.clear(hasMoved);
     view.history.reread({ muted: group.personal.muted });
     this.#news = shell.news$.subscribe({
       next: (news) => this.#hear(news),
@@ -82,6 +84,8 @@ export class NewsFeed<T> {
         group.close().catch(() => undefined);
       },
     });
+    // Apps learn of another protocol version here, also if nobody's role has changed.
+    if (hasMoved) people$.next([...people$.value]);
     await this.#tick(true);
     joining.isLive = true;
   }

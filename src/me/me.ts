@@ -27,7 +27,7 @@ export interface StillThere {
   /** The devices that are still in. Empty for a backup that nobody has restored. */
   readonly devices: readonly PeerId[];
   /**
-   * - `old-rules`: group protocol v1 does not allow it. Once you call `group.renew()`, a lost device is out.
+   * - `old-rules`: group protocol v1 does not allow it. Once you call `group.upgrade()`, a lost device is out.
    * - `not-in-group`: this device has no right there, as after leaving. Ask the member who invited you.
    * - `limit`: this device has signed its 127 removals there, or the backup is older than its maker's last 32.
    * - `failed`: the group could not be opened or written. The node goes on trying, also after a restart.

@@ -47,3 +47,8 @@ export function followText(name: string): string {
 export function unheardReaderText(name: string, unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If ${name} can only read from now on, messages of ${name} that only they have seen are lost.`;
 }
+
+/** The warning before a group without roles gets them. */
+export const UPGRADE =
+  'Upgrading keeps all people and messages, and cannot be undone. The person who started the group becomes its owner, and can name admins. Friends who have not updated hearsay get nothing new here until they do.';
+export const UPGRADED = 'This group was upgraded, so it can have an owner and admins now.';

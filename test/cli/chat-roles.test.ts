@@ -93,3 +93,16 @@ test('in a group without roles, each command says so at once', async () => {
     expect(await type(line)).toMatch(/^In this group everybody is equal/);
   expect(await type('who')).toBe('In this group: Ann, Bob.');
 });
+
+test('an upgrade warns of friends who have not updated, and everybody is told, also without an owner', async () => {
+  const world = new Timed(2);
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await bob.befriend(cat);
+  await world.until(ann.trip.leave());
+  await world.settle();
+  const [atBob, atCat] = [await chatAt(world, bob), await chatAt(world, cat)];
+  expect(await atBob('upgrade')).toContain('Friends who have not updated hearsay get nothing new');
+  expect(bob.trip.protocolVersion).toBe(2);
+  for (const said of [await atBob('upgrade'), await atCat()]) expect(said).toMatch(/^This group was upgraded/);
+  expect(await atCat('upgrade')).toBe('This group is up to date.');
+});

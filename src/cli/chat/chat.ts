@@ -255,7 +255,7 @@ class Talk {
         await this.#files.save('.', (line, isTrouble) => this.#note(line, isTrouble === true ? 'yellow' : undefined));
       else
         this.#note(
-          `There are only /invite, /file PATH, /save, /who, /mute NAME, /unmute NAME, /remove NAME, /unfriend NAME${this.#roles.hasRoles ? `, /leave, ${ROLE_COMMANDS}` : ' and /leave'}, and Ctrl-C ends the chat. To say it anyway, begin with a space.`,
+          `There are only /invite, /file PATH, /save, /who, /mute NAME, /unmute NAME, /remove NAME, /unfriend NAME${this.#roles.hasRoles ? `, /leave, ${ROLE_COMMANDS}` : ', /leave and /upgrade'}, and Ctrl-C ends the chat. To say it anyway, begin with a space.`,
         );
       if (command === 'leave' && this.#members.isLeaving) this.#shutdown.request();
     } catch (error) {

@@ -2,7 +2,7 @@
 import type { Person } from '../../groups/group.ts';
 import type { Room, RoomPeople } from '../../node/control/room.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../web/role-words.ts';
-import { TAKE_OVER, unheardReaderText } from '../../web/role-words.ts';
+import { TAKE_OVER, unheardReaderText, UPGRADE, UPGRADED } from '../../web/role-words.ts';
 import { ID_DIGITS, personIn } from './person-in.ts';
 
 export const ROLE_COMMANDS =
@@ -42,6 +42,7 @@ export class RoleCommands {
     const isOpen = (id: string): boolean => before?.roles?.proposals.some(({ person }) => person === id) === true;
     const proposals = roles.proposals.filter(({ person }) => !isOpen(person));
     return [
+      ...(before !== undefined && before.roles === undefined ? [UPGRADED] : []),
       ...people.filter(isNews).map((person) => `${roleText(person)}.`),
       ...(roles.inviters === (before?.roles ?? roles).inviters ? [] : [invitersText(roles.inviters)]),
       ...proposals.map((one) => `${proposalText(one)} If you agree, type /follow ${one.person.slice(0, ID_DIGITS)}`),
@@ -55,6 +56,7 @@ export class RoleCommands {
     if (command === 'who') return this.#list();
     if (command === 'inviters') return this.#setInviters(about.trim());
     if (command === 'takeover') return this.#takeOver(asked === command);
+    if (command === 'upgrade') return this.#upgrade(asked === command);
     const isRole = command === 'admin' || command === 'member' || command === 'reader';
     if (!isRole && command !== 'owner' && command !== 'follow') return undefined;
     const found = personIn(people, about.trim(), command === 'follow');
@@ -76,6 +78,13 @@ export class RoleCommands {
     if (!isSure && this.hasRoles) return this.#ask('takeover', TAKE_OVER);
     await this.#room.change({ type: 'take-over' });
     return 'The others are asked whether they agree.';
+  }
+
+  async #upgrade(isSure: boolean): Promise<string> {
+    if (this.hasRoles) return 'This group is up to date.';
+    if (!isSure) return this.#ask('upgrade', UPGRADE);
+    await this.#room.change({ type: 'upgrade' });
+    return '';
   }
 
   #list(): string {

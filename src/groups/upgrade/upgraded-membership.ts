@@ -90,10 +90,18 @@ export class UpgradedMembership extends RankedMembership {
     const before = this.#v1.statements;
     const lasting = before.filter((one) => !this.#isOverruled(one));
     const news = given.filter((one) => !this.#v1.has(one.id) && !this.#isOverruled(one) && !this.#isRewrite(one));
-    if (lasting.length === before.length) return news.length > 0 && this.#v1.learn(news);
-    this.#v1 = new Roll(this.all.creator);
-    this.#v1.learn([...lasting, ...news]);
-    return true;
+    if (lasting.length === before.length && news.length === 0) return false;
+    const { creator, result } = this.all;
+    const rollOf = (statements: readonly SignedStatement[]): Roll => {
+      const roll = new Roll(creator);
+      roll.learn(statements);
+      return roll;
+    };
+    const all = rollOf([...lasting, ...news]);
+    // In v1, newer grants can also displace older ones.
+    const roll = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rollOf(lasting);
+    this.#v1 = roll;
+    return roll.statements.length !== before.length || before.some(({ id }) => !roll.has(id));
   }
 
   /** Whether a grant or a removal of v1 is cut by a later version, or goes against the roles. */
@@ -101,8 +109,12 @@ export class UpgradedMembership extends RankedMembership {
     if (statement.type !== 'add' && statement.type !== 'remove') return false;
     const { places, tree, authority, pinned } = this.all.result;
     if (pinned.has(id)) return false;
-    const ends = places.flatMap((place) => (place.device === by && this.#isOfV1(place.add) ? place.ends : []));
-    if (ends.some((end) => !this.#v1.has(shortHash(end.signed)) && !end.statement.keeps.includes(id))) return true;
+    // A statement of v1 names no grant, so it may stand under any of its author's.
+    const cuts = places
+      .filter(({ device, add }) => device === by && this.#v1.places.some((place) => place.add === add))
+      .map(({ ends }) => ends.filter((end) => !end.statement.keeps.some((kept) => kept.startsWith(id))));
+    const isLater = ({ signed }: Said): boolean => !this.#v1.has(shortHash(signed));
+    if (cuts.every(({ length }) => length > 0) && cuts.flat().some(isLater)) return true;
     if (statement.type === 'add') return false;
     const targets = statement.adds.flatMap((grant) => tree.grants.get(grant) ?? []);
     const isProtected = targets.some(
@@ -111,10 +123,6 @@ export class UpgradedMembership extends RankedMembership {
     );
     const cut = targets.flatMap(({ said }) => said.filter((one) => !statement.keeps.includes(one.id)));
     return isProtected || cut.some((one) => pinned.has(one.id) && this.#v1.has(one.id));
-  }
-
-  #isOfV1(grant: string): boolean {
-    return this.#v1.places.some(({ add }) => add === grant);
   }
 
   /** A profile of v1 says whose device it is, so a second one could take a device out of a removal or a restriction. */

@@ -15,16 +15,13 @@ export type RoleChange =
     }
   | { readonly type: 'inviters'; readonly inviters: Inviters }
   | { readonly type: 'hand-over' | 'follow'; readonly person: string }
-  | { readonly type: 'take-over' };
+  | { readonly type: 'take-over' | 'upgrade' };
 
 export type ShownRoles = Pick<Group, 'inviters' | 'proposals'>;
 
 /** The library's own texts name functions. */
 const REFUSALS: ReadonlyMap<unknown, string> = new Map([
-  [
-    'no-roles',
-    'In this group everybody is equal: it has no owner and no admins. For a new group that has them, start hearsay with --group-protocol 3.',
-  ],
+  ['no-roles', 'In this group everybody is equal: it has no owner and no admins. To change that, type /upgrade.'],
   ['owner-only', 'Only the owner of the group can do that.'],
   ['officers-only', 'Only the owner and the admins can do that.'],
   ['owner-stays', 'The owner stays the owner until they hand the group over.'],
@@ -64,6 +61,8 @@ async function perform(group: Group, change: RoleChange): Promise<void> {
       return group.follow(peerId(change.person));
     case 'take-over':
       return group.takeOver();
+    case 'upgrade':
+      return group.upgrade();
   }
 }
 

@@ -8,5 +8,5 @@ export const roleChange: z.ZodType<RoleChange, unknown> = z.discriminatedUnion('
   z.strictObject({ type: z.literal('role'), person, role: z.enum(['admin', 'member', 'reader']), now: z.boolean() }),
   z.strictObject({ type: z.literal('inviters'), inviters: z.enum(['members', 'admins']) }),
   z.strictObject({ type: z.enum(['hand-over', 'follow']), person }),
-  z.strictObject({ type: z.literal('take-over') }),
+  z.strictObject({ type: z.enum(['take-over', 'upgrade']) }),
 ]);

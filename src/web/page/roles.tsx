@@ -7,7 +7,7 @@ import type { Role } from '../../groups/group.ts';
 import type { RoleChange } from '../../node/control/role-changes.ts';
 import type { GroupView } from '../lines.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../role-words.ts';
-import { TAKE_OVER, unheardReaderText } from '../role-words.ts';
+import { TAKE_OVER, unheardReaderText, UPGRADE } from '../role-words.ts';
 import { ask, groups, nameOf, place } from './state.ts';
 
 /** The open conversation, if it has roles. */
@@ -52,8 +52,11 @@ export function RoleOf({
   );
 }
 
-/** Who has which role, who may invite, and the way out if the owner is gone. */
+/** Who has which role, who may invite, and the way out if the owner is gone. Without roles, the way to get them. */
 export function Roles(): VNode | null {
+  const open = groups.value.find(({ name }) => name === place.value);
+  if (open?.roles === undefined && open?.people.some(({ me }) => me) === true)
+    return <Change key={open.name} label="Upgrade this conversation" change={{ type: 'upgrade' }} warning={UPGRADE} />;
   if (ranked.value === undefined || myRole.value === undefined) return null;
   const { people, roles } = ranked.value;
   const isOpen = roles!.inviters === 'members';

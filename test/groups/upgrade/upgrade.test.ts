@@ -26,9 +26,12 @@ test('any member upgrades, and the history, edits, read marks, documents and str
   await bob.say(MOVED);
   expect(versionsAt(ann, bob, cat)).toEqual([2, 2, 2]);
   const before = ann.trip.history.map((message) => ({ ...message, isNew: expect.any(Boolean) }));
+  const lengths = new Set<number>();
+  const lists$ = cat.trip.history$.subscribe(({ length }) => lengths.add(length));
 
   await done(world, bob.trip.upgrade());
-  expect(versionsAt(ann, bob, cat)).toEqual([3, 3, 3]);
+  lists$.unsubscribe();
+  expect([versionsAt(ann, bob, cat), [...lengths]]).toEqual([[3, 3, 3], [4]]);
   expect([ann.trip.history, cat.unread]).toEqual([before, [MOVED]]);
   expect(rolesAt(cat)).toBe('Ann: owner, Bob: member, Cat: member');
   await done(world, ann.trip.takeBack(before[2]!.id));
