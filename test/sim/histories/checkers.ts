@@ -5,7 +5,9 @@
  */
 import type { Device, Open } from './device.ts';
 import { appsConverge } from './group-apps.ts';
-import type { Bar, Said, Violation } from './model.ts';
+import type { Bar, Violation } from './model.ts';
+import { ROLE_CHECKERS } from './role-checkers.ts';
+import { about, at, differences, labelsOf, membersByRoom, messagesIn, showsAll } from './views.ts';
 import type { World } from './world.ts';
 
 /** Yields what is wrong. */
@@ -126,19 +128,7 @@ export const CHECKERS = {
       for (const members of membersByRoom(world)) yield* differences(members, peopleAt);
     },
   },
-  'same-roles': {
-    promise: 'Members who follow one owner see the same roles, and a reader sends nothing',
-    *always({ model }) {
-      for (const { said } of model.reads)
-        if (said.isByReader && said.kind !== 'status' && said.kind !== 'item' && said.outcome === 'done')
-          yield `${about(said)} was sent by a reader`;
-    },
-    *settled(world) {
-      const rolesAt = ({ group }: Open): string =>
-        `${group.people.map(({ devices, role }) => `${labelsOf(world, devices)}: ${role}`).sort()}; ${group.inviters}`;
-      for (const members of world.hasRoles ? membersByRoom(world) : []) yield* differences(members, rolesAt);
-    },
-  },
+  ...ROLE_CHECKERS,
   'members-stay': {
     promise: 'Whoever was let in is a member until somebody removes them',
     *settled({ model, opens }) {
@@ -334,40 +324,8 @@ function* listedThoughOut({ model, opens }: World, isAtOnce: boolean): Iterable<
     }
 }
 
-export function messagesIn({ group }: Open, model: World['model']): readonly Said[] {
-  return group.history.flatMap((message) => model.messageOf(message) ?? []);
-}
-
-/** Whether its history has to be whole. A device that was full stores fewer messages, and says so. */
-export function showsAll({ device, room, group }: Open): boolean {
-  return device.traits.keep === undefined && !device.wasFull && !room.muters.has(device.person) && !group.hasOlder;
-}
-
 function tipsAt({ tips }: Device): readonly string[] {
   return tips?.list() ?? [];
-}
-
-/**
- * The members of each group. Two devices may never meet if both began with backups, or if the only one that knew both
- * addresses was destroyed.
- */
-function membersByRoom({ opens, devices }: World): Iterable<readonly Open[]> {
-  const isAnyGone = devices.some(({ isGone }) => isGone);
-  const left = new Set(opens.filter(({ isMember, room }) => isMember && !room.isContested));
-  const all: Open[][] = [];
-  for (const first of left) {
-    const members = [first];
-    left.delete(first);
-    for (const one of members)
-      for (const other of left) {
-        const areKnown = one.listed.includes(other.device) || other.listed.includes(one.device);
-        const isRestored = one.device.isRestored && other.device.isRestored;
-        const mayMeet = (areKnown || !isRestored) && (!isAnyGone || one.device.met.has(other.device));
-        if (other.room === one.room && mayMeet && left.delete(other)) members.push(other);
-      }
-    all.push(members);
-  }
-  return all;
 }
 
 /** Each running device with each other one that it calls its own. */
@@ -381,14 +339,3 @@ function* siblingsIn(world: World): Iterable<readonly [Device, Device]> {
       if (!isThis && other?.node !== undefined && !world.model.relinked.has(device.person)) yield [device, other];
     }
 }
-
-function* differences([first, ...others]: readonly Open[], viewOf: (open: Open) => string): Iterable<string> {
-  for (const other of others)
-    if (viewOf(other) !== viewOf(first!))
-      yield `${at(first!)} has [${viewOf(first!)}], ${at(other)} has [${viewOf(other)}]`;
-}
-
-const labelsOf = (world: World, ids: readonly string[]): string =>
-  String(ids.map((id) => world.find(id)?.label ?? 'a spare key').sort());
-export const at = ({ device, name }: Open): string => `${device.label}'s "${name}"`;
-export const about = ({ token, by }: Said): string => `${token} of ${by.label}`;

@@ -1,7 +1,9 @@
 /** One computer of one person: its disk, and the node and the app that run on it. */
+import { hash } from 'node:crypto';
 import { insideOf } from '../../../src/face.ts';
 import type { GroupHandle } from '../../../src/groups/group-handle.ts';
 import type { Group, GroupOptions } from '../../../src/groups/group.ts';
+import type { RankedMembership } from '../../../src/groups/v3/ranked-membership.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { HearsayNode } from '../../../src/node/hearsay-node.ts';
 import { startNode } from '../../../src/node/node.ts';
@@ -29,6 +31,12 @@ export interface Open {
   readonly face: Group<Data>;
   readonly room: Room;
   readonly isMember: boolean;
+  /** Whether it speaks protocol v3 on this device. */
+  readonly hasRoles: boolean;
+  /** The succession that this device follows, in a group with roles. */
+  readonly reign: string | undefined;
+  /** The parts of its current key, in a group with roles. */
+  readonly secrets: readonly Buffer[];
   /** The devices in `people`. */
   readonly listed: readonly Device[];
   shared?: { readonly set: SharedSet; changed(): void };
@@ -149,7 +157,11 @@ export class Device {
     };
     const starting = startNode(given, undefined, {
       random,
-      newSecret: () => machine.fill(new Uint8Array(32)),
+      newSecret() {
+        const secret = machine.fill(new Uint8Array(32));
+        world.model.secrets.set(hash('sha256', secret), Buffer.from(secret));
+        return secret;
+      },
       makeLinks: (links) => (process.links = new WiredLinks(world.wires, this.index, links)),
     });
     try {
@@ -215,14 +227,24 @@ export class Device {
     const known = this.open.get(name);
     if (known !== undefined) return known;
     const group = world.counted('group', face);
+    // The API has no id of a group, of a reign or of a key, so this is the one look behind it.
+    const shell = () => (insideOf(face) as GroupHandle).shell!;
     const open: Open = {
       device: this,
       name,
       group,
       face,
-      // The API has no id of a group, so this is the one look behind it.
       get room() {
-        return world.model.roomOf((insideOf(face) as GroupHandle).shell!.name, this);
+        return world.model.roomOf(shell().name, this);
+      },
+      get hasRoles() {
+        return shell().members.roles !== undefined;
+      },
+      get reign() {
+        return this.hasRoles ? (shell().members as RankedMembership)['all'].reign : undefined;
+      },
+      get secrets() {
+        return shell().members.secrets.map((id) => world.model.secrets.get(id)!);
       },
       get isMember() {
         return face.people.some(({ me }) => me);

@@ -192,10 +192,16 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     const args = KINDS[name].draw(from);
     if (args !== undefined) yield [name, args, from.pick(pauses)] as Step;
   };
+  // The model promises the most of a change that has reached everybody.
+  const changeOfRoles = function* (from: Dice, settlesOneIn: number): Iterable<Step> {
+    yield* drawn(from.pick(ROLE_STEPS)!, from);
+    if (from.oneIn(settlesOneIn)) yield ['settle', {}];
+  };
   const apps = hasGroupApps(world.seed) ? new Dice(world, seededRandom(`apps ${world.seed}`)) : undefined;
   const roles = hasRoles(world.seed) ? new Dice(world, seededRandom(`roles ${world.seed}`)) : undefined;
   if (apps !== undefined) yield* drawn('runInGroups', apps);
   yield* opening(dice, theme);
+  if (roles?.oneIn(2) === true) yield* changeOfRoles(roles, 2);
   const length = done.length + MIN_STEPS + dice.below(11);
   while (done.length < length) {
     // If all devices are gone, somebody buys one.
@@ -203,7 +209,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     let left = (dice.below(2 ** 30) / 2 ** 30) * total;
     yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
     if (apps?.oneIn(3) === true) yield* drawn(apps.oneIn(6) ? 'restartInGroup' : 'callInGroup', apps);
-    if (roles?.oneIn(10) === true) yield* drawn(roles.pick(ROLE_STEPS)!, roles);
+    if (roles?.oneIn(10) === true) yield* changeOfRoles(roles, 8);
   }
   if (world.isApart || 'absence' in theme.favours || dice.oneIn(6)) yield* drawn('takeTurns');
   yield ['settle', { n: 100_000 }];

@@ -12,6 +12,7 @@ import type { NodeEvent } from '../../../src/peers/events.ts';
 import { TraceHash } from '../../../src/sim/trace-hash.ts';
 import type { Device, Open } from './device.ts';
 import { GossipModel } from './gossip-model.ts';
+import { RolesModel } from './roles-model.ts';
 import type { World } from './world.ts';
 
 /** What people send. The text is a token, such as `said#17;`, by which the model finds it anywhere. */
@@ -32,6 +33,8 @@ export interface Act {
   readonly step: number;
   readonly epoch: number;
   outcome: 'done' | 'refused' | 'unknown';
+  /** Its author has been the owner or an admin since an earlier epoch, and so depends on no inviter. */
+  isByOfficer?: boolean;
 }
 
 /** A link to a group. */
@@ -120,8 +123,10 @@ export class Room {
   readonly marked = new Map<string, Set<Said>>();
   /** Its last member has left, so nobody can tell those who are out and do not know it. */
   isAbandoned = false;
-  /** Its devices may follow different owners, and then need not agree on anything. */
-  isContested = false;
+  /** The epochs whose acts may count under one owner, and not under another. */
+  readonly contestedEpochs = new Set<number>();
+  /** The last epoch at whose end some members could not meet. */
+  splitEpoch = -1;
   /** Devices that have left or were removed, and have not come back by a link. */
   readonly leavers = new Set<Device>();
 
@@ -167,12 +172,14 @@ export class Model {
   readonly relinked = new Set<string>();
   readonly rooms = new Map<string, Room>();
   readonly gossip: GossipModel = new GossipModel(this);
+  readonly roles: RolesModel = new RolesModel(this);
+  /** The secrets that nodes have made, by their SHA-256 in hex. */
+  readonly secrets = new Map<string, Buffer>();
   /** What devices got to see since the checkers last ran. */
   readonly reads: { readonly device: Device; readonly said: Said; readonly where: string }[] = [];
   /** For each device, the steps whose effects an old copy of its directory has undone. */
   readonly #undone = new Map<Device, (readonly [from: number, to: number])[]>();
   readonly #cuts: Cut[] = [];
-  readonly #roleChanges: Act[] = [];
   /** The step at which each key first sealed something. */
   readonly #keys = new Map<number, number>();
   #lastSaid: Said | undefined;
@@ -225,11 +232,6 @@ export class Model {
   cut(whom: string | Device, room?: Room, by?: Device): void {
     const hits = (device: Device): boolean => device === whom || device.person === whom;
     this.#cuts.push({ hits, room, by, step: this.step, epoch: this.epoch });
-  }
-
-  /** A change of roles may overrule whatever another device does in the same epoch. */
-  changeRoles(room: Room, by: Device): void {
-    this.#roleChanges.push(this.act(by, room));
   }
 
   bar(act: Act, kind: Bar['kind'], whom: string | Device, listed: readonly Device[]): Bar {
@@ -300,7 +302,7 @@ export class Model {
       this.log(`${device.label} in "${name}": ${event.name}, ${event.reason}`);
       // Two devices of the owner can hand over at once, or one can while the other removes it.
       const isRival = open.group.proposals.length > 0;
-      open.room.isContested ||= isRival;
+      if (isRival && (event.name === 'two-faced' || !this.roles.isContested(open.room))) this.roles.contest(open.room);
       const isFalse =
         (event.name === 'two-faced' && this.#undone.size === 0 && !isRival) ||
         (event.name === 'stopped' && !device.disk.isFull) ||
@@ -372,11 +374,12 @@ export class Model {
    * Whether nothing that the model knows of can have overruled or undone an act.
    * @param outlivesAuthor no later removal of its author overrules it
    */
-  stands({ by, room, step, epoch, outcome }: Act, outlivesAuthor: boolean = false): boolean {
+  stands(act: Act, outlivesAuthor: boolean = false): boolean {
+    const { by, room, step, epoch, outcome, isByOfficer } = act;
     if (outcome !== 'done' || this.#undone.get(by)?.some(([from, to]) => from < step && step < to)) return false;
-    if (room.isContested || this.#roleChanges.some((one) => one.room === room && one.epoch === epoch && one.by !== by))
-      return false;
-    const line = [...this.#lineOf(by, room)];
+    const line = [...this.#lineOf(by, room)].filter(({ person }) => isByOfficer !== true || person === by.person);
+    const isNewcomer = room.admissions.some((one) => one.epoch === epoch && line.includes(one.by));
+    if (room.contestedEpochs.has(epoch) || this.roles.mayOverrule(act, isNewcomer)) return false;
     const cuts = this.#cuts.filter((cut) => !outlivesAuthor || cut.by === undefined || cut.step < step);
     return !cuts.some(
       (cut) => cut.epoch === epoch && (cut.room ?? room) === room && cut.by !== by && line.some(cut.hits),
@@ -395,6 +398,17 @@ export class Model {
     return this.#cuts.some((cut) => cut.epoch === this.epoch && cut.by !== device && [device, ...line].some(cut.hits));
   }
 
+  /** Whether the author of an act may have lacked earlier epochs, such as a device on an old copy or from a backup. */
+  isBehind({ by, room, epoch }: Pick<Act, 'by' | 'room' | 'epoch'>): boolean {
+    const losses = this.#cuts.filter((cut) => cut.epoch === epoch && cut.by === undefined);
+    return losses.length > 0 && [...this.#lineOf(by, room)].some((device) => losses.some(({ hits }) => hits(device)));
+  }
+
+  /** The removals and leaves that may have hit a group. */
+  removalsIn(room: Room): readonly Pick<Act, 'by' | 'room' | 'epoch'>[] {
+    return this.#cuts.flatMap(({ by, epoch, room: where = room }) => (by && where === room ? { by, room, epoch } : []));
+  }
+
   wasPutBack(device: Device): boolean {
     return this.#undone.has(device);
   }
@@ -403,6 +417,8 @@ export class Model {
   keepsOut(bar: Bar, device: Device): boolean {
     if (device.person !== bar.person || (bar.device ?? device) !== device || bar.isLifted) return false;
     if (bar.room.admissionsOf(bar.person).some(({ step }) => step > bar.step)) return false;
+    // Only the owner can remove an admin.
+    if (bar.kind === 'remove' && this.roles.mayOverrule(bar, false, [bar.person])) return false;
     return this.stands(bar, this.world.strict.has('removal-undone') && bar.kind === 'remove');
   }
 
@@ -417,6 +433,7 @@ export class Model {
   }
 
   endEpoch(): void {
+    this.roles.carryContestsOver();
     this.epoch += 1;
     this.epochBegan = this.step;
   }

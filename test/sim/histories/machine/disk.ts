@@ -11,7 +11,7 @@ const never = (): Promise<never> => new Promise(() => undefined);
 
 export class Disk {
   /** The database, by its keys as Latin-1 text, which sorts as the bytes do. */
-  readonly entries: Map<string, Uint8Array>;
+  readonly entries: Map<string, Buffer>;
   /** By group, and then by file. */
   readonly folders: Map<string, Map<string, FileOnDisk>>;
   /** How many copies lie between this directory and the first. */
@@ -28,6 +28,11 @@ export class Disk {
     this.entries = new Map(original?.entries);
     this.folders = new Map([...(original?.folders ?? [])].map(([group, files]) => [group, new Map(files)]));
     this.generation = original === undefined ? 0 : original.generation + 1;
+  }
+
+  /** Whether a value in the database contains this. */
+  has(part: Buffer | string): boolean {
+    return [...this.entries.values()].some((value) => value.includes(part));
   }
 
   /** @param needsRoom `false` for a change that only deletes */

@@ -1,8 +1,8 @@
 /** Steps of a person with several devices, and with backups. */
 import type { StillThere } from '../../../../src/me/me.ts';
-import { at } from '../checkers.ts';
 import type { Device, Traits } from '../device.ts';
 import type { Act } from '../model.ts';
+import { at } from '../views.ts';
 import type { World } from '../world.ts';
 import { expectEffect, kind, onDevice } from './step.ts';
 

@@ -1,8 +1,8 @@
 /** Steps that change who is in a group. */
 import type { Device, Open } from '../device.ts';
-import type { Admission, Data, Invitation, Room } from '../model.ts';
+import type { Act, Admission, Data, Invitation, Room } from '../model.ts';
 import type { World } from '../world.ts';
-import { successorAt } from './roles.ts';
+import { expectRight, isOfficer, roleAt, successorAt } from './roles.ts';
 import { expectEffect, inGroup, kind, onDevice, running } from './step.ts';
 import type { Dice } from './step.ts';
 
@@ -24,6 +24,18 @@ const byAnyMember = new WeakSet<Admission>();
 async function invite(world: World, open: Open, options: NonNullable<Parameters<Open['group']['invite']>[0]>) {
   const { device: by, name, room, group } = open;
   const made = await world.try(by, () => group.invite(options));
+  const [role, inviters] = [
+    world.model.roles.settledRoleOf(open, by.person),
+    world.model.roles.settledInvitersOf(room),
+  ];
+  if (role !== undefined && inviters !== undefined)
+    expectRight(
+      world,
+      open,
+      'invite',
+      made,
+      options.device === true || isOfficer(role) || (role === 'member' && inviters === 'members'),
+    );
   if (made.is !== 'done') return undefined;
   const { people: places = 1 } = options;
   expectEffect(world, by, 'invite', () => group.placesLeft(made.value) === places);
@@ -112,7 +124,7 @@ function coversAll({ model }: World, open: Open, person: string, devices: readon
     if (!devices.includes(by)) return isOld && !open.listed.includes(by);
     return isOld || (inviter === open.device && !byAnyMember.has(admission)) || admissions.length === 1;
   };
-  return person !== open.room.founder && admissions.every(isSeen);
+  return person === open.room.founder ? open.hasRoles && admissions.length === 0 : admissions.every(isSeen);
 }
 
 /** Whether only the founder has let somebody in, and is out. */
@@ -202,8 +214,9 @@ export const MEMBERS = {
   remove: inGroup(
     4,
     (dice) =>
-      dice.inGroup(({ listed, device, room }) => {
-        const isAny = dice.oneIn(4);
+      dice.inGroup((open) => {
+        const { listed, device, room } = open;
+        const isAny = dice.oneIn(4) || isOfficer(roleAt(open));
         const isOurs = ({ person }: Device) =>
           room.admissionsOf(person).some(({ inviter }) => inviter.person === device.person);
         const whom = dice.pick(listed.filter((one) => one !== device && (isAny || isOurs(one))));
@@ -215,12 +228,16 @@ export const MEMBERS = {
       if (target === undefined || person === undefined) return false;
       const devices = person.me ? [target] : open.listed.filter(({ id }) => person.devices.includes(id));
       const isWhole = target.person !== device.person && coversAll(world, open, target.person, devices);
-      const act = model.act(device, room);
+      const [ours, theirs] = [device, target].map((one) => model.roles.settledRoleOf(open, one.person));
+      const act: Act = { ...model.act(device, room), isByOfficer: isOfficer(ours) };
       const [{ pals }, unfriend] = [device.node!, target.person !== device.person && target.index % 2 === 0];
       const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now, unfriend }));
       if (outcome.is === 'done' && unfriend)
         expectEffect(world, device, 'unfriend', () => !pals.targets().includes(target.id));
-      if (outcome.is === 'refused' && world.strict.has('founder-gone') && isOrphan(open, target))
+      // Members and readers remove those whom they let in, of which the model knows too little.
+      if (ours !== undefined && theirs !== undefined && !person.me && (isOfficer(ours) || isOfficer(theirs)))
+        expectRight(world, open, `remove ${whom}`, outcome, ours === 'owner' || !isOfficer(theirs));
+      if (outcome.is === 'refused' && world.strict.has('founder-gone') && !open.hasRoles && isOrphan(open, target))
         model.broke('calls-take-effect', `nobody can remove ${whom}, since the founder has left`);
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
         return undefined;
@@ -248,7 +265,16 @@ export const MEMBERS = {
       for (const one of options.everywhere ? ours : [device]) room.leavers.add(one);
       room.isAbandoned ||= isMember && open.listed.every((one) => room.leavers.has(one));
       model.cut(device.person, room, device);
-      act.outcome = (await world.try(device, () => group.leave({ ...options, ...successorAt(world, open) }))).is;
+      const [successor, { hasRoles }] = [successorAt(world, open), open];
+      const outcome = await world.try(device, () =>
+        group.leave({ ...options, ...(successor && { successor: successor.id }) }),
+      );
+      act.outcome = outcome.is;
+      if (successor !== undefined)
+        model.roles.change(act, { roles: { [device.person]: 'admin', [successor.person]: 'owner' } });
+      // A device that is out cannot remove its siblings.
+      else if (hasRoles && outcome.is === 'refused' && !(options.everywhere && outcome.code === 'HEARSAY_NOT_A_MEMBER'))
+        model.broke('rights-hold', `${device.label} cannot leave "${name}": ${outcome.code}`);
       if (isMember && isPlain) model.bar(act, 'leave', isWhole ? device.person : device, isWhole ? ours : [device]);
       model.memoriesOf(device).delete(room);
       // A group of a sibling may take the name at once.

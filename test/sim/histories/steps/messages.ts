@@ -1,10 +1,10 @@
 /** Steps that write and read in a group. */
 import type { GroupFile } from '../../../../src/files/port.ts';
-import { about, at, messagesIn } from '../checkers.ts';
 import type { Open } from '../device.ts';
 import { machine } from '../machine/machine.ts';
 import { tokenOf } from '../model.ts';
 import type { Said } from '../model.ts';
+import { about, at, messagesIn } from '../views.ts';
 import { DAY, SECOND } from '../world.ts';
 import type { World } from '../world.ts';
 import { expectEffect, inGroup } from './step.ts';

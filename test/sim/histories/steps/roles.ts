@@ -1,6 +1,9 @@
 /** Steps that change roles and the owner. Only histories whose groups have protocol v3 draw them. */
+import type { Role } from '../../../../src/groups/membership.ts';
 import type { Device, Open } from '../device.ts';
-import type { World } from '../world.ts';
+import type { Terms } from '../roles-model.ts';
+import { at } from '../views.ts';
+import type { Outcome, World } from '../world.ts';
 import { expectEffect, inGroup } from './step.ts';
 import type { Dice } from './step.ts';
 
@@ -11,7 +14,8 @@ export const hasRoles = (seed: number): boolean => Math.floor((seed - 1) / BLOCK
 
 const personOf = ({ group }: Open, device: Device | undefined) =>
   group.people.find(({ devices }) => devices.includes(device?.id as never));
-const roleAt = ({ group }: Open) => group.people.find(({ me }) => me)?.role;
+export const roleAt = ({ group }: Open): Role | undefined => group.people.find(({ me }) => me)?.role;
+export const isOfficer = (role: Role | undefined): boolean => role === 'owner' || role === 'admin';
 
 /** Mostly a group in which the device has one of these roles, and another person in it. */
 function withRole<More>(dice: Dice, roles: readonly string[], more: () => More) {
@@ -25,71 +29,128 @@ function withRole<More>(dice: Dice, roles: readonly string[], more: () => More) 
   );
 }
 
-/** @returns whether the call resolved */
-async function change(world: World, { device, room }: Open, call: () => Promise<void>): Promise<boolean> {
-  const { is } = await world.try(device, call);
-  if (is !== 'refused') world.model.changeRoles(room, device);
-  return is === 'done';
+/** Reports a call that a role may make and was refused for its role, or that it may not make and resolved. */
+export function expectRight(world: World, open: Open, call: string, outcome: Outcome<unknown>, isAllowed: boolean) {
+  if (isAllowed ? outcome.is === 'refused' && outcome.code === 'HEARSAY_REFUSED' : outcome.is === 'done')
+    world.model.broke('rights-hold', `${at(open)} ${isAllowed ? 'cannot' : 'can'} ${call}`);
 }
 
-/** The option with which an owner leaves. Every other one names a successor. */
+/**
+ * Makes a call that changes roles.
+ * @param may whether the caller's role allows it, given the role of each person whom it concerns
+ * @returns whether the call resolved
+ */
+async function change(
+  world: World,
+  open: Open,
+  terms: Terms,
+  call: () => Promise<void>,
+  may: (ours: Role, ...theirs: readonly Role[]) => boolean = (ours) => ours === 'owner',
+): Promise<boolean> {
+  const [{ model }, { device, room }] = [world, open];
+  const people = [device.person, ...Object.keys(terms.roles ?? {})];
+  const roles = people.flatMap((person) => model.roles.settledRoleOf(open, person) ?? []);
+  const act = { ...model.act(device, room), isByOfficer: isOfficer(model.roles.settledRoleOf(open, device.person)) };
+  const outcome = await world.try(device, call);
+  if (roles.length === people.length)
+    expectRight(world, open, `set ${JSON.stringify(terms)}`, outcome, may(roles[0]!, ...roles.slice(1)));
+  model.roles.change({ ...act, outcome: outcome.is }, terms);
+  return outcome.is === 'done';
+}
+
+/** In every other step, an owner who leaves names a successor. */
 export function successorAt(world: World, open: Open) {
-  if (roleAt(open) !== 'owner') return {};
-  const isLast = open.group.people.some(({ me, devices }) => me && devices.length === 1);
-  const next = isLast && world.model.step % 2 === 0 ? open.group.people.find(({ me }) => !me) : undefined;
-  if (next !== undefined) world.model.changeRoles(open.room, open.device);
-  return { successor: next?.id ?? null };
+  const next = open.group.people.find(({ me }) => !me);
+  if (roleAt(open) !== 'owner' || world.model.step % 2 === 1 || next === undefined) return undefined;
+  return { id: next.id, person: world.find(next.devices[0]!)!.person };
+}
+
+async function follow(world: World, open: Open): Promise<false | void> {
+  const [{ roles }, { device, group, room }] = [world.model, open];
+  const proposal = group.proposals.at(-1);
+  if (proposal === undefined) return false;
+  if (!roles.isContested(room)) roles.contest(room);
+  if ((await world.try(device, () => group.follow(proposal.person))).is === 'done')
+    expectEffect(
+      world,
+      device,
+      'follow',
+      () => (personOf(open, world.find(proposal.person))?.role ?? 'owner') === 'owner',
+    );
 }
 
 export const ROLES = {
   setRole: inGroup(
-    6,
+    12,
     (dice) =>
-      withRole(dice, ['owner', 'admin'], () => ({ role: dice.pick(['admin', 'admin', 'member', 'reader'] as const) })),
+      withRole(dice, ['owner', 'admin'], () => ({
+        role: dice.pick(['admin', 'admin', 'member', 'reader', 'reader'] as const),
+      })),
     async (world, open, { whom, role }) => {
       const target = world.find(whom);
       const person = personOf(open, target);
-      if (person === undefined) return false;
-      if (await change(world, open, () => open.group.setRole(person.id, role)))
+      if (target === undefined || person === undefined) return false;
+      const may = (ours: Role, theirs?: Role): boolean =>
+        ours === 'owner' ? theirs !== 'owner' : ours === 'admin' && !isOfficer(role) && !isOfficer(theirs);
+      if (
+        await change(world, open, { roles: { [target.person]: role } }, () => open.group.setRole(person.id, role), may)
+      )
         expectEffect(world, open.device, 'setRole', () => (personOf(open, target)?.role ?? role) === role);
       return undefined;
     },
   ),
 
   setInviters: inGroup(
-    1,
+    2,
     (dice) => withRole(dice, ['owner'], () => ({ inviters: dice.pick(['admins', 'admins', 'members'] as const) })),
     async (world, open, { inviters }) => {
-      if (await change(world, open, () => open.group.setInviters(inviters)))
+      if (await change(world, open, { inviters }, () => open.group.setInviters(inviters)))
         expectEffect(world, open.device, 'setInviters', () => open.group.inviters === inviters);
     },
   ),
 
   handOver: inGroup(
-    2,
+    5,
     (dice) => withRole(dice, ['owner'], () => ({})),
     async (world, open, { whom }) => {
-      const person = personOf(open, world.find(whom));
-      if (person === undefined) return false;
-      if (await change(world, open, () => open.group.handOver(person.id)))
+      const target = world.find(whom);
+      const person = personOf(open, target);
+      if (target === undefined || person === undefined) return false;
+      const roles = { [open.device.person]: 'admin', [target.person]: 'owner' } as const;
+      if (await change(world, open, { roles }, () => open.group.handOver(person.id)))
         expectEffect(world, open.device, 'handOver', () => roleAt(open) !== 'owner');
       return undefined;
     },
   ),
 
-  /** Somebody proposes to continue without the owner, and those who are online follow. */
+  /** Somebody proposes to continue without the owner, rather where there is none. Those who are online follow. */
   takeOver: inGroup(
-    1,
-    (dice) => withRole(dice, ['admin', 'member', 'reader'], () => ({})),
-    async (world, open) => {
-      open.room.isContested = true;
-      if (!(await change(world, open, () => open.group.takeOver()))) return;
-      expectEffect(world, open.device, 'takeOver', () => roleAt(open) === 'owner');
-      await world.pass(3_000);
-      for (const other of world.opens.filter(({ room }) => room === open.room)) {
-        const [proposal] = other.device.node === undefined ? [] : other.group.proposals;
-        if (proposal !== undefined) await change(world, other, () => other.group.follow(proposal.person));
-      }
+    2,
+    (dice) => {
+      const hasNoOwner = ({ group }: Open): boolean => !group.people.some(({ role }) => role === 'owner');
+      return dice.inGroup(() => ({}), hasNoOwner) ?? withRole(dice, ['admin', 'member', 'reader'], () => ({}));
     },
+    async (world, open) => {
+      const [{ roles }, { device, group, room, hasRoles }] = [world.model, open];
+      if (hasRoles) roles.contest(room, device);
+      const outcome = await world.try(device, () => group.takeOver());
+      expectRight(world, open, 'take over', outcome, true);
+      if (outcome.is !== 'done') return;
+      expectEffect(world, device, 'takeOver', () => roleAt(open) === 'owner');
+      await world.pass(3_000);
+      for (const other of world.opens)
+        if (other.room === room && other.device.node !== undefined) await follow(world, other);
+    },
+  ),
+
+  /** Somebody who was away accepts a proposal. */
+  follow: inGroup(
+    4,
+    (dice) =>
+      dice.inGroup(
+        () => ({}),
+        ({ group }) => group.proposals.length > 0,
+      ),
+    follow,
   ),
 };

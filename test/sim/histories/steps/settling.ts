@@ -1,8 +1,9 @@
 /** Steps that end all faults, and wait for what is promised to come true in the end. */
 import type { AppKind } from '../apps.ts';
-import { about, at, check, messagesIn, showsAll } from '../checkers.ts';
+import { check } from '../checkers.ts';
 import type { Device, Open } from '../device.ts';
 import type { Room, Said } from '../model.ts';
+import { about, at, membersByRoom, messagesIn, showsAll } from '../views.ts';
 import { MINUTE, SECOND } from '../world.ts';
 import type { World } from '../world.ts';
 import { load, send } from './messages.ts';
@@ -38,11 +39,18 @@ async function settle(world: World, number: number | undefined): Promise<void> {
   await converge(world, 1);
 }
 
+/** Members who cannot meet need not hear of each other's changes. */
+function noteSplits(world: World): void {
+  const rooms = [...membersByRoom(world)].map(([first]) => first!.room);
+  for (const [i, room] of rooms.entries()) if (rooms.indexOf(room) < i) room.splitEpoch = world.model.epoch;
+}
+
 async function converge(world: World, firstSeconds: number = 8): Promise<void> {
   const { model } = world;
   for (const seconds of [firstSeconds, 5, 15, 40, 0, 30, 0, 30, 0, 90]) {
     await (seconds === 0 ? world.jump(LONG_MS) : world.pass(seconds * SECOND));
     model.checkNow();
+    noteSplits(world);
     if (model.violation !== undefined || check(world, 'settled') === undefined) return;
   }
   model.violation = check(world, 'settled');

@@ -1,0 +1,62 @@
+/** The checkers of what only groups of protocol v3 promise. */
+import type { Checker } from './checkers.ts';
+import type { Open } from './device.ts';
+import { about, at, differences, labelsOf, membersByRoom, messagesIn } from './views.ts';
+import type { World } from './world.ts';
+
+const membersOf = ({ opens }: World): readonly Open[] => opens.filter(({ isMember, hasRoles }) => isMember && hasRoles);
+
+export const ROLE_CHECKERS = {
+  'same-roles': {
+    promise: 'Members who follow one owner see the same roles',
+    *settled(world) {
+      const rolesAt = ({ group }: Open): string =>
+        `${group.people.map(({ devices, role }) => `${labelsOf(world, devices)}: ${role}`).sort()}; ${group.inviters}`;
+      for (const members of world.hasRoles ? membersByRoom(world) : []) yield* differences(members, rolesAt);
+    },
+  },
+  'roles-hold': {
+    promise: 'A change of a role, of the owner or of `inviters` has exactly its effect, until the next one',
+    *settled(world) {
+      const { roles } = world.model;
+      for (const open of membersOf(world)) {
+        const { room, device, group } = open;
+        const [role, shown] = [roles.roleOf(room, device.person), group.people.find(({ me }) => me)!.role];
+        if ((role ?? shown) !== shown) yield `${at(open)} has the role ${shown}, and not ${role}`;
+        if ((roles.invitersOf(room) ?? group.inviters) !== group.inviters)
+          yield `${at(open)} says that the inviters are the ${group.inviters}`;
+      }
+    },
+  },
+  'rights-hold': {
+    promise: 'Each role can do what it may and nothing else, also after the founder has left. Leaving always works',
+  },
+  'readers-write-nothing': {
+    promise: 'Messages, edits and app calls of a reader show nowhere, also if the reader had not heard of that role',
+    *always({ model }) {
+      for (const { said } of model.reads)
+        if (said.isByReader && said.kind !== 'status' && said.kind !== 'item' && said.outcome === 'done')
+          yield `${about(said)} was sent by a reader`;
+    },
+    *settled(world) {
+      const { model } = world;
+      for (const open of membersOf(world)) {
+        const tokens = [...open.group.history.map(({ data }) => data.text), ...(open.running?.list() ?? [])];
+        for (const said of [...messagesIn(open, model), ...tokens.flatMap((token) => model.said.get(token) ?? [])])
+          if (said.room === open.room && model.roles.isVoid(said))
+            yield `${at(open)} shows ${about(said)}, who was a reader by then`;
+      }
+    },
+  },
+  'removed-lack-key': {
+    promise: 'The disk of a device that was removed or has left lacks a part of the current group key',
+    *settled(world) {
+      const { model, devices } = world;
+      for (const open of membersOf(world).filter(({ room }) => !room.isAbandoned))
+        for (const bar of open.room.bars)
+          for (const device of devices.filter((one) => model.keepsOut(bar, one) && bar.listed.includes(one)))
+            if (open.secrets.length > 0 && open.secrets.every((secret) => device.disk.has(secret)))
+              yield `${device.label} has the key of ${at(open)}, despite the ${bar.kind} by ${bar.by.label}`;
+    },
+  },
+} as const satisfies Record<string, Checker>;

@@ -1,0 +1,49 @@
+/** What devices show of their groups, in the forms that checkers compare and print. */
+import type { Open } from './device.ts';
+import type { Said } from './model.ts';
+import type { World } from './world.ts';
+
+export function messagesIn({ group }: Open, model: World['model']): readonly Said[] {
+  return group.history.flatMap((message) => model.messageOf(message) ?? []);
+}
+
+/** Whether its history has to be whole. A device that was full stores fewer messages, and says so. */
+export function showsAll({ device, room, group }: Open): boolean {
+  return device.traits.keep === undefined && !device.wasFull && !room.muters.has(device.person) && !group.hasOlder;
+}
+
+/**
+ * The members of each group who follow one owner. Two devices may never meet if both began with backups, or if the only
+ * one that knew both addresses was destroyed, or follows another owner.
+ */
+export function membersByRoom({ opens, devices, model }: World): Iterable<readonly Open[]> {
+  const isAnyGone = devices.some(({ isGone }) => isGone);
+  const left = new Set(opens.filter(({ isMember }) => isMember));
+  const all: Open[][] = [];
+  for (const first of left) {
+    const members = [first];
+    const isContested = model.roles.isContested(first.room);
+    left.delete(first);
+    for (const one of members)
+      for (const other of left) {
+        if (other.room !== first.room || (isContested && other.reign !== one.reign)) continue;
+        const areKnown = one.listed.includes(other.device) || other.listed.includes(one.device);
+        const isRestored = one.device.isRestored && other.device.isRestored;
+        const mayMeet = (areKnown || !isRestored) && (!(isAnyGone || isContested) || one.device.met.has(other.device));
+        if (mayMeet && left.delete(other)) members.push(other);
+      }
+    all.push(members);
+  }
+  return all;
+}
+
+export function* differences([first, ...others]: readonly Open[], viewOf: (open: Open) => string): Iterable<string> {
+  for (const other of others)
+    if (viewOf(other) !== viewOf(first!))
+      yield `${at(first!)} has [${viewOf(first!)}], ${at(other)} has [${viewOf(other)}]`;
+}
+
+export const labelsOf = (world: World, ids: readonly string[]): string =>
+  String(ids.map((id) => world.find(id)?.label ?? 'a spare key').sort());
+export const at = ({ device, name }: Open): string => `${device.label}'s "${name}"`;
+export const about = ({ token, by }: Said): string => `${token} of ${by.label}`;
