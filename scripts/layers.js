@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 export const LAYERS = [
   ['index.js'],
   ['node/node.js', 'carry/carrier.js', 'keep/keeper-disk.js', 'peers/overlays/topic-overlay.js', 'topic/topic-code.js'],
-  ['groups/group-code.js', 'groups/keeper-code.js', 'groups/schema-code.js'],
+  ['groups/group-code.js', 'groups/change-code.js', 'groups/keeper-code.js', 'groups/schema-code.js'],
 ];
 /** Most of its calls need no layer as a whole. */
 const COMMAND = 'cli/command.js';

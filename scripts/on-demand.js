@@ -1,7 +1,7 @@
 // Tells bundlers that the node is loaded before any of its on-demand parts. esbuild does not work that out. It makes a
 // chunk for each combination of parts that share a file, so a page would request 40 small chunks, and 10 KB more with
 // gzip. Once every part imports the node, the node's files belong to the same combination and form one chunk.
-// In the same way, a part that uses a group's core or its rules imports all the code of groups.
+// In the same way, a part that uses some of the code of groups imports all of it.
 // The sources cannot hold these imports, because the folders below `src/node` must not depend on it.
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,14 +12,6 @@ const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-code.ts';
 /** Only groups use it, so it shares their chunk. */
 const TOPICS = 'src/topic/topic-code.ts';
-/** A part that reaches one of these files runs only beside the code of groups. */
-const OF_GROUPS = [
-  'src/groups/group-core.ts',
-  'src/groups/wire.ts',
-  'src/groups/roster.ts',
-  'src/files/attachment.ts',
-  'src/topic/spread.ts',
-];
 /** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
 const WITH_NODE = ['src/alarm.ts', 'src/exchange/wire.ts', 'src/keep/tip.ts', 'src/marks/rumor-bytes.ts'];
 
@@ -42,13 +34,15 @@ export async function importsOfNode(extension) {
   const parts = Object.values(metafile.inputs)
     .flatMap(({ imports }) => imports)
     .filter(({ kind, external, path }) => kind === 'dynamic-import' && !external && path !== NODE);
-  const usesGroups = (part) => {
-    const reached = new Set([part]);
+  const reachedFrom = (...tops) => {
+    const reached = new Set(tops);
     for (const file of reached)
       for (const { kind, external, path } of metafile.inputs[file].imports)
         if (kind === 'import-statement' && !external) reached.add(path);
-    return part !== GROUPS && OF_GROUPS.some((file) => reached.has(file));
+    return reached;
   };
+  const [ofNode, ofGroups] = [reachedFrom(NODE, ...WITH_NODE), reachedFrom(GROUPS)];
+  const usesGroups = (part) => [...reachedFrom(part)].some((file) => ofGroups.has(file) && !ofNode.has(file));
   const importsOf = (part) => (part === GROUPS ? [NODE, TOPICS] : usesGroups(part) ? [NODE, GROUPS] : [NODE]);
   const linesOf = (part, files) =>
     files

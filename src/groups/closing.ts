@@ -8,6 +8,7 @@ import type { MessageFiles } from './group-files.ts';
 import type { GroupShell } from './group-shell.ts';
 import type { Group } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
+import { refusalOf } from './refusals.ts';
 import { APP_VALUES } from './saved-group.ts';
 
 /** The part of a group's handle that closing needs. */
@@ -15,8 +16,9 @@ export interface ClosingHost {
   readonly name: string;
   readonly isClosed: boolean;
   readonly shell: GroupShell | undefined;
-  readonly departures: Pick<Departures, 'expectToLeave' | 'sayGoodbye'>;
+  readonly people: Group['people'];
   readonly files: Pick<MessageFiles, 'remove'>;
+  departures(): Promise<Pick<Departures, 'sayGoodbye'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
   finish(): Promise<unknown> | undefined;
   end(): Promise<void>;
@@ -24,11 +26,13 @@ export interface ClosingHost {
 
 export class Closing {
   readonly #group: ClosingHost;
-  readonly #port: Pick<HandlePort, 'closes' | 'left'>;
+  readonly #port: Pick<HandlePort, 'our' | 'closes' | 'left'>;
   #closing: Promise<void> | undefined;
   #leaving: Promise<void> | undefined;
+  /** Whether the latest `leave` was for all devices of our user. */
+  #isEverywhere = false;
 
-  constructor(group: ClosingHost, port: Pick<HandlePort, 'closes' | 'left'>) {
+  constructor(group: ClosingHost, port: Pick<HandlePort, 'our' | 'closes' | 'left'>) {
     this.#group = group;
     this.#port = port;
   }
@@ -59,7 +63,7 @@ export class Closing {
     const { everywhere, now } = flagsOf(options, { everywhere: false, now: true });
     const given = options?.successor;
     const successor = given === undefined || given === null ? undefined : peerId(given);
-    this.#group.departures.expectToLeave(everywhere, this.isLeaving);
+    this.#expectToLeave(everywhere);
     if (this.#leaving === undefined) {
       this.#leaving = this.#leave(everywhere, now, successor);
       this.#port.closes(this.#leaving);
@@ -68,10 +72,24 @@ export class Closing {
     return this.#leaving;
   }
 
+  /**
+   * A device that is out, or on its way out, can no longer remove the others of its person.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if one of those would stay despite `isEverywhere`
+   */
+  #expectToLeave(isEverywhere: boolean): void {
+    const { isLeaving } = this;
+    if (!isLeaving) this.#isEverywhere = isEverywhere;
+    const { members } = this.#group.shell!.members;
+    const our = members.get(this.#port.our);
+    if (!isEverywhere || (isLeaving ? this.#isEverywhere : this.#group.people.some(({ me }) => me))) return;
+    if ([...members.values()].some((one) => one !== our && one.isIn && one.person === our?.person))
+      throw refusalOf('not-a-member', this.#group.name);
+  }
+
   async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<void> {
     const group = this.#group;
     await this.#closing;
-    const isHeard = await group.departures.sayGoodbye(isEverywhere, isUrgent, successor);
+    const isHeard = await (await group.departures()).sayGoodbye(isEverywhere, isUrgent, successor);
     // Otherwise a document would be saved after the wipe.
     await group.finish();
     await group.shell!.eraseApps();

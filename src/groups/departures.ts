@@ -1,6 +1,7 @@
 /** Removes people from a group, and leaves it: which devices go, who should be heard first, and who has heard of it. */
 import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
+import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { devicesWith } from './grants.ts';
 import type { GroupCore } from './group-core.ts';
@@ -9,7 +10,8 @@ import type { GroupEvent, Keeper, Person } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
 import { goodbyeTaken$, stayOut } from './leaving.ts';
 import type { Past } from './membership.ts';
-import { refusalOf, unheardError } from './refusals.ts';
+import { refusalOf } from './refusals.ts';
+import { RoleChanges } from './roles/role-changes.ts';
 
 /** The part of a group's handle that departures need. */
 export interface DeparturesHost {
@@ -38,8 +40,6 @@ export class Departures {
   readonly #group: DeparturesHost;
   readonly #port: HandlePort;
   #online: ReadonlySet<PeerId> = new Set();
-  /** Whether the latest `leave` was for all devices of our user. */
-  #isEverywhere = false;
 
   constructor(group: DeparturesHost, port: HandlePort) {
     [this.#group, this.#port] = [group, port];
@@ -106,19 +106,6 @@ export class Departures {
   }
 
   /**
-   * A device that is out, or on its way out, can no longer remove the others of its person.
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if one of those would stay despite `isEverywhere`
-   */
-  expectToLeave(isEverywhere: boolean, isLeaving: boolean): void {
-    if (!isLeaving) this.#isEverywhere = isEverywhere;
-    const { members } = this.#group.shell!.members;
-    const our = members.get(this.#port.our);
-    if (!isEverywhere || (isLeaving ? this.#isEverywhere : this.#group.people.some(({ me }) => me))) return;
-    if ([...members.values()].some((one) => one !== our && one.isIn && one.person === our?.person))
-      throw refusalOf('not-a-member', this.#group.name);
-  }
-
-  /**
    * Signs this device's goodbye.
    * @param successor becomes the owner in the same event, so that members get both together
    * @returns whether somebody has it, or nobody needs it
@@ -134,7 +121,7 @@ export class Departures {
     };
     const expectAllowed = ({ membership, roles }: GroupCore): void => {
       membership.expectRemovable(devicesNow());
-      if (successor) roles!.expectSuccessor(successor);
+      if (successor) new RoleChanges(roles!).expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
     // A refused call must not hide the group on our other devices.
@@ -147,7 +134,7 @@ export class Departures {
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => {
-      if (successor) core.roles!.setRole(successor, 'owner');
+      if (successor) new RoleChanges(core.roles!).setRole(successor, 'owner');
       if (core.membership.isIn) core.remove(devicesNow());
     });
     const { members } = group.shell!;
@@ -182,4 +169,13 @@ export class Departures {
     );
     return firstValueFrom(merge(taken$, this.#group.after(withinMs).pipe(map(() => false))));
   }
+}
+
+/** @param people names of those who may have messages or grants that a removal would delete */
+function unheardError(name: string, people: readonly string[]): HearsayError {
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'id',
+    message: `Not everybody in "${name}" is online: ${people.join(', ')}. Messages and invites of the removed devices that only they have seen would be deleted. Try again later, or go ahead all the same with { now: true }.`,
+    value: people,
+  });
 }

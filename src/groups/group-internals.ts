@@ -61,7 +61,7 @@ export interface DeviceGroup
   readonly protocol: GroupProtocol;
   readonly isClosed: boolean;
   readonly shell: GroupShell | undefined;
-  readonly departures: Departures;
+  departures(): Promise<Departures>;
   readonly personal: Personal<unknown>;
   /** Whether none but these devices was ever in the group. */
   isOnlyOf(ours: readonly PeerId[]): boolean;

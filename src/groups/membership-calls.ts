@@ -20,7 +20,7 @@ import type { Standing } from './standing.ts';
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell | undefined;
-  readonly departures: Pick<Departures, 'remove'>;
+  departures(): Promise<Pick<Departures, 'remove'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
   admitted(): Promise<void>;
   refusal(reason: string): Error;
@@ -68,9 +68,8 @@ export class MembershipCalls {
     if (!isOurs && person?.me === true) return group.leave({ everywhere: true, now });
     if (!isOurs && person === undefined) throw nobodyError(id, group.name);
     const devices = isOurs ? [id] : person!.devices;
-    await group.departures
-      .remove(devices, !isOurs, now)
-      .then(() => (unfriend ? invites.command({ type: 'unfriend', devices }) : undefined));
+    await (await group.departures()).remove(devices, !isOurs, now);
+    if (unfriend) await invites.command({ type: 'unfriend', devices });
   }
 
   async renew(): Promise<void> {

@@ -62,7 +62,7 @@ export class Newcomer {
 
   /** The inviter took this device for a member, and hears its goodbye only now. So we ask for a new grant. */
   async #return(handle: AnyHandle, inviter: Entrance, isRead: () => boolean): Promise<void> {
-    await handle.departures.isGoodbyeTaken(FAREWELL_MS);
+    await (await handle.departures()).isGoodbyeTaken(FAREWELL_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
     if (!handle.shell!.members.hasLeft) return;

@@ -37,15 +37,6 @@ export function refusalOf(reason: string, name: string, own?: Refusals): Hearsay
   return new HearsayError(code, { field: 'group', message: message.replace('$', () => name), value: reason });
 }
 
-/** @param people names of those who may have messages or grants that a removal would delete */
-export function unheardError(name: string, people: readonly string[]): HearsayError {
-  return new HearsayError('HEARSAY_UNREACHABLE', {
-    field: 'id',
-    message: `Not everybody in "${name}" is online: ${people.join(', ')}. Messages and invites of the removed devices that only they have seen would be deleted. Try again later, or go ahead all the same with { now: true }.`,
-    value: people,
-  });
-}
-
 export function closedError(name: string, cause?: HearsayError): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', {
     field: 'group',

@@ -1,4 +1,5 @@
 /** The groups that run. It starts each when somebody needs it, and lets a friend's group take the place of ours. */
+import { isCodeLocal } from '#platform';
 import { Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Agent } from '../agent.ts';
@@ -22,7 +23,12 @@ import type { AnyHandle } from './open-groups.ts';
 import { noGroupError } from './refusals.ts';
 
 /** Load this before changing anything, since a page's host may be unreachable. */
-const load = /* @__PURE__ */ lazily(() => import('./group-code.ts'));
+const load = /* @__PURE__ */ lazily(async () => {
+  const code = await import('./group-code.ts');
+  // Where it costs no download, leaving and removing never wait for their code.
+  if (isCodeLocal) await code.loadChangeCode();
+  return code;
+});
 const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-code.ts'));
 type Code = Awaited<ReturnType<typeof load>>;
 

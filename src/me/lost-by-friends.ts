@@ -39,8 +39,9 @@ export async function removeLost(port: LossPort, loss: Loss): Promise<void> {
 
 async function removeFrom(name: string, { our, running }: LossPort, { lost, inside }: Loss): Promise<void> {
   const group = await running.openForFriends(name);
+  const departures = await group.departures();
   const { members } = group.shell!;
-  const devices = group.departures.devicesWith(lost.filter((device) => members.isIn(device)));
+  const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));
   // A device that has never spoken here may not know of the group.
   const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasSpoken(device);
   if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) return;

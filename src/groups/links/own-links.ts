@@ -129,7 +129,7 @@ export class OwnLinks {
   /** First hears the members who are online, since a key ends together with an admission that we have not seen. */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
-    await handle.departures.unheard([], true);
+    await (await handle.departures()).unheard([], true);
     await this.#end(handle, keys);
   }
 

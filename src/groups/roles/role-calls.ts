@@ -5,10 +5,11 @@ import { peerId } from '../../ids.ts';
 import type { PeerId } from '../../ids.ts';
 import type { Group, GroupEvent, Inviters } from '../group.ts';
 import type { CoreRoles } from './core-roles.ts';
+import { RoleChanges } from './role-changes.ts';
 
 /** The part of a group's handle that these calls need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
-  readonly departures: { unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> };
+  departures(): Promise<{ unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> }>;
   command(run: (core: { readonly roles: CoreRoles | undefined }) => void): Promise<void>;
   warn(event: GroupEvent): void;
 }
@@ -57,7 +58,7 @@ export class RoleCalls {
 
   /** A change keeps only those invites and removals of somebody who loses a right that this device has seen. */
   async #catchUp(): Promise<void> {
-    await this.#group.departures.unheard([], true);
+    await (await this.#group.departures()).unheard([], true);
   }
 
   /** A restriction voids the messages that this device has not seen. @param isUrgent goes ahead after a warning */
@@ -65,7 +66,7 @@ export class RoleCalls {
     const group = this.#group;
     const person = group.people.find((one) => one.id === id);
     if (person === undefined || person.role === 'reader') return;
-    const unheard = await group.departures.unheard(person.devices, isUrgent);
+    const unheard = await (await group.departures()).unheard(person.devices, isUrgent);
     if (unheard.length === 0) return;
     const names = unheard.join(', ');
     const reason = `making this person a reader voids the messages and invites that only these members have seen: ${names}`;
@@ -77,7 +78,7 @@ export class RoleCalls {
     });
   }
 
-  #command(run: (roles: CoreRoles) => unknown): Promise<void> {
-    return this.#group.command((core) => void run(core.roles!));
+  #command(run: (roles: RoleChanges) => unknown): Promise<void> {
+    return this.#group.command((core) => void run(new RoleChanges(core.roles!)));
   }
 }

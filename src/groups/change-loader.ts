@@ -1,0 +1,10 @@
+/** Loads the code for removing, leaving and changing roles. A page fetches it at the first such call, or prefetches it. */
+import { lazily } from '../lazily.ts';
+import type * as code from './change-code.ts';
+
+/** `undefined` until the code has loaded. */
+export let changeCode: typeof code | undefined;
+
+export const loadChangeCode: () => Promise<typeof code> = /* @__PURE__ */ lazily(
+  async () => (changeCode = await import('./change-code.ts')),
+);
