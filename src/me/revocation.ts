@@ -102,7 +102,9 @@ export class Revocation {
     const { grants } = this.#noted.get(id) ?? {};
     const [all, elsewhere] = [await groups.openAll(), groups.elsewhere(maker)];
     await Promise.all(
-      [handle, ...all.flatMap((one) => one.handle ?? [])].map(async (group) => (await group.departures()).unheard([], true)),
+      [handle, ...all.flatMap((one) => one.handle ?? [])].map(async (group) =>
+        (await group.departures()).unheard([], true),
+      ),
     );
     await handle.command((core) => (key === undefined ? core.membership.revoke(id) : core.remove([key])));
     const results = await Promise.all(all.map((group) => this.#revokeIn(group, grants, key)));
@@ -180,7 +182,9 @@ export class Revocation {
    * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless it is urgent
    */
   async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
-    const unheard = await Promise.all(groups.map(async (group) => (await group.departures()).unheard([lost], isUrgent)));
+    const unheard = await Promise.all(
+      groups.map(async (group) => (await group.departures()).unheard([lost], isUrgent)),
+    );
     const silent = groups.flatMap((group, i) => (unheard[i]!.length === 0 ? [] : { group, people: unheard[i]! }));
     if (isUrgent) for (const { group, people } of silent) (await group.departures()).warnUnheard(lost, people);
     if (isUrgent || silent.length === 0) return;

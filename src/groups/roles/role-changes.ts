@@ -92,7 +92,8 @@ export class RoleChanges {
 
   /** Refuses the current event unless our user can leave the group to that person. */
   expectSuccessor(id: PeerId): void {
-    if (this.expectToSet(id, 'owner')) this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
+    if (this.expectToSet(id, 'owner'))
+      this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
   }
 
   #person(id: PeerId): KnownPerson | undefined {

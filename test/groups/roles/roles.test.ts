@@ -23,7 +23,7 @@ test('in a group of protocol v2 everybody is a member, and the calls for roles s
     () => trip.follow(bob.id),
     () => trip.leave({ successor: bob.id }),
   ];
-  const error = { code: 'HEARSAY_NOT_SUPPORTED', message: expect.stringContaining('groupProtocol: 3') };
+  const error = { code: 'HEARSAY_NOT_SUPPORTED', message: expect.stringContaining('upgrade()') };
   for (const call of calls) await expect(world.until(call())).rejects.toMatchObject(error);
   expect([rolesAt(ann), trip.inviters, trip.proposals]).toEqual(['Ann: member, Bob: member', 'members', []]);
   await done(world, trip.leave({ successor: null }));
