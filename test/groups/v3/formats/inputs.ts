@@ -43,6 +43,12 @@ export const INPUTS = {
     summary: { count: 1 },
     nonces: [fixed(`item ${isAtMember}`, 12), fixed(`summary ${isAtMember}`, 12)],
   })),
+  logItem: [undefined, fixed('first tip', 16)].map((firstTip) => ({
+    ...author,
+    keeper,
+    content: hexOf('an ordinary item'),
+    ...(firstTip !== undefined && { firstTip }),
+  })),
   letter: [{ receiverSecret: fixed('letters'), ephemeralSecret: fixed('ephemeral'), epochSecret: fixed('epoch 1') }],
   fileName: [{ size: 5 }, { size: 256 * 1_024 + 1 }],
   keptFile: [0, 1].map((part) => ({

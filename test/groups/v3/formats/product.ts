@@ -13,6 +13,7 @@ import { keysFrom, writeGroupPart } from '../../../../src/groups/links/link-form
 import { granting, keyGrantIn, redemption } from '../../../../src/groups/links/link-statements.ts';
 import { idOf } from '../../../../src/groups/log.ts';
 import type { Outcome } from '../../../../src/groups/outcome.ts';
+import { openOwn, sealOwn } from '../../../../src/groups/redaction/own-items.ts';
 import { hashOfMessage, Keyring, signed, type Use } from '../../../../src/groups/seal.ts';
 import { topicOf as wireTopicOf } from '../../../../src/host/open-topics.ts';
 import type { PeerId } from '../../../../src/ids.ts';
@@ -177,6 +178,12 @@ const PRODUCT: Implementation = {
     const { result: put, key } = await drawing(input.nonces, () => firstPut(input));
     const { shelf: shelfId, chain: chainId, item, summary, mark } = put;
     return { shelfId, chainKey: key, chainId, item: hex(item), tip: tipOf(item), sealedSummary: hex(summary), mark };
+  },
+
+  logItem(input) {
+    const [chain, our] = [ringOf(input).shelf(input.keeper as PeerId)!.chain('log'), input.creator as PeerId];
+    const item = sealOwn(chain, our, { item: bytes(input.content), tip: input.firstTip });
+    return { salt: openOwn(chain, our, item)!.salt, item: hex(item) };
   },
 
   async letter({ receiverSecret, ephemeralSecret, epochSecret }) {

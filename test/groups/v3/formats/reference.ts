@@ -80,6 +80,10 @@ function groupKey({ secret }: Group, epochSecrets: readonly string[]): Buffer {
 const syncKey = ({ secret }: Group): Buffer => sha256('hearsay/3 group sync\0', bytes(secret));
 const keyId = (key: Buffer): Buffer => sha256('hearsay/3 group key id\0', key).subarray(0, 8);
 
+// keepers.md
+
+const k = (use: string, key: Buffer, name: string = ''): Buffer => sha256(`hearsay/1 keeper ${use}\0`, key, name);
+
 // friends.md
 
 const linkId = (token: string): Buffer => sha256('hearsay/1 invite token', bytes(token));
@@ -173,7 +177,6 @@ export const REFERENCE: Implementation = {
   },
 
   shelf(input) {
-    const k = (use: string, key: Buffer, name: string = ''): Buffer => sha256(`hearsay/1 keeper ${use}\0`, key, name);
     const shelfKey = k('shelf', input.isAtMember ? syncKey(input) : groupKey(input, input.epochSecrets), input.keeper);
     const chainKey = k('chain', shelfKey, input.replica);
     const sealed = (nonce: Buffer, content: Buffer): Buffer => join(nonce, aead(chainKey, nonce, 'keeper', content));
@@ -187,6 +190,14 @@ export const REFERENCE: Implementation = {
       sealedSummary: hex(sealed(bytes(input.nonces[1]!), encode([shortHash(item), input.summary]))),
       mark: hex(sha256(k('mark', chainKey), encode(input.summary)).subarray(0, 8)),
     };
+  },
+
+  logItem(input) {
+    const chainKey = k('chain', k('shelf', groupKey(input, []), input.keeper), 'log');
+    const plaintext = join('\x02', bytes(input.firstTip ?? '00'.repeat(16)), bytes(input.content));
+    const salt = shortHash(join('hearsay/1 keeper salt\0', chainKey, plaintext));
+    const nonce = sha256('hearsay/1 keeper uploader\0', input.creator, salt).subarray(0, 12);
+    return { salt, item: hex(join(nonce, aead(chainKey, nonce, 'keeper', plaintext))) };
   },
 
   letter({ receiverSecret, ephemeralSecret, epochSecret }) {
