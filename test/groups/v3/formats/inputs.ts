@@ -1,4 +1,4 @@
-/** The inputs of docs/protocol/formats.json, by format. Bytes are hex, and each value that is random in use is fixed. */
+/** The inputs of docs/protocol/formats.json, by format. Bytes are hex, and random values are fixed. */
 import { CREATOR, GROUP_SECRET, publicKeyOf, seedOf, sha256 } from '../vectors-scribe.ts';
 
 function fixed(label: string, bytes: number = 32): string {

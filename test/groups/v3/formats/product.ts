@@ -28,6 +28,7 @@ import { groupTag } from '../../../../src/me/lost-by-friends.ts';
 import { tokenHash } from '../../../../src/pals/invite-table.ts';
 import { createInvite, type Purpose } from '../../../../src/pals/invite.ts';
 import { identityFromSeed } from '../../../../src/transport/identity.ts';
+import { publicKeyOf } from '../vectors-scribe.ts';
 import { fileOf, INPUTS, outputOf, type Format, type Implementation, type Input } from './inputs.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'hex'));
@@ -85,6 +86,15 @@ function ringOf(input: Author, epochSecrets: readonly string[] = []): Keyring {
   });
   ring.use(membersOf(group, group.creator, statements).secrets);
   return ring;
+}
+
+/** The difference that a new member gets when it asks for the whole log. */
+function logOf(input: Author, during: ReturnType<typeof coreOf>): Uint8Array {
+  const [ring, newcomer] = [ringOf(input), publicKeyOf('Ben').toString('hex') as PeerId];
+  during((core) => core.letIn(newcomer, false, 'Ben'));
+  const want = ring.seal('sync', encodePayload({ type: 'want', name: 'log', summary: null }))!;
+  const { told } = during((core) => core.received(newcomer, want));
+  return (dataIn(ring.open('sync', told[0]!.sealed)) as { bytes: Uint8Array }).bytes;
 }
 
 /** The first `put` of a member who finds an empty shelf. */
@@ -152,6 +162,7 @@ const PRODUCT: Implementation = {
         takeBack: hex(stored(erased, 3)),
         erasedMessage: hex(stored(erased, 1)),
         erasedEdit: hex(stored(erased, 2)),
+        logDifference: hex(logOf(input, during)),
       };
     });
     return result;
@@ -181,7 +192,12 @@ const PRODUCT: Implementation = {
   },
 
   logItem(input) {
-    const [chain, our] = [ringOf(input).shelf(input.keeper as PeerId)!.chain('log'), input.creator as PeerId];
+    const [chain, our] = [
+      ringOf(input)
+        .shelf(input.keeper as PeerId)!
+        .chain('log'),
+      input.creator as PeerId,
+    ];
     const item = sealOwn(chain, our, { item: bytes(input.content), tip: input.firstTip });
     return { salt: openOwn(chain, our, item)!.salt, item: hex(item) };
   },

@@ -146,14 +146,16 @@ export const REFERENCE: Implementation = {
     const [id, hash] = [`${input.creator}/0000000000000001`, hex(sha256(first))];
     const second = headerOf(2, commit(editedText), sha256(first), [id, false, hash]);
     const takeBack = headerOf(3, NONE, sha256(second), [id, true, hash]);
+    const log = [join(first, '\x01', takeBack), join(second, '\x01', takeBack), takeBack] as const;
     return {
       id,
       hash,
       message: hex(join(first, '\x00', text)),
       edit: hex(join(second, '\x00', editedText)),
       takeBack: hex(takeBack),
-      erasedMessage: hex(join(first, '\x01', takeBack)),
-      erasedEdit: hex(join(second, '\x01', takeBack)),
+      erasedMessage: hex(log[0]),
+      erasedEdit: hex(log[1]),
+      logDifference: hex(encode([bytes(input.creator), ...log.map((message) => message.subarray(32))])),
     };
   },
 
