@@ -204,7 +204,7 @@ export class LevelStore implements Store {
     this.#schedule();
   }
 
-  /** The mark is in the same record as the erasure. If the code does not load, the next erasure or start tries again. */
+  /** The mark is in the same record as the erasure. If the code does not load, the next erasure or start retries. */
   #purge(agent: string): void {
     const unpurged = this.#unpurged.set(agent, {});
     const saveUnpurged = (): void =>

@@ -1,150 +1,151 @@
-/** Which files a member uploads to keepers, and what the app hears of it. */
+/** The index of a device's uploads, the schedule of its redactions, and one redaction against a list of items. */
 import { expect, test } from '@jest/globals';
-import type { Keeper } from '../../src/groups/group.ts';
-import { KeptFiles } from '../../src/groups/kept-files.ts';
-import type { KeptFilesPort, SentFile } from '../../src/groups/kept-files.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { SHELF_LIMITS } from '../../src/keep/keeper-agent.ts';
-import { Shelves } from '../../src/keep/shelves.ts';
-import { tipOf } from '../../src/keep/tip.ts';
-import { ManualClock } from '../support/clock.ts';
+import { concat } from '../../src/concat.ts';
+import { readItem, writeItem } from '../../src/groups/chain.ts';
+import { DETACHED_MESSAGES } from '../../src/groups/erasure/detached-messages.ts';
+import { redact } from '../../src/groups/redaction/redact.ts';
+import { unwrap } from '../../src/groups/redaction/replaceable-item.ts';
+import { Uploads } from '../../src/groups/redaction/uploads.ts';
+import type { Redaction } from '../../src/groups/redaction/uploads.ts';
+import { UNREDACTED } from '../../src/groups/saved-group.ts';
+import { AUTHOR_BYTES, signed } from '../../src/groups/seal.ts';
+import { shelfAt } from '../../src/groups/shelf-seal.ts';
+import type { Replacement } from '../../src/keep/wire.ts';
+import { encodePayload } from '../../src/marks/payload.ts';
+import { idOf } from './members.ts';
 
-const [ANN, CAT, DAN] = ['a', 'c', 'd'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
-const MIB = 2 ** 20;
+const [ANN, BOB, CAT] = [idOf(1), idOf(2), idOf(3)];
+const SHELF = shelfAt(CAT, new Uint8Array(32));
+const CHAIN = SHELF.chain('log');
 
-/** Ann's files, and keepers who answer at once unless they are silent. */
-class Uploads {
-  readonly clock = new ManualClock();
-  readonly shelves: Shelves;
-  readonly silent = new Set<PeerId>();
-  readonly absent = new Set<string>();
-  readonly kept: KeptFiles;
-  keepers: readonly Keeper[] = [];
-  /** The keepers do not know the poke `release`. */
-  isOld = false;
-  releases = 0;
-  #takenBack: readonly SentFile[] = [];
-  readonly #sent: SentFile[] = [];
+/** A difference with one message of Ann. */
+function differenceOf(number: number): Uint8Array {
+  const position = { author: ANN, number, order: number, at: 0, before: undefined };
+  const sign = (body: unknown): Uint8Array => signed(ANN, () => new Uint8Array(64), body);
+  const message = DETACHED_MESSAGES.signed(position, { data: `text ${number}.` }, sign).signed;
+  return encodePayload([message.subarray(0, AUTHOR_BYTES), message.subarray(AUTHOR_BYTES)]);
+}
 
-  constructor(maxBytes: number = SHELF_LIMITS.maxBytes) {
-    const shelves = (this.shelves = new Shelves({ ...SHELF_LIMITS, maxBytes }));
-    const links: KeptFilesPort['links'] = {
-      follow: (keeper, shelf, on) => {
-        if (this.silent.has(keeper)) on.lost();
-        else on.told(shelves.state(shelf));
-        return () => undefined;
-      },
-      put: (_keeper, put, done) => {
-        const outcome = shelves.put(ANN, () => true, put, tipOf(put.item), this.clock.now());
-        done(typeof outcome === 'string' ? outcome : undefined);
-      },
-      close: (_keeper, shelf) => void shelves.close(shelf),
-      read: () => () => undefined,
-      release: (_keeper, shelf, done) => {
-        this.releases += 1;
-        const changes = this.isOld ? 'forbidden' : shelves.release(ANN, shelf);
-        done(typeof changes === 'string' ? changes : undefined);
-      },
-    };
-    this.kept = new KeptFiles({
-      links,
-      clock: this.clock,
-      shelfAt: () => undefined,
-      sent: () => this.#sent,
-      content: (file) => Promise.resolve(this.absent.has(file) ? undefined : new Uint8Array(Number(file.slice(65)))),
-      takenBack: () =>
-        this.#takenBack.length === 0
-          ? undefined
-          : { attachments: this.#takenBack.map(({ attachment }) => attachment), done: () => (this.#takenBack = []) },
-      list: (keepers) => (this.keepers = keepers),
-    });
-    this.kept.use([{ id: CAT, hasAll: true }]);
+/** Ann's device, and the chain at her keeper. */
+class Uploader {
+  nowMs = 0;
+  readonly saved = new Map<string, unknown>();
+  readonly items: Uint8Array[] = [];
+  readonly jobs: Redaction[] = [];
+  readonly replaced: number[] = [];
+  isCurrent = true;
+  uploads = this.start();
+
+  start(): Uploads {
+    const save = (key: string, value: unknown): void =>
+      void (value === undefined ? this.saved.delete(key) : this.saved.set(key, value));
+    const port = { our: ANN, now: () => this.nowMs, save, shelfAt: () => (this.isCurrent ? SHELF.id : 'next') };
+    return new Uploads({ ...port, redact: (job) => void this.jobs.push(job) }, this.saved);
   }
 
-  send(name: string, size: number): string {
-    const file = `${String(this.#sent.length).padStart(64, '0')}-${size}`;
-    const attachment = { file, size, name, type: '', key: 'k'.repeat(43) };
-    this.#sent.push({ attachment, atMs: this.clock.now(), isSentHere: true });
-    this.kept.changed();
-    return file;
+  /** Uploads a message in its first item. With more `parts`, the upload breaks off there. */
+  put(message: number, parts = 1): void {
+    const difference = differenceOf(message);
+    const content = concat([Uint8Array.of(0, parts), difference]);
+    const where = { keeper: CAT, shelf: SHELF.id, chain: CHAIN, number: this.items.length + 1 };
+    const item = writeItem({ before: undefined, isWhole: false, content });
+    this.items.push(this.uploads.seal(item, { ...where, part: 0, parts, difference }));
   }
 
-  takeAllBack(): void {
-    this.#takenBack = this.#sent.splice(0);
-    this.kept.changed();
+  look(): Redaction | undefined {
+    this.uploads.look([CAT], () => false);
+    return this.jobs.pop();
   }
 
-  /** For each keeper, once nothing is under way: `false`, or the names of the files that it will not keep. */
-  async settled(): Promise<readonly (false | readonly string[])[]> {
-    await new Promise((resolve) => setImmediate(resolve));
-    return this.keepers.map(({ hasAll, notKept = [] }) => hasAll && notKept.map(({ name }) => name));
+  async redact(): Promise<string> {
+    const job = this.look()!;
+    const how = await redact(
+      {
+        read: (_keeper, _shelf, _chain, after, done) => {
+          // One item at a time, as if each had 1 MiB.
+          done(this.items.slice(after, after + 1), Math.min(after + 1, this.items.length));
+          return () => undefined;
+        },
+        poke: (_keeper, _mark, data, done) => {
+          const { number, item } = data as Replacement;
+          this.replaced.push(number);
+          this.items[number - 1] = item;
+          done(undefined);
+        },
+      },
+      ANN,
+      job,
+    );
+    this.uploads.redacted(job, how);
+    return how.result;
+  }
+
+  get texts(): string[] {
+    const contents = this.items.map((item) => readItem(unwrap(CHAIN.open(item)!).item)!.content);
+    return (
+      Buffer.concat(contents)
+        .toString('latin1')
+        .match(/text \d+/g) ?? []
+    );
   }
 }
 
-test('a keeper does not have everything from the moment that a file is sent until it is there', async () => {
-  const uploads = new Uploads();
-  uploads.send('view.jpg', 100_000);
-  expect(uploads.keepers).toEqual([{ id: CAT, hasAll: false }]);
-  await uploads.settled();
-  expect(uploads.keepers).toEqual([{ id: CAT, hasAll: true }]);
-  expect(uploads.shelves.bytes).toBeGreaterThan(100_000);
+test('a device that never uploaded a message does nothing about it', () => {
+  const ann = new Uploader();
+  ann.put(2);
+  ann.uploads.erased(ANN, 1);
+  ann.uploads.erased(BOB, 2);
+  expect([ann.look(), ann.uploads.isBusy(CAT)]).toEqual([undefined, false]);
 });
 
-test('the app hears for a day of files that are too large, or beyond the latest 8 MiB', async () => {
-  const uploads = new Uploads();
-  uploads.kept.use([]);
-  for (const name of ['1.jpg', '2.jpg', '3.jpg']) uploads.send(name, 3 * MIB);
-  uploads.send('film.mp4', 9 * MIB);
-  uploads.kept.use([{ id: CAT, hasAll: true }]);
-  expect(await uploads.settled()).toEqual([['1.jpg', 'film.mp4']]);
-  uploads.clock.advance(24 * 60 * 60 * 1000);
-  uploads.send('4.jpg', 9);
-  expect(await uploads.settled()).toEqual([[]]);
+test('a redaction reads one span of a long chain, and uploads one item', async () => {
+  const ann = new Uploader();
+  for (let number = 1; number <= 600; number += 1) ann.put(number);
+  ann.uploads.erased(ANN, 300);
+  expect(ann.saved.get(`keeper-uploads/${SHELF.id}/1`)).toMatchObject({ from: 256, to: 511 });
+  expect([await ann.redact(), ann.replaced, ann.look()]).toEqual(['done', [300], undefined]);
+  expect([ann.texts.length, ann.texts.includes('text 300')]).toEqual([599, false]);
 });
 
-test('the app hears of a file that a later one has pushed out, and of one that has no room', async () => {
-  const uploads = new Uploads(250_000);
-  uploads.send('1.jpg', 150_000);
-  expect(await uploads.settled()).toEqual([[]]);
-  uploads.send('2.jpg', 150_000);
-  expect(await uploads.settled()).toEqual([['1.jpg']]);
-  uploads.send('3.jpg', 400_000);
-  await uploads.settled();
-  uploads.clock.advance(1_000);
-  expect(await uploads.settled()).toEqual([['1.jpg', '2.jpg', '3.jpg']]);
+test("an erasure from before the keepers' code had loaded is made up for", async () => {
+  const ann = new Uploader();
+  ann.put(1);
+  ann.saved.set(`${UNREDACTED}${ANN}/1`, true);
+  ann.uploads = ann.start();
+  await ann.redact();
+  expect([ann.texts, ann.saved.size]).toEqual([[], 1]);
 });
 
-test('files go on to the next keeper when one does not answer, and to that one when it does', async () => {
-  const uploads = new Uploads();
-  uploads.silent.add(CAT);
-  uploads.kept.use([CAT, DAN].map((id) => ({ id, hasAll: true })));
-  for (const name of ['1.jpg', '2.jpg']) uploads.send(name, 9);
-  expect(await uploads.settled()).toEqual([false, []]);
-  uploads.silent.clear();
-  uploads.clock.advance(1_000);
-  expect(await uploads.settled()).toEqual([[], []]);
-  expect(uploads.clock.timers).toBe(0);
+test.each(['another item follows', 'its shelf is closed'])('a broken upload is blanked once %s', async (how) => {
+  const ann = new Uploader();
+  ann.put(1, 2);
+  ann.uploads.erased(ANN, 1);
+  expect([await ann.redact(), ann.texts, ann.look()]).toEqual(['failed', ['text 1'], undefined]);
+  if (how === 'another item follows') ann.put(2);
+  else ann.isCurrent = false;
+  ann.nowMs += 30_000;
+  expect([await ann.redact(), ann.texts]).toEqual(['done', ann.isCurrent ? ['text 2'] : []]);
 });
 
-test('a file that this device lacks is not kept, until it arrives here', async () => {
-  const uploads = new Uploads();
-  const file = uploads.send('view.jpg', 9);
-  uploads.absent.add(file);
-  expect(await uploads.settled()).toEqual([['view.jpg']]);
-  uploads.absent.clear();
-  uploads.kept.arrived(file);
-  expect(await uploads.settled()).toEqual([[]]);
+test('a member who takes back all the time costs an uploader 16 MiB, and then 4 MiB an hour', () => {
+  const ann = new Uploader();
+  ann.put(1);
+  let rounds = 0;
+  for (; ann.nowMs < 2 * 3_600_000; ann.nowMs += 1_000) {
+    ann.uploads.erased(ANN, 1);
+    const job = ann.look();
+    if (job === undefined) continue;
+    rounds += 1;
+    ann.uploads.redacted(job, { result: 'done', bytes: 2 ** 20 });
+  }
+  expect(rounds).toBe(24);
 });
 
-test('a keeper that refuses to delete a file is asked once, and again when it next connects', async () => {
-  const uploads = new Uploads();
-  uploads.isOld = true;
-  uploads.send('view.jpg', 9);
-  await uploads.settled();
-  uploads.takeAllBack();
-  uploads.send('other.jpg', 8);
-  expect([await uploads.settled(), uploads.releases, uploads.shelves.count]).toEqual([[[]], 1, 2]);
-  uploads.isOld = false;
-  for (const keepers of [[], [{ id: CAT, hasAll: true }]]) uploads.kept.use(keepers);
-  expect([await uploads.settled(), uploads.releases, uploads.shelves.count]).toEqual([[[]], 2, 1]);
+test('a redaction that a lost link has ended begins again with the next link', () => {
+  const ann = new Uploader();
+  ann.put(1);
+  ann.uploads.erased(ANN, 1);
+  expect([ann.look()?.ids.length, ann.look(), ann.uploads.isBusy(CAT)]).toEqual([1, undefined, true]);
+  ann.uploads.look([], () => false);
+  expect(ann.look()?.ids).toHaveLength(1);
 });

@@ -2,8 +2,8 @@
  * Erasure at keepers. Each device redacts the items of the log that it uploaded itself, and a keeper lets nobody else
  * replace them. So one member does the work, and a removed member cannot touch the uploads of others.
  *
- * This is the index of those uploads, which says where a message may be. It also schedules the redactions (`redact.ts`),
- * one at a time for each keeper. Both outlive a restart and a new group key. Synchronous.
+ * This is the index of those uploads, which says where a message may be. It outlives a restart and a new group key.
+ * It also schedules the redactions (`redact.ts`), one at a time for each keeper. Synchronous.
  */
 import type { PeerId } from '../../ids.ts';
 import { TokenBucket } from '../../token-bucket.ts';

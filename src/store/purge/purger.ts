@@ -41,7 +41,7 @@ export class Purger {
   /** Call it after each change of `unpurged`. */
   wake(): void {
     if (this.#isClosed || this.#timer !== undefined || this.#port.unpurged.size === 0) return;
-    this.#timer = unref(setTimeout(() => (this.#running = this.#run()), PURGE_DELAY_MS));
+    this.#timer = unref(setTimeout(() => void (this.#running = this.#run()), PURGE_DELAY_MS));
   }
 
   /** Purges now, whatever the budget is. */
