@@ -37,6 +37,21 @@ export function versionOf({ rules = 1 }: Pick<Credentials, 'rules'>): number {
   return rules;
 }
 
+/** Whether a node can run the group. @param newest the newest version that it speaks. `NaN` speaks none */
+export function isSpoken(group: Pick<Credentials, 'rules'>, newest: number = NEWEST_RULES): boolean {
+  return versionOf(group) <= newest;
+}
+
+/** Whether release 9ff840f must not see the group, which it would take for one of v2. */
+export function isNewer(group: Pick<Credentials, 'rules'>): boolean {
+  return !isSpoken(group, RULES);
+}
+
+/** Whether the group has yet to move to that version. */
+export function isBelow(group: Pick<Credentials, 'rules'>, version: number): boolean {
+  return versionOf(group) < version;
+}
+
 /** Where a group goes on under the next protocol version. */
 export function successorOf({ rules = 1, began = rules, ...group }: Credentials): Credentials {
   return { ...group, rules: rules + 1, began };
@@ -48,6 +63,16 @@ export function successorOf({ rules = 1, began = rules, ...group }: Credentials)
  */
 export function tagOf(rules: number, use: string): Uint8Array {
   return encoder.encode(rules === 1 ? `hearsay/1 ${use}` : `hearsay/${rules} ${use}\0`);
+}
+
+/** The domain tag of letters. A device keeps its key for letters in an upgrade, and v2 must not read those of v3. */
+export function letterTagOf(rules: number): Uint8Array {
+  return rules < 3 ? encoder.encode('hearsay/1 letter\0') : tagOf(rules, 'letter');
+}
+
+/** The hex digits of the SHA-256 by which statements name a secret. */
+export function secretDigitsOf(rules: number): number {
+  return rules < 3 ? 32 : 64;
 }
 
 /** The name of a group's topic, which only members know. It also stands for its creator. */

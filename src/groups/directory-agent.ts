@@ -11,7 +11,7 @@ import type { PeerId } from '../ids.ts';
 import { isPersonName } from '../marks/names.ts';
 import { refusalOf } from '../pals/invite-table.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
-import { credentialsOf, idOfGroup, NEWEST_RULES, versionOf } from './credentials.ts';
+import { credentialsOf, idOfGroup, isSpoken, NEWEST_RULES } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import { earlierInvites, forgetEarlier } from './earlier-invites.ts';
 import type { Past } from './membership.ts';
@@ -224,7 +224,7 @@ export function directoryAgent(port: DirectoryPort): Agent {
       // It has to be redeemed before.
       if (!invite.by.includes(src)) return refuse('bad-invite');
       // A link that is older than the group can lead an old node here.
-      if (versionOf(group) > Number(rules)) return refuse('update-hearsay');
+      if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');
       return port.letIn(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };

@@ -6,7 +6,7 @@ import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
 import type { Invites } from '../pals/invites.ts';
-import { RULES } from './credentials.ts';
+import { isNewer } from './credentials.ts';
 import { ANSWERS_PATH, directoryAgent, GROUPS } from './directory-agent.ts';
 import type {
   Answer,
@@ -88,7 +88,7 @@ export class Directory {
     this.#changes.next();
   }
 
-  readonly #needsNewestSchema = ({ rules = 1 }: SavedGroup): boolean => rules > RULES && !this.#schema.hasNewestSchema;
+  readonly #needsNewestSchema = (group: SavedGroup): boolean => isNewer(group) && !this.#schema.hasNewestSchema;
 
   /** Changes some fields of a group, if we are still in it, and leaves the others as they are by then. */
   change(name: string, change: GroupChange): Promise<void> {

@@ -16,7 +16,7 @@ import type { Values, ValuesEvents } from '../topic/values.ts';
 import type { AppEntries } from './app-entries.ts';
 import { BatchedCommands } from './batched-commands.ts';
 import type { Answer } from './batched-commands.ts';
-import { topicOf } from './credentials.ts';
+import { isBelow, topicOf, versionOf } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { SavedGroup } from './directory-agent.ts';
 import { GroupCore } from './group-core.ts';
@@ -226,7 +226,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
 
   /** Which rules the group has. */
   get rules(): number {
-    return this.#credentials.rules ?? 1;
+    return versionOf(this.#credentials);
   }
 
   /** The signed statements about the members. */
@@ -241,7 +241,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
 
   /** Whether that group goes on in this one. */
   succeeds({ rules, name }: GroupShell): boolean {
-    return rules < this.rules && name === topicOf({ ...this.#credentials, rules });
+    return isBelow({ rules }, this.rules) && name === topicOf({ ...this.#credentials, rules });
   }
 
   /** Takes everything that it has, with all signatures. @param values of the app to save with it */

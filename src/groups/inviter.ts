@@ -15,7 +15,7 @@ import { refusalError } from '../pals/invites.ts';
 import type { Invites } from '../pals/invites.ts';
 import type { PalsHandle } from '../pals/pals-handle.ts';
 import { after } from './after.ts';
-import { NEWEST_RULES } from './credentials.ts';
+import { isSpoken } from './credentials.ts';
 import { groupPath, welcomePath } from './directory-agent.ts';
 import type { Answer, InvitedTo, SavedGroup, Welcome } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
@@ -142,7 +142,7 @@ export function isInvitedTo(data: unknown): data is InvitedTo {
 export function isWelcome(data: unknown): data is Welcome {
   if (typeof data !== 'object' || data === null) return false;
   const { name, creator, secret, person, rules = 1 } = data as Readonly<Record<string, unknown>>;
-  const isKnown = typeof rules === 'number' && rules <= NEWEST_RULES;
+  const isKnown = typeof rules === 'number' && isSpoken({ rules });
   const isFull = isName(name) && isPeerId(creator) && isPeerId(person);
   return isKnown && isFull && isBytes(secret) && secret.length === SECRET_BYTES;
 }

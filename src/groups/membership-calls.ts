@@ -84,19 +84,15 @@ export class MembershipCalls {
   /** A group of protocol v1 goes by way of v2, where release 9ff840f looks for it. */
   async upgrade(): Promise<void> {
     const group = this.#group;
-    if (isNewest(group.protocol)) return;
+    if (group.protocol.isNewest) return;
     await this.renew();
     await group.command((core) => core.announceUpgrade());
     await this.move();
-    if (!isNewest(group.protocol)) throw closedError(group.name);
+    if (!group.protocol.isNewest) throw closedError(group.name);
   }
 
   /** Continues under the protocol version after that one. If it fails, the next start tries again. */
   move({ successor }: GroupProtocol = this.#group.protocol): Promise<void> {
     return this.#port.moves(successor);
   }
-}
-
-function isNewest({ successor, version }: GroupProtocol): boolean {
-  return successor === version;
 }

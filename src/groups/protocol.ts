@@ -1,6 +1,7 @@
 /**
  * The versions of the group protocol, behind one interface. A group's credentials choose the version, and other files
- * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts.
+ * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts, and compares
+ * versions for the code that runs before any group has loaded.
  */
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
@@ -35,6 +36,8 @@ export interface GroupProtocol {
   readonly isSuperseded: boolean;
   /** True if a statement moves the group to the newest version. */
   readonly isUpgradable: boolean;
+  /** True if there is no version to move to. */
+  readonly isNewest: boolean;
   /** The version to which the group can move. The newest one names itself. */
   readonly successor: number;
   /** True if a message sorts by its wall-clock time. Otherwise it has a Lamport timestamp beside that time. */
@@ -78,6 +81,7 @@ const V1: GroupProtocol = {
   invitePurpose: undefined,
   isSuperseded: true,
   isUpgradable: false,
+  isNewest: false,
   successor: 2,
   ordersByTime: true,
   hasEdits: false,
@@ -101,6 +105,7 @@ const V2: GroupProtocol = {
   invitePurpose: 'group',
   isSuperseded: false,
   isUpgradable: true,
+  isNewest: false,
   successor: 3,
   ordersByTime: false,
   hasEdits: true,
@@ -119,6 +124,7 @@ const V3: GroupProtocol = {
   version: 3,
   invitePurpose: 'group-v3',
   isUpgradable: false,
+  isNewest: true,
   load: undefined,
   roles: roleCode,
   membership: (our, creator) => new roleCode.RankedMembership(our, creator),

@@ -8,7 +8,7 @@ import type { FilesPlace } from '../files/port.ts';
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';
 import type { Invites } from '../pals/invites.ts';
-import { NEWEST_RULES, successorOf, topicOf, versionOf } from './credentials.ts';
+import { isBelow, NEWEST_RULES, successorOf, topicOf } from './credentials.ts';
 import { withEarlier } from './directory-agent.ts';
 import type { Predecessor, SavedGroup } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
@@ -210,7 +210,7 @@ export class RunningGroups {
   async #move(name: string, version: number): Promise<void> {
     const due = (): SavedGroup | undefined => {
       const group = this.#directory.groups.get(name);
-      return group !== undefined && versionOf(group) < version ? group : undefined;
+      return group !== undefined && isBelow(group, version) ? group : undefined;
     };
     while (due() !== undefined) {
       await loadEnding();

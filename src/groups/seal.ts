@@ -12,7 +12,7 @@ import { readHex, writeHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
-import { tagOf } from './credentials.ts';
+import { letterTagOf, secretDigitsOf, tagOf } from './credentials.ts';
 import type { SealedShelf } from './shelf.ts';
 import { shelfAt } from './shelf-seal.ts';
 
@@ -158,7 +158,7 @@ export class Keyring {
 
   /** The hash by which statements name a secret. */
   hashOf(secret: Uint8Array): string {
-    return this.#rules < 3 ? shortHash(secret) : primitives().sha256Hex(secret);
+    return primitives().sha256Hex(secret).slice(0, secretDigitsOf(this.#rules));
   }
 
   /** The same with the short hash, which the statements from before an upgrade to v3 have. */
@@ -181,9 +181,8 @@ export class Keyring {
     return secrets.filter((secret) => isNamed(secret) && this.add(secret)).length > 0;
   }
 
-  /** The domain tag of letters. A device keeps its key for letters in an upgrade, and v2 must not read those of v3. */
   get letterTag(): Uint8Array {
-    return encoder.encode(`hearsay/${this.#rules < 3 ? 1 : 3} letter\0`);
+    return letterTagOf(this.#rules);
   }
 
   has(hash: string): boolean {

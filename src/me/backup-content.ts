@@ -4,7 +4,7 @@
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../groups/backed-up-files.ts';
-import { credentialsOf, idOfGroup, NEWEST_RULES, RULES, topicOf } from '../groups/credentials.ts';
+import { credentialsOf, idOfGroup, isNewer, NEWEST_RULES, topicOf, versionOf } from '../groups/credentials.ts';
 import { FAREWELL, GROUPS } from '../groups/directory-agent.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import { isRecord } from '../groups/group-code.ts';
@@ -100,8 +100,8 @@ const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_
  * silently. So content with such a group has a form that makes that release ask for an update.
  */
 export function payloadOf(all: Content): Uint8Array {
-  const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, { rules = 1 }]) => rules));
-  return encodePayload(groupProtocol > RULES ? { groupProtocol, content: all } : all, Infinity);
+  const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
+  return encodePayload(isNewer({ rules: groupProtocol }) ? { groupProtocol, content: all } : all, Infinity);
 }
 
 /** @returns `undefined` for that of a later version */

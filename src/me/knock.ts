@@ -2,6 +2,7 @@
 import type { Clock } from '../clock.ts';
 import { HearsayError } from '../errors.ts';
 import type { ErrorCode } from '../errors.ts';
+import { RULES } from '../groups/credentials.ts';
 import { isPeerId, readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
@@ -95,7 +96,7 @@ export async function knock(
 
 function isWelcome(data: unknown): data is Welcome {
   const { creator, secret, rules, person, name } = (data ?? {}) as Readonly<Record<string, unknown>>;
-  return isPeerId(creator) && isPeerId(person) && isBytes(secret) && rules === 2 && isPersonName(name);
+  return isPeerId(creator) && isPeerId(person) && isBytes(secret) && rules === RULES && isPersonName(name);
 }
 
 function failed(code: ErrorCode, message: string): HearsayError {

@@ -7,7 +7,7 @@ import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from '
 import type { Observable, Subscription } from 'rxjs';
 import { HearsayError } from '../errors.ts';
 import { after } from '../groups/after.ts';
-import { credentialsOf, idOfGroup, NEWEST_RULES } from '../groups/credentials.ts';
+import { credentialsOf, idOfGroup, isSpoken, NEWEST_RULES } from '../groups/credentials.ts';
 import type { Credentials } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import type { Directory } from '../groups/directory.ts';
@@ -207,7 +207,7 @@ export class MyDevices implements OwnDevices {
     await pals.meet(device);
     const groups = (await this.#groups.openAll()).flatMap(({ handle }) => handle ?? []);
     await Promise.all(
-      groups.map((group) => this.#groups.letInto(group, group.protocol.version <= speaks ? [device] : [])),
+      groups.map((group) => this.#groups.letInto(group, isSpoken(group.shell!, speaks) ? [device] : [])),
     );
     // The new device finds our read marks in the map.
     await this.settled();

@@ -6,7 +6,7 @@ import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rx
 import type { Clock } from '../clock.ts';
 import type { HearsayError } from '../errors.ts';
 import { after } from '../groups/after.ts';
-import { credentialsOf, idOfGroup } from '../groups/credentials.ts';
+import { credentialsOf, idOfGroup, isBelow, isNewer, isSpoken, versionOf } from '../groups/credentials.ts';
 import type { SavedGroup } from '../groups/directory-agent.ts';
 import type { Directory } from '../groups/directory.ts';
 import { DEFAULT_KEEP } from '../groups/group-options.ts';
@@ -17,7 +17,7 @@ import type { DeviceGroup } from '../groups/group-internals.ts';
 import type { RunningGroups } from '../groups/running-groups.ts';
 import type { PeerId } from '../ids.ts';
 import { keepNewest } from '../keep-newest.ts';
-import { groupKey, isNewer, isSpoken, isTooOld, notedGroups, rulesOf, speaks, withoutGroup } from './noted-groups.ts';
+import { groupKey, isTooOld, notedGroups, speaks, withoutGroup } from './noted-groups.ts';
 import type { NotedGroup } from './noted-groups.ts';
 import { DEVICE, leftKey, STATE, stateKey } from './notes.ts';
 import type { Notes } from './notes.ts';
@@ -172,7 +172,7 @@ export class MyGroups {
   }
 
   #staysOut(id: string, group: NotedGroup, device: PeerId): boolean {
-    return this.#hasLeft(id, device) || isTooOld(this.#notes, device, rulesOf(group));
+    return this.#hasLeft(id, device) || isTooOld(this.#notes, device, versionOf(group));
   }
 
   #haveAllLeft(id: string, group: NotedGroup): boolean {
@@ -183,9 +183,9 @@ export class MyGroups {
   async #settleList(patience: number): Promise<boolean> {
     const { our, directory, running } = this.#port;
     const notes = notedGroups(this.#notes);
-    const outdated = [...this.#here].filter(([id, [, group]]) => rulesOf(notes.get(id)) > rulesOf(group));
+    const outdated = [...this.#here].filter(([id, [, group]]) => isBelow(group, versionOf(notes.get(id) ?? group)));
     const renewed = await Promise.allSettled(
-      outdated.map(([id, [name]]) => running.move(name, rulesOf(notes.get(id)))),
+      outdated.map(([id, [name]]) => running.move(name, versionOf(notes.get(id)!))),
     );
     const others = this.#mine.inside.filter((device) => device !== our);
     const busy = new Set([...this.#here.keys(), ...directory.farewells.map(({ group }) => idOfGroup(group))]);
@@ -200,7 +200,7 @@ export class MyGroups {
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#settleLeft(others);
     const here = this.#here;
-    const news = [...here].filter(([id, [, group]]) => rulesOf(notes.get(id)) < rulesOf(group));
+    const news = [...here].filter(([id, [, group]]) => !notes.has(id) || isBelow(notes.get(id)!, versionOf(group)));
     // The others are in before they hear of the group, so they get everything at once.
     if (others.length > 0)
       await Promise.allSettled(news.map(async ([id, [name]]) => this.#settleMembers(await this.#open(id, name), id)));

@@ -1,5 +1,5 @@
 /** The groups in the map of our devices, and which of those devices can run each of them. */
-import { NEWEST_RULES, RULES } from '../groups/credentials.ts';
+import { isNewer, isSpoken, versionOf } from '../groups/credentials.ts';
 import type { Credentials } from '../groups/credentials.ts';
 import type { PeerId } from '../ids.ts';
 import { DEVICE, GROUP, NEWER_GROUP, SPEAKS } from './notes.ts';
@@ -19,20 +19,6 @@ export function notedGroups(notes: Notes): ReadonlyMap<string, NotedGroup> {
   return new Map([...notes.all<NotedGroup>(GROUP), ...notes.all<NotedGroup>(NEWER_GROUP)]);
 }
 
-/** The protocol version of a group, or 0 if there is none. */
-export function rulesOf(group: Pick<Credentials, 'rules'> | undefined): number {
-  return group === undefined ? 0 : (group.rules ?? 1);
-}
-
-/** Whether release 9ff840f must not see the group. */
-export function isNewer(group: Credentials): boolean {
-  return rulesOf(group) > RULES;
-}
-
-export function isSpoken(group: Credentials): boolean {
-  return rulesOf(group) <= NEWEST_RULES;
-}
-
 export function groupKey(id: string, group: Credentials): string {
   return (isNewer(group) ? NEWER_GROUP : GROUP) + id;
 }
@@ -44,12 +30,12 @@ export function withoutGroup(id: string): Readonly<Record<string, null>> {
 
 /** Whether a device has said that it speaks this version, or need not say so. */
 export function speaks(notes: Notes, device: PeerId, version: number): boolean {
-  return version <= RULES || Number(notes.get(SPEAKS + device)) >= version;
+  return !isNewer({ rules: version }) || isSpoken({ rules: version }, Number(notes.get(SPEAKS + device)));
 }
 
 /** Whether a device is too old for one of our groups. */
 export function missesGroups(notes: Notes, device: PeerId): boolean {
-  return [...notedGroups(notes).values()].some((group) => isTooOld(notes, device, rulesOf(group)));
+  return [...notedGroups(notes).values()].some((group) => isTooOld(notes, device, versionOf(group)));
 }
 
 /** Whether a device is known not to speak this version. One that was linked a moment ago has written nothing yet. */

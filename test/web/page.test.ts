@@ -535,6 +535,16 @@ const inBrowser = (): void => {
     await sees(bob, '.timeline:not(:has(.places))');
   });
 
+  test('a conversation without roles is upgraded after a warning, and then has an owner', async () => {
+    const ann = await open((await start('Ann', '--dir', join(dir, 'upgrade'), '--group-protocol', '2')).url);
+    await befriend(ann, 'Bob');
+    await clicks(ann, 'You: Ann');
+    await clicks(ann, 'Upgrade this conversation');
+    await sees(ann, 'dialog[open]', 'Friends who have not updated hearsay get nothing new');
+    await clicks(ann, 'Yes, do it');
+    await sees(ann, 'dialog[open]', 'You own the group');
+  });
+
   test('one checkbox invites a guest who is no friend, and another ends a friendship with a removal', async () => {
     const home = join(dir, 'guests');
     const ann = await open((await follow(spawnFixture('web/fixtures/trip', [home]))).url);

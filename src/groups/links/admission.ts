@@ -8,7 +8,7 @@ import type { Effect } from '../../agent.ts';
 import type { PeerId } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
 import { isPersonName } from '../../marks/names.ts';
-import { contextOf, contextsOf, credentialsOf, idOfGroup, versionOf } from '../credentials.ts';
+import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../credentials.ts';
 import type { SavedGroup } from '../directory-agent.ts';
 import type { GroupCore } from '../group-core.ts';
 import type { AnyHandle } from '../open-groups.ts';
@@ -64,7 +64,7 @@ export class Admission {
     const keys = keysOf(members, link);
     if (keys.length === 0) return refuse('unknown-link');
     if (!members.mayRead(this.#port.node.our)) return refuse('not-a-member');
-    if (!(versionOf(saved) <= Number(version))) return refuse('update-hearsay');
+    if (!isSpoken(saved, Number(version))) return refuse('update-hearsay');
     const { name } = handle;
     if (members.mayRead(from)) {
       await this.#changed(handle);

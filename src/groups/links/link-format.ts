@@ -13,7 +13,7 @@ import type { Invite } from '../../pals/invite.ts';
 import { isAddress, isDialable, parseAddress } from '../../transport/address/address.ts';
 import { identityFromSeed, peerIdOf } from '../../transport/identity.ts';
 import type { Identity } from '../../transport/identity.ts';
-import { NEWEST_RULES } from '../credentials.ts';
+import { isSpoken } from '../credentials.ts';
 import type { Contact } from '../directory-agent.ts';
 import { bytesOf } from './link-statements.ts';
 
@@ -78,7 +78,7 @@ export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite
 /** @throws HearsayError `HEARSAY_BAD_INVITE` */
 export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | 'group'>): GroupPart {
   const { id, rules, places, grant, isGuest, members } = (group ?? {}) as Readonly<Record<string, unknown>>;
-  if (typeof rules === 'number' && rules > NEWEST_RULES)
+  if (typeof rules === 'number' && !isSpoken({ rules }))
     throw bad('This group needs a newer version than yours. Update hearsay, then use the same link again.');
   const list: readonly unknown[] = Array.isArray(members) ? members.slice(0, MAX_CONTACTS) : [];
   const contacts = list.flatMap((one, i): readonly Contact[] => {

@@ -11,7 +11,7 @@ import { parseInvite } from '../../pals/invite.ts';
 import type { Invite } from '../../pals/invite.ts';
 import { refusalError } from '../../pals/invites.ts';
 import type { Identity } from '../../transport/identity.ts';
-import { idOfGroup, NEWEST_RULES } from '../credentials.ts';
+import { idOfGroup, isBelow, NEWEST_RULES } from '../credentials.ts';
 import { LINK_PATH } from '../directory-agent.ts';
 import type { Contact, InvitedTo, SavedGroup, Welcome } from '../directory-agent.ts';
 import { answerOf, isInvitedTo, isWelcome } from '../inviter.ts';
@@ -106,7 +106,7 @@ export class LinkHolder implements Entrance {
       standing = await this.#ask(member, { key: grant.key, name, signatures });
     }
     const { welcome, isUser } = standing;
-    const isOurs = isWelcome(welcome) && welcome.purpose === undefined && (welcome.rules ?? 1) >= this.#part.rules;
+    const isOurs = isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, this.#part.rules);
     if (!isOurs || idOfGroup(welcome) !== this.groupId) throw refusalError('failed');
     return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member };
   }

@@ -26,13 +26,23 @@ export function translated(roll: Roll, statements: Iterable<Said>): readonly Sai
   const withDependents = (id: string): readonly string[] => {
     const one = byId.get(id);
     if (one === undefined) return [id];
-    const isKey = one.statement.type === 'add' && one.statement.isKey === true;
+    const isKey = isAdd(one) && one.statement.isKey === true;
     return [one, ...((isKey && byPlace.get(id)) || [])].flatMap(idsOf);
   };
-  return all.flatMap((one) => {
+  return all.flatMap((one): readonly Said[] => {
     if (isRemoval(one)) return partsOf(one, one.statement.keeps.flatMap(withDependents));
-    return one.statement.type === 'add' ? grantOf(one as Said<Add>) : one;
+    return isAdd(one) ? [grantOf(one), ...impliedAgreement(one, byPlace.get(one.id) ?? [])] : [one];
   });
+}
+
+/**
+ * v2 lets a claimed device invite before it has agreed, and v3 does not. So that its guests stay, using the grant counts
+ * as agreeing. @param under the statements that name the grant as their place
+ */
+function impliedAgreement({ id, statement: { isOwn, device, count } }: Said<Add>, under: readonly Said[]): Said[] {
+  const said = under.filter(({ by, statement }) => isOwn && by === device && statement.count > count);
+  const add = said.some(({ statement }) => statement.type === 'agree') ? undefined : said.find(isAdd);
+  return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
 }
 
 /** The rules of v2 do not read the `link` of a key. Those of v3 do. */
@@ -62,6 +72,10 @@ function idsOf(one: Said): readonly string[] {
 /** A removal of v1 may name any text. */
 function endsOf({ statement }: Said<Removal>): readonly string[] {
   return [...new Set(statement.ends)].filter((grant) => grant === CREATION || /^[0-9a-f]{32}$/.test(grant));
+}
+
+function isAdd(one: Said): one is Said<Add> {
+  return one.statement.type === 'add';
 }
 
 function isRemoval(one: Said): one is Said<Removal> {

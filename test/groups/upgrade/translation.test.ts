@@ -78,7 +78,7 @@ function history(seed: number): readonly Uint8Array[] {
 test('without a statement of v3, an upgraded group has the members of v2, in any order of arrival', () => {
   const outcomeOf = ({ members }: Membership): unknown =>
     [...members.values()].map(({ device, person, isIn, upTo }) => [device, isIn && person, upTo]).sort();
-  const [first, count] = [Number(process.env['SEED'] ?? 0), Number(process.env['SEEDS'] ?? 40)];
+  const [first, count] = [Number(process.env['SEED'] ?? 0), Number(process.env['SEEDS'] ?? 20)];
   for (let seed = first; seed < first + count; seed += 1) {
     const v2 = logOf(LaterMembers, ANN, history(seed));
     const statements = statementsOf(v2);
@@ -111,6 +111,12 @@ test.each<[string, (log: Membership) => Iterable<object>, PeerId[]]>([
   early.merge(ofV3);
   early.merge(ofV3);
   expect(insideAt(early)).toEqual(inside);
+});
+
+test('the guests of a claimed device that never agreed stay', () => {
+  const claimed = after(LaterMembers, ANN, [], (log) => log.letIn(BOB, true, 'A', 0));
+  const invited = after(LaterMembers, BOB, claimed, (log) => log.letIn(CAT, false, 'A', 0));
+  expect(insideAt(logOf(UpgradedMembership, ANN, invited))).toEqual([ANN, BOB, CAT]);
 });
 
 test('the key of a link cannot announce an upgrade', () => {

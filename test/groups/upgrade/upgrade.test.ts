@@ -1,11 +1,18 @@
 /** `upgrade()` among whole nodes on a virtual clock. */
 import { expect, test } from '@jest/globals';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { firstValueFrom, NEVER } from 'rxjs';
 import { insideOf } from '../../../src/face.ts';
 import type { GroupHandle } from '../../../src/groups/group-handle.ts';
 import { GroupShell } from '../../../src/groups/group-shell.ts';
 import { MOVED } from '../../../src/groups/moved.ts';
+import { RunningGroups } from '../../../src/groups/running-groups.ts';
+import { withGossip } from '../../../src/index.ts';
+import type { Attachment } from '../../../src/index.ts';
 import { openDoc } from '../../../src/yjs.ts';
+import { Friends, people } from '../friends.ts';
 import { done, keeperOf, rolesAt, startAll, stopAll } from '../roles/ranked.ts';
 import { Timed } from '../timed.ts';
 import type { Device } from '../timed.ts';
@@ -45,6 +52,46 @@ test('any member upgrades, and the history, edits, read marks, documents and str
   expect(heard).toEqual(['one', 'typo', 'oops', MOVED, 'three']);
   expect(lists[0]!.toJSON()).toEqual(['milk', 'tea']);
   expect([ann.events, bob.events, dan.events]).toEqual([[], [], []]);
+});
+
+test('an app in the group goes on, with the calls of a member who had not followed yet', async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const run = async ({ node, trip }: Device) => {
+    const list: string[] = [];
+    const object = { add: (item: string) => void list.push(item) };
+    const shared = withGossip(object, { methods: { add: String }, reset: () => (list.length = 0) });
+    return { list, app: await world.until(node.run('list', shared, { in: trip })) };
+  };
+  const atAnn = await run(ann);
+  await done(world, atAnn.app.call.add('before'));
+  await stopAll(bob);
+  await done(world, ann.trip.upgrade());
+  await done(world, atAnn.app.call.add('after'));
+  // Bob's node fails to follow until its next start.
+  const { move } = RunningGroups.prototype;
+  RunningGroups.prototype.move = () => Promise.resolve();
+  try {
+    await startAll(world, bob);
+    await done(world, (await run(bob)).app.call.add('under v2'));
+  } finally {
+    RunningGroups.prototype.move = move;
+  }
+  expect([versionsAt(bob), atAnn.list.toSorted()]).toEqual([[2], ['after', 'before', 'under v2']]);
+  await stopAll(bob);
+  await startAll(world, bob);
+  expect((await run(bob)).list).toEqual(atAnn.list);
+});
+
+test('a newcomer gets a file from before the upgrade', async () => {
+  const network = new Friends(2);
+  const node = (name: string) => network.node(name, { dir: mkdtempSync(join(tmpdir(), 'hearsay-upgrade-')) });
+  const ann = await (await node('Ann')).group<Attachment>('trip');
+  await ann.send(await ann.attach(new File(['the tickets'], 'tickets.txt')));
+  await ann.upgrade();
+  const bob = await (await node('Bob')).accept<Attachment>(await ann.invite());
+  await people(bob, (all) => all.every(({ online }) => online));
+  expect(await (await bob.file(bob.history[0]!.data).blob()).text()).toBe('the tickets');
 });
 
 test('two members upgrade apart after the founder has left, and one of them takes over', async () => {
