@@ -9,10 +9,10 @@ import type { GroupHandle } from '../../../src/groups/group-handle.ts';
 import { GroupShell } from '../../../src/groups/group-shell.ts';
 import { MOVED } from '../../../src/groups/moved.ts';
 import { RunningGroups } from '../../../src/groups/running-groups.ts';
-import { withGossip } from '../../../src/index.ts';
+import { createNode, withGossip } from '../../../src/index.ts';
 import type { Attachment } from '../../../src/index.ts';
+import { MemoryNetwork } from '../../../src/transport/memory.ts';
 import { openDoc } from '../../../src/yjs.ts';
-import { Friends, people } from '../friends.ts';
 import { done, keeperOf, rolesAt, startAll, stopAll } from '../roles/ranked.ts';
 import { Timed } from '../timed.ts';
 import type { Device } from '../timed.ts';
@@ -32,14 +32,16 @@ test('any member upgrades, and the history, edits, read marks, documents and str
   await done(world, cat.trip.markRead());
   await bob.say(MOVED);
   expect(versionsAt(ann, bob, cat)).toEqual([2, 2, 2]);
-  const before = ann.trip.history.map((message) => ({ ...message, isNew: expect.any(Boolean) }));
+  const historyOf = ({ trip }: Device) =>
+    trip.history.map(({ isNew: _, reached, ...message }) => ({ ...message, reached: reached?.toSorted() }));
+  const before = historyOf(ann);
   const lengths = new Set<number>();
   const lists$ = cat.trip.history$.subscribe(({ length }) => lengths.add(length));
 
   await done(world, bob.trip.upgrade());
   lists$.unsubscribe();
   expect([versionsAt(ann, bob, cat), [...lengths]]).toEqual([[3, 3, 3], [4]]);
-  expect([ann.trip.history, cat.unread]).toEqual([before, [MOVED]]);
+  expect([historyOf(ann), cat.unread]).toEqual([before, [MOVED]]);
   expect(rolesAt(cat)).toBe('Ann: owner, Bob: member, Cat: member');
   await done(world, ann.trip.takeBack(before[2]!.id));
   lists[1]!.push(['tea']);
@@ -84,14 +86,24 @@ test('an app in the group goes on, with the calls of a member who had not follow
 });
 
 test('a newcomer gets a file from before the upgrade', async () => {
-  const network = new Friends(2);
-  const node = (name: string) => network.node(name, { dir: mkdtempSync(join(tmpdir(), 'hearsay-upgrade-')) });
-  const ann = await (await node('Ann')).group<Attachment>('trip');
+  const network = new MemoryNetwork();
+  const node = (name: string) => {
+    const dir = mkdtempSync(join(tmpdir(), 'hearsay-upgrade-'));
+    return createNode({
+      name,
+      dir,
+      groupProtocol: 2,
+      transports: [network.transport(name)],
+      listen: `memory://${name}`,
+    });
+  };
+  const nodes = [await node('Ann'), await node('Bob')] as const;
+  const ann = await nodes[0].group<Attachment>('trip');
   await ann.send(await ann.attach(new File(['the tickets'], 'tickets.txt')));
   await ann.upgrade();
-  const bob = await (await node('Bob')).accept<Attachment>(await ann.invite());
-  await people(bob, (all) => all.every(({ online }) => online));
+  const bob = await nodes[1].accept<Attachment>(await ann.invite());
   expect(await (await bob.file(bob.history[0]!.data).blob()).text()).toBe('the tickets');
+  await Promise.all(nodes.map((one) => one.close()));
 });
 
 test('two members upgrade apart after the founder has left, and one of them takes over', async () => {
