@@ -155,8 +155,8 @@ test('a flood of void messages displaces no message of others, and is stored onl
 test('take-backs of a reader are no void messages, unless they take nothing back', async () => {
   const world = new Timed();
   const [ann, bob] = await withReader(world);
-  // An eighth of this holds no more than ten take-backs.
-  await ann.open({ keep: { bytes: 20_000 } });
+  // All entries fit in this, and twenty take-backs do not fit in an eighth of it.
+  await ann.open({ keep: { bytes: 24_000 } });
   await done(world, ann.trip.setRole(bob.id, 'member'));
   await done(world, Promise.all(Array.from({ length: 20 }, () => bob.trip.send('regret'))));
   await done(world, ann.trip.setRole(bob.id, 'reader'));
