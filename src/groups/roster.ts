@@ -12,6 +12,12 @@ import type { Census, Place } from './places.ts';
 import { byAge } from './statements.ts';
 import type { Add, Agreement, NewSecret, Profile, Removal, Said, Statement } from './statements.ts';
 
+interface Profiles {
+  /** The newest of each device. */
+  readonly ofDevice: ReadonlyMap<PeerId, Said<Profile>>;
+  readonly names: ReadonlyMap<PeerId | undefined, string>;
+}
+
 export abstract class Roster<Taken extends Census = Census> {
   readonly creator: PeerId;
   protected census: Taken;
@@ -22,6 +28,7 @@ export abstract class Roster<Taken extends Census = Census> {
   /** Derived from the census on demand. */
   #access: KeyAccess | undefined;
   #grants: readonly Grant[] | undefined;
+  #profiles: Profiles | undefined;
 
   constructor(creator: PeerId, census: Taken) {
     this.creator = creator;
@@ -34,7 +41,7 @@ export abstract class Roster<Taken extends Census = Census> {
     const before = this.census.stored;
     const ended = this.census.places.filter(({ add, ends }) => ends.length > 0 || this.#witnessed.has(add));
     this.#witnessed = new Set(ended.map(({ add }) => add));
-    this.#access = this.#grants = undefined;
+    this.#access = this.#grants = this.#profiles = undefined;
     this.census = census;
     this.all = membersIn(census.places);
     return before.size !== census.stored.size || [...census.stored.keys()].some((id) => !before.has(id));
@@ -93,25 +100,26 @@ export abstract class Roster<Taken extends Census = Census> {
 
   /** The name in the person's newest profile, or else in the `add` of their first device. */
   nameOf(person: PeerId): string {
-    const said = this.counted<Profile>('profile').filter(({ by }) => this.all.get(by)?.person === person);
-    const given = this.counted<Add>('add').filter(({ statement }) => statement.device === person);
-    return [...(said.length > 0 ? said : given)].sort(byAge).at(-1)?.statement.name ?? person.slice(0, 8);
+    return this.#indexed.names.get(person) ?? person.slice(0, 8);
   }
 
   /** The device's newest profile. */
   profileBy(device: PeerId): Profile | undefined {
-    return this.#profileOf(device)?.statement;
+    return this.#indexed.ofDevice.get(device)?.statement;
   }
 
   /** The same, after the statements that let the device in. */
   papersOf(device: PeerId): readonly Said[] {
-    const profile = this.#profileOf(device);
+    const profile = this.#indexed.ofDevice.get(device);
     return profile === undefined ? [] : this.withOrigins([profile]);
   }
 
-  #profileOf(device: PeerId) {
-    const said = this.counted<Profile>('profile').filter(({ by }) => by === device);
-    return said.sort(byAge).at(-1);
+  get #indexed(): Profiles {
+    if (this.#profiles !== undefined) return this.#profiles;
+    const [adds, profiles] = [this.counted<Add>('add').sort(byAge), this.counted<Profile>('profile').sort(byAge)];
+    const names = new Map<PeerId | undefined, string>(adds.map(({ statement }) => [statement.device, statement.name]));
+    for (const { by, statement } of profiles) names.set(this.all.get(by)?.person, statement.name);
+    return (this.#profiles = { ofDevice: new Map(profiles.map((one) => [one.by, one])), names });
   }
 
   /** Whether it is the spare key of a backup: one of a person's devices that never says anything about itself. */

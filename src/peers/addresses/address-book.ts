@@ -12,6 +12,7 @@ import { keepNewest } from '../../keep-newest.ts';
 import { decodePayload, encodePayload } from '../../marks/payload.ts';
 import { ContactBook } from '../../overlay/contacts/contact-book.ts';
 import { MAX_ADDRESS_LENGTH, parseAddress } from '../../transport/address/address.ts';
+import { MAX_RECORD_LIFE_MS } from './address-record.ts';
 import type { AddressRecord, ReadRecord, RecordReason } from './address-record.ts';
 import { RecordReader } from './record-reader.ts';
 
@@ -44,7 +45,8 @@ interface KnownPeer {
   readonly workedMs: number;
   /** When the entry was last written, ms since 1970. */
   readonly writtenMs: number;
-  readonly record: { readonly bytes: Uint8Array; readonly read: AddressRecord } | undefined;
+  /** `read` is `undefined` if the saved bytes turn out to be invalid or expired. */
+  readonly record: { readonly bytes: Uint8Array; readonly read: AddressRecord | undefined } | undefined;
   /** The peer that told us of it. "" if that was long ago, or in an overlay. */
   readonly from: PeerId | '';
 }
@@ -94,7 +96,7 @@ export class AddressBook {
     const entry = this.#entries.get(peer);
     if (entry === undefined) return [];
     const trusted = this.#options.isPal(peer);
-    const told = liveRecord(entry, nowMs)?.read.addresses ?? [];
+    const told = liveRecord(entry, nowMs)?.read?.addresses ?? [];
     return [...new Set([...entry.worked, ...told.filter((address) => trusted || this.#options.allows(address))])];
   }
 
@@ -143,7 +145,7 @@ export class AddressBook {
     if (id === this.#options.self) return { ok: false, reason: 'ourselves' };
     const before = this.#entries.get(id) ?? BLANK;
     // Also if ours has expired: an older record that lasts longer must not replace it.
-    const known = before.record?.read.seq ?? -1;
+    const known = before.record?.read?.seq ?? -1;
     if (from === id ? known === record.seq : known >= record.seq) return { ok: true, id, changed: false };
     this.#entries.set(id, { ...before, writtenMs: nowMs, record: { bytes: bytes.slice(), read: record }, from });
     this.#trim(nowMs);
@@ -189,14 +191,13 @@ export class AddressBook {
       });
     const book = new AddressBook(options);
     for (const { peer, record, workedMs, writtenMs, ...entry } of read.data.entries) {
-      const known = record === null ? undefined : book.read(record, nowMs);
       book.#entries.set(peer, {
         ...entry,
         // Times from a clock that was ahead would keep these entries for as long.
         workedMs: Math.min(workedMs, nowMs),
         writtenMs: Math.min(writtenMs, nowMs),
         from: '',
-        record: record !== null && known?.ok === true ? { bytes: record, read: known.record } : undefined,
+        record: record === null || writtenMs + MAX_RECORD_LIFE_MS <= nowMs ? undefined : book.#unread(record, nowMs),
       });
     }
     for (const { topic, peers, worked } of read.data.topics) {
@@ -205,6 +206,19 @@ export class AddressBook {
     }
     book.#trim(nowMs);
     return book;
+  }
+
+  /** A saved record is verified on first use: most belong to peers whom this run never dials. */
+  #unread(bytes: Uint8Array, nowMs: number): KnownPeer['record'] {
+    let result: ReadRecord | undefined;
+    const verified = (): ReadRecord => (result ??= this.read(bytes, nowMs));
+    return {
+      bytes,
+      get read() {
+        const known = verified();
+        return known.ok ? known.record : undefined;
+      },
+    };
   }
 
   /**
@@ -232,5 +246,5 @@ export class AddressBook {
 }
 
 function liveRecord({ record }: KnownPeer, nowMs: number): KnownPeer['record'] {
-  return record !== undefined && record.read.expiresMs > nowMs ? record : undefined;
+  return (record?.read?.expiresMs ?? -Infinity) > nowMs ? record : undefined;
 }

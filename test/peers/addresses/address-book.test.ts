@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { PeerId } from '../../../src/ids.ts';
 import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';
@@ -179,6 +179,20 @@ describe('on disk', () => {
     expect([again.addressesOf(bob.id, NOW), again.addressesOf(cat.id, NOW)]).toEqual([[at(1), at(2)], [at(3)]]);
     expect(again.toBytes()).toEqual(addresses.toBytes());
     expect(AddressBook.fromBytes(addresses.toBytes(), options, NOW + 1_000).addressesOf(bob.id, NOW)).toEqual([at(1)]);
+  });
+
+  test('a saved record is verified on first use, and gives nothing if it is forged', () => {
+    const addresses = book();
+    const bytes = record(bob, 1, [at(2)]);
+    addresses.learn(bytes, NOW);
+    const saved = Buffer.from(addresses.toBytes());
+    saved[saved.indexOf(bytes) + 40]! ^= 1;
+    const read = jest.spyOn(AddressBook.prototype, 'read');
+    const again = AddressBook.fromBytes(new Uint8Array(saved), options, NOW);
+    expect(read).toHaveBeenCalledTimes(0);
+    expect([again.addressesOf(bob.id, NOW), again.recordOf(bob.id, NOW)]).toEqual([[], undefined]);
+    expect(read).toHaveBeenCalledTimes(1);
+    read.mockRestore();
   });
 
   test('a saved book shrinks to a lower bound', () => {
