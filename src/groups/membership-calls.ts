@@ -3,7 +3,7 @@
  * `upgrade`. `departures.ts` carries out a removal.
  */
 import { flagsOf, optionsOf } from '../arguments.ts';
-import { expect } from '../errors.ts';
+import { expect, HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import type { Departures } from './departures.ts';
 import type { GroupCore } from './group-core.ts';
@@ -13,7 +13,7 @@ import type { Group } from './group.ts';
 import type { HandlePort } from './handle-port.ts';
 import { MOVED } from './moved.ts';
 import type { GroupProtocol } from './protocol.ts';
-import { closedError, nobodyError, refusalOf } from './refusals.ts';
+import { closedError, refusalOf } from './refusals.ts';
 import type { Standing } from './standing.ts';
 
 /** The part of a group's handle that these calls need. */
@@ -78,7 +78,7 @@ export class MembershipCalls {
     const { protocol } = group;
     if (!protocol.isSuperseded) return;
     await group.command((core) => core.protocol.isSuperseded && core.say({ data: MOVED }));
-    await this.move(protocol);
+    await this.#port.moves(protocol.successor);
   }
 
   /** A group of protocol v1 goes by way of v2, where release 9ff840f looks for it. */
@@ -87,12 +87,15 @@ export class MembershipCalls {
     if (group.protocol.isNewest) return;
     await this.renew();
     await group.command((core) => core.announceUpgrade());
-    await this.move();
+    await this.#port.moves(group.protocol.successor);
     if (!group.protocol.isNewest) throw closedError(group.name);
   }
+}
 
-  /** Continues under the protocol version after that one. If it fails, the next start tries again. */
-  move({ successor }: GroupProtocol = this.#group.protocol): Promise<void> {
-    return this.#port.moves(successor);
-  }
+function nobodyError(id: string, name: string): HearsayError {
+  return new HearsayError('HEARSAY_NOT_A_MEMBER', {
+    field: 'id',
+    message: `Nobody in "${name}" has this id.`,
+    value: id,
+  });
 }

@@ -13,7 +13,6 @@ import { PRESENCE_KINDS } from './heartbeats.ts';
 import type { Heartbeats } from './heartbeats.ts';
 import type { HistoryView } from './history-view.ts';
 import type { Joining } from './joining.ts';
-import type { MembershipCalls } from './membership-calls.ts';
 import type { News } from './news.ts';
 import type { Personal } from './personal.ts';
 import { TICK_MS } from './presence.ts';
@@ -43,7 +42,8 @@ export interface NewsFeedPort<T> {
   readonly heartbeats: Heartbeats;
   readonly joining: Joining<T>;
   readonly sharing: Pick<Sharing, 'all'>;
-  readonly calls: Pick<MembershipCalls, 'move'>;
+  /** Continues under the next protocol version. If it fails, the next start tries again. */
+  readonly calls: { move(): Promise<void> };
 }
 
 export class NewsFeed<T> {

@@ -53,14 +53,6 @@ export function noGroupError(name: string): HearsayError {
   });
 }
 
-export function nobodyError(id: string, name: string): HearsayError {
-  return new HearsayError('HEARSAY_NOT_A_MEMBER', {
-    field: 'id',
-    message: `Nobody in "${name}" has this id.`,
-    value: id,
-  });
-}
-
 /** Of a message that was to change. */
 export function notOursError(id: string): HearsayError {
   return new HearsayError('HEARSAY_REFUSED', {

@@ -23,6 +23,7 @@ import { seededRandom } from '../random.ts';
 import type { Changes, Store } from '../store/store.ts';
 import { SavedView } from '../topic/saved-view.ts';
 import type { Identity } from '../transport/identity.ts';
+import { tupleOf } from '../tuple-of.ts';
 import type { BackedUpApp } from './backup-apps.ts';
 import { ME } from './me-agent.ts';
 
@@ -78,13 +79,13 @@ const content = z.object({
   saved: recordOf(recordOf(bytes)),
   pals: z.array(z.object({ id: z.custom<PeerId>(isPeerId), lists: z.array(z.string()) })),
   book: bytes,
-  files: z.optional(z.array(z.tuple([z.string(), bytes]))),
+  files: z.optional(z.array(tupleOf(z.string(), bytes))),
   apps: z.optional(
     z.array(
       z.object({
         name: z.string(),
-        saved: z.array(z.tuple([z.string(), bytes])),
-        timers: z.array(z.tuple([z.string(), z.number()])),
+        saved: z.array(tupleOf(z.string(), bytes)),
+        timers: z.array(tupleOf(z.string(), z.number())),
         seen: bytes,
       }),
     ),

@@ -48,8 +48,8 @@ const token = z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.leng
 const natural = z.int().check(z.minimum(0));
 const lists = z.array(z.string());
 const incarnation = z.string().check(z.regex(/^[0-9a-f]{32}$/));
-const register = z.object({ kind: z.enum(['hey', 'bye']), seq: natural }) satisfies z.ZodMiniType<Gesture, unknown>;
-const gesture = z.extend(register, { incarnation }) satisfies z.ZodMiniType<SentGesture, unknown>;
+const register = z.object({ kind: z.literal(['hey', 'bye']), seq: natural }) satisfies z.ZodMiniType<Gesture, unknown>;
+const gesture = z.object({ ...register.shape, incarnation }) satisfies z.ZodMiniType<SentGesture, unknown>;
 const hello = z.object({
   incarnation,
   mine: z.nullable(register),
@@ -59,11 +59,11 @@ const redeem = z.object({ token });
 /** Not `z.record`, which no other schema of a page needs: 0.7 KB with gzip. */
 const invites = z.custom<Record<string, SavedInvite>>((value) => typeof value === 'object' && value !== null);
 const command = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.enum(['meet', 'part']), peer, lists }),
-  z.strictObject({ type: z.enum(['block', 'unblock', 'unfriend']), devices: z.array(peer) }),
+  z.strictObject({ type: z.literal(['meet', 'part']), peer, lists }),
+  z.strictObject({ type: z.literal(['block', 'unblock', 'unfriend']), devices: z.array(peer) }),
   z.strictObject({ type: z.literal('invite'), invites }),
   z.strictObject({ type: z.literal('end'), which: z.custom<Which>(), isLeft: z.boolean() }),
-  z.strictObject({ type: z.enum(['redeem', 'redeem-as-guest']), peer, token }),
+  z.strictObject({ type: z.literal(['redeem', 'redeem-as-guest']), peer, token }),
 ]) satisfies z.ZodMiniType<Command, unknown>;
 
 export function readGesture(data: unknown): SentGesture | undefined {

@@ -5,6 +5,7 @@ import { ID_BYTES, readHex, writeHex } from '../../ids.ts';
 import type { PeerId } from '../../ids.ts';
 import { isBytes } from '../../is-bytes.ts';
 import { isPersonName } from '../../marks/names.ts';
+import { tupleOf } from '../../tuple-of.ts';
 import { authorOf, bodyOf } from '../seal.ts';
 import { CREATION } from '../statements.ts';
 import type { Said, Statement } from '../statements.ts';
@@ -37,7 +38,7 @@ const name = z.pipe(
 );
 const numbered = <Key>(key: z.ZodMiniType<Key, unknown>): z.ZodMiniType<ReadonlyMap<Key, number>, unknown> =>
   z.pipe(
-    z.array(z.tuple([key, number])),
+    z.array(tupleOf(key, number)),
     z.transform((pairs) => new Map(pairs as [Key, number][])),
   );
 const last = numbered(device);

@@ -15,6 +15,7 @@ import { decodePayload, encodePayload } from '../../marks/payload.ts';
 import { isAddress, parseAddress } from '../../transport/address/address.ts';
 import { peerIdOf, verify } from '../../transport/identity.ts';
 import type { Identity } from '../../transport/identity.ts';
+import { tupleOf } from '../../tuple-of.ts';
 
 /** Largest encoded record (our choice: eight addresses of about 40 characters fit). */
 export const MAX_RECORD_BYTES = 512;
@@ -46,15 +47,14 @@ export type RecordReason = 'too-large' | 'malformed' | 'bad-signature' | 'expire
 export type ReadRecord =
   { readonly ok: true; readonly record: AddressRecord } | { readonly ok: false; readonly reason: RecordReason };
 
-const form = z.tuple(
-  [
-    z.int().check(z.minimum(0)),
-    z.int().check(z.minimum(0)),
-    z.boolean(),
-    z.array(z.string()).check(z.maxLength(MAX_RECORD_ADDRESSES)),
-  ],
-  z.unknown(),
+const form = tupleOf(
+  z.int().check(z.minimum(0)),
+  z.int().check(z.minimum(0)),
+  z.boolean(),
+  z.array(z.string()).check(z.maxLength(MAX_RECORD_ADDRESSES)),
 );
+/** Later versions may add more. */
+const KNOWN_ITEMS = 4;
 
 /**
  * Makes and signs a record.
@@ -85,7 +85,7 @@ export function readAddressRecord(bytes: Uint8Array, nowMs: number): ReadRecord 
   if (bytes.length > MAX_RECORD_BYTES) return no('too-large');
   const stated = bytes.subarray(STATED_AT);
   const decoded = decodePayload(stated);
-  const read = form.safeParse(decoded.ok ? decoded.value : undefined);
+  const read = form.safeParse(decoded.ok && Array.isArray(decoded.value) ? decoded.value.slice(0, KNOWN_ITEMS) : undefined);
   if (!read.success) return no('malformed');
   const [seq, expiresMs, dialable, addresses] = read.data;
   // The cheap checks come first: the signature costs a hundred times as much as all of them.

@@ -3,6 +3,7 @@
  * gains wait for more.
  */
 import { unref } from '#platform';
+import { lazily } from '../../lazily.ts';
 import type { NodeLimits } from '../../limits.ts';
 import { readChecked } from '../database/database.ts';
 import type { Database } from '../database/database.ts';
@@ -11,8 +12,9 @@ import type { LogPosition } from '../database/layout.ts';
 import type { SeenSet } from '../seen/seen-set.ts';
 import { CutPoints } from './cut-points.ts';
 import type { PackedLog } from './log.ts';
-import { mergeIds } from './merging.ts';
 import type { Sequence } from './sequence.ts';
+
+const loadMerging = /* @__PURE__ */ lazily(() => import('./merging.ts'));
 
 /** Our choice: often enough for buckets of six hours. */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
@@ -161,7 +163,10 @@ export class Compaction {
     // Even if the merge fails, so that it is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      this.#records -= await mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>
+      // Without the code, the log stays as it is until the next merge.
+      const code = await loadMerging().catch(() => undefined);
+      if (code === undefined) return;
+      this.#records -= await code.mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>
         seen.hasRecord(bytes, at),
       );
       this.#mergedTo = before;

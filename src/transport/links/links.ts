@@ -6,10 +6,10 @@ import { onWake } from '#platform';
 import { expect, HearsayError } from '../../errors.ts';
 import { isPeerId } from '../../ids.ts';
 import type { PeerId } from '../../ids.ts';
+import { lazily } from '../../lazily.ts';
 import type { Link } from '../../metrics.ts';
 import { hostPrefix, parseAddress } from '../address/address.ts';
 import { withoutQuestion } from '../address/by-chance.ts';
-import { resolveAddress } from '../address/dnsaddr.ts';
 import { keyIn } from '../address/door.ts';
 import { handshakeError, isNotHearsay } from '../channel/fault.ts';
 import { MAX_CHANNEL_MESSAGE_BYTES } from '../channel/frames.ts';
@@ -28,6 +28,8 @@ import { closed, OpenConnections } from './open-connections.ts';
 import type { OpenConnection, Traffic } from './open-connections.ts';
 import type { LinksOptions } from './options.ts';
 import { Outbox } from './outbox.ts';
+
+const loadDnsaddr = /* @__PURE__ */ lazily(() => import('../address/dnsaddr.ts'));
 
 /** Length of Noise's pre-shared key. */
 const NETWORK_KEY_BYTES = 32;
@@ -310,11 +312,14 @@ export class Links {
   }
 
   async #resolve(address: string): Promise<readonly string[]> {
-    return resolveAddress(address, this.#abort.signal).catch((error: HearsayError) => {
-      this.#outbox.add(() => this.#options.events.onDialFailed(undefined, address, error));
+    try {
+      if (parseAddress(address).scheme !== 'dnsaddr') return [address];
+      return await (await loadDnsaddr()).resolveAddress(address, this.#abort.signal);
+    } catch (error) {
+      this.#outbox.add(() => this.#options.events.onDialFailed(undefined, address, error as HearsayError));
       this.#outbox.deliverLater();
       throw error;
-    });
+    }
   }
 
   #assertOpen(): void {
