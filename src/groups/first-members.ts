@@ -5,8 +5,8 @@ import type { Grant } from './grants.ts';
 import type { Membership, Profile } from './membership.ts';
 import { Roll } from './roll.ts';
 import type { Place, Statement } from './roll.ts';
+import { statementOf } from './roll-wire.ts';
 import { shortHash } from './seal.ts';
-import { statementOf } from './wire.ts';
 
 export class FirstMembers extends Roll implements Membership {
   readonly #our: PeerId;

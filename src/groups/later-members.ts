@@ -6,10 +6,10 @@ import { Members } from './members.ts';
 import { Roll } from './roll.ts';
 import type { SignedStatement } from './roll.ts';
 import { RosterView } from './roster-view.ts';
+import { statementOf } from './roll-wire.ts';
 import { shortHash } from './seal.ts';
 import { saidIn } from './statement-wire.ts';
 import type { Said, Statement } from './statements.ts';
-import { statementOf } from './wire.ts';
 
 export class LaterMembers extends RosterView<Members> implements Membership {
   /** What members said with the first rules, if the group has moved. */

@@ -2,57 +2,22 @@
  * Reads what members sign and send to each other. A bad one is `undefined`; nothing here throws.
  *
  * Members have different versions. So fields that we do not know do no harm, and whatever a member signed stays as it
- * is. The first version is stricter: it refuses what has another field. {@link SignedStatement.isLater} and
- * {@link Entry.isLater} mark what it cannot read.
+ * is. The first version is stricter: it refuses what has another field. {@link Entry.isLater} marks what it cannot read.
  */
 import * as z from 'zod/mini';
-import { isPeerId, readHex } from '../ids.ts';
+import { readHex } from '../ids.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
-import { isPersonName } from '../marks/names.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
-import { orElse } from '../or-else.ts';
 import { bodyOf as messageBody, saidIn } from './log.ts';
 import type { Entry, Said } from './log.ts';
-import type { SignedStatement, Statement } from './roll.ts';
-import { authorOf, bodyOf, isGenuine, isLinkTo, LINK_BYTES, linkTo, shortHash } from './seal.ts';
+import { authorOf, bodyOf, isGenuine, isLinkTo, LINK_BYTES, linkTo } from './seal.ts';
 import { isRecord } from './summaries.ts';
 import type { SyncMessage } from './sync.ts';
 
-const peer = z.custom<PeerId>(isPeerId);
-const natural = z.int().check(z.minimum(0));
+export const natural = z.int().check(z.minimum(0));
 const HASH = /^[0-9a-f]{32}$/;
-const hash = z.string().check(z.regex(HASH));
-const name = z.string().check(z.refine(isPersonName));
-const at = natural;
-
-const add = z.object({ type: z.literal('add'), device: peer, isOwn: z.boolean(), name, at });
-const remove = z.object({
-  type: z.literal('remove'),
-  device: peer,
-  adds: z.array(z.string().check(z.maxLength(32))).check(z.maxLength(128)),
-  keeps: z.array(hash).check(z.maxLength(1_024)),
-  upTo: natural,
-  secret: z.union([hash, z.literal('')]),
-});
-const profile = z.object({ type: z.literal('profile'), person: peer, name, at });
-/** What the first version reads. */
-const first = z.discriminatedUnion('type', [
-  z.strictObject(add.shape),
-  z.strictObject(remove.shape),
-  z.strictObject(profile.shape),
-]);
-const statement = z.discriminatedUnion('type', [
-  add,
-  remove,
-  profile,
-  z.object({ type: z.literal('name'), name, at }),
-]) satisfies z.ZodMiniType<Statement, unknown>;
-/** A statement of a type that we do not know. */
-const unknown = z.pipe(
-  z.object({ type: z.string(), at: orElse(natural, 0) }),
-  z.transform(({ at: time }): Statement => ({ type: 'unknown', at: time })),
-);
+export const hash = z.string().check(z.regex(HASH));
 
 const message = z.discriminatedUnion('type', [
   z.object({ type: z.literal('hello'), hash, status: z.unknown(), tips: z.optional(z.unknown()) }),
@@ -72,22 +37,6 @@ export const MAX_KIND_CHARACTERS = 80;
 const MAX_ORDER: number = 2 ** 42;
 /** Enough to tell two messages with one number apart. */
 const CHANGE_HASH_DIGITS = 8;
-/** Statements in bytes, with fields that we do not know: those about places, and all others. */
-const MAX_STATEMENT_BYTES: number = 64 * 1_024;
-const MAX_OTHER_BYTES = 4_096;
-const PLACES: ReadonlySet<unknown> = new Set(['add', 'remove', 'profile']);
-
-/** Check the signature as well. */
-export function statementOf(signed: Uint8Array): SignedStatement | undefined {
-  const body = bodyOf(signed);
-  const { type } = (body ?? {}) as { readonly type?: unknown };
-  if (signed.length > (PLACES.has(type) ? MAX_STATEMENT_BYTES : MAX_OTHER_BYTES)) return undefined;
-  const plain = first.safeParse(body).data;
-  const read = plain ?? (PLACES.has(type) || type === 'name' ? statement : unknown).safeParse(body).data;
-  if (read === undefined) return undefined;
-  const isLater = plain === undefined;
-  return { id: shortHash(signed), by: authorOf(signed), statement: read, signed, ...(isLater && { isLater }) };
-}
 
 /** Where a new message stands. */
 interface Position {

@@ -89,7 +89,7 @@ export class OwnLinks {
     const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
       if (!membership.isIn) throw refusalOf('not-a-member', handle.name);
       // The last removal is for leaving, and a link that cannot be withdrawn must not be made.
-      if (members.removalsLeft <= 1) throw refusalOf('no-removals-left', handle.name);
+      if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
       for (const key of keys) {
         if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
         membership.say(granting(members, key, terms, nowMs));
@@ -134,7 +134,7 @@ export class OwnLinks {
   }
 
   async #end(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
-    if (keys().length > 0) await this.#publish(handle, (core) => end(core, keys(), handle.name));
+    if (keys().length > 0) await this.#publish(handle, (core) => end(core, keys(), handle));
   }
 
   /** Runs a command that signs statements, and waits for their delivery: the app may end or freeze right after it. */
@@ -177,7 +177,7 @@ export class OwnLinks {
       const { grants } = handle.shell!.members;
       if (grants !== upkeep.mirrored) await this.#mirror(handle);
       upkeep.mirrored = grants;
-      if (due().length > 0) await handle.command((core) => core.membership.isInStep && end(core, due(), handle.name));
+      if (due().length > 0) await handle.command((core) => core.membership.isInStep && end(core, due(), handle));
     } catch {
       upkeep.failedMs = clock.now();
     }
@@ -203,13 +203,13 @@ export class OwnLinks {
   }
 }
 
-/** Signs the end of these keys, or throws and changes nothing. @param name of the group */
-function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[], name: string): void {
+/** Signs the end of these keys, or throws and changes nothing. */
+function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[], handle: AnyHandle): void {
   if (keys.length === 0) return;
-  if (members.removalsLeft <= 1) throw refusalOf('no-removals-left', name);
+  if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
   membership.say(withdrawal(members, keys, nowMs));
   if (keysIn(members).some((one) => isOpen(one) && keys.some(({ id }) => id === one.id)))
-    throw refusalOf('not-yours', name);
+    throw handle.refusal('not-yours');
 }
 
 function noRoomError(name: string, places: number): HearsayError {

@@ -11,7 +11,7 @@ import { saidIn as saidInV2 } from '../statement-wire.ts';
 import type { Said } from '../statements.ts';
 import { RankedMembership } from '../v3/ranked-membership.ts';
 import { saidIn } from '../v3/statement-wire.ts';
-import { statementOf } from '../wire.ts';
+import { statementOf } from '../roll-wire.ts';
 import { translated } from './translation.ts';
 
 export class UpgradedMembership extends RankedMembership {

@@ -1,12 +1,15 @@
 /** Where others can dial this node without a carrier. Shell: it listens, and asks the home router for a port. */
+import { isCodeLocal } from '#platform';
+import { lazily } from '../../lazily.ts';
 import type { Store } from '../../store/store.ts';
 import { isDialable, parseAddress, privateNetworkOf } from '../../transport/address/address.ts';
 import type { AnyLinks } from '../../transport/links/links.ts';
-import { listenAt, listenOnOwnPort } from '../links/own-port.ts';
 import { isUnsure, localAddresses, withoutTwins } from './local-addresses.ts';
 import { reachOf } from './reach.ts';
 import type { Reach } from './reach.ts';
-import { RouterPorts } from './router-ports.ts';
+import type { RouterPorts } from './router-ports.ts';
+
+const load = /* @__PURE__ */ lazily(() => import('./listening-code.ts'));
 
 export interface WhereaboutsConfig {
   readonly listen: readonly string[];
@@ -21,7 +24,8 @@ export class Whereabouts {
   readonly #config: WhereaboutsConfig;
   readonly #changed: () => void;
   readonly #listening: string[] = [];
-  readonly #routerPorts = new RouterPorts();
+  /** Set if the node listens. */
+  #routerPorts: RouterPorts | undefined;
   #direct: readonly string[] = [];
   #isSettled = false;
 
@@ -43,6 +47,15 @@ export class Whereabouts {
   /** @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED` */
   async listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
+    // A page cannot listen for WebSockets, which is the default.
+    if ((isCodeLocal && listensByDefault) || listen.length > 0) await this.#listen(links, store);
+    this.#direct = this.#directNow();
+  }
+
+  async #listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
+    const { listen, listensByDefault } = this.#config;
+    const { listenAt, listenOnOwnPort, RouterPorts } = await load();
+    this.#routerPorts = new RouterPorts();
     const listening = this.#listening;
     if (listensByDefault) listening.push(...(await listenOnOwnPort(links, store)));
     for (const address of withoutTwins(listen)) {
@@ -56,13 +69,12 @@ export class Whereabouts {
         await (listen.length === 1 ? listenAt(links, store, address, moved) : links.listen(address, moved)),
       );
     }
-    this.#direct = this.#directNow();
   }
 
   /** Others know where we are. From now on, they hear of changes. */
   settle(): void {
     this.#isSettled = true;
-    if (this.#config.asksRouter) this.#routerPorts.open(this.#listening, (isNews) => this.review(isNews));
+    if (this.#config.asksRouter) this.#routerPorts?.open(this.#listening, (isNews) => this.review(isNews));
   }
 
   /** Looks whether we are elsewhere. @param isNews whether our user should know in any case */
@@ -75,20 +87,20 @@ export class Whereabouts {
 
   /** Somebody dialled us directly. */
   cameIn(host: string): void {
-    this.#routerPorts.cameIn(host);
+    this.#routerPorts?.cameIn(host);
   }
 
   /** @param all our addresses, with those at carriers */
   reachAt(all: readonly string[]): Reach {
     const sure = all.filter((address) => !this.#isUnsure(address));
-    return reachOf(sure, all, this.#listening.length > 0 ? this.#routerPorts.answer : 'not-listening');
+    return reachOf(sure, all, this.#listening.length > 0 ? this.#routerPorts!.answer : 'not-listening');
   }
 
   /** Whether everybody who can dial that address can dial us, too, so that we need no carrier there. */
   covers(address: string): boolean {
     const networkOf = (each: string): string | undefined => privateNetworkOf(parseAddress(each).host);
     const isSure = (own: string): boolean =>
-      isDialable(parseAddress(own)) && !this.#isUnsure(own) && !this.#routerPorts.isUnproven(own);
+      isDialable(parseAddress(own)) && !this.#isUnsure(own) && this.#routerPorts?.isUnproven(own) !== true;
     return this.#direct.some((own) => networkOf(own) === networkOf(address) && isSure(own));
   }
 
@@ -97,15 +109,15 @@ export class Whereabouts {
     this.#isSettled = false;
   }
 
-  close(): Promise<void> {
-    return this.#routerPorts.close();
+  async close(): Promise<void> {
+    await this.#routerPorts?.close();
   }
 
   #directNow(): readonly string[] {
     const { announce } = this.#config;
     // A server with a public name need not tell the world what it is called at home.
     const own = announce.length === 0 ? this.#listening.flatMap(localAddresses) : this.#listening;
-    return [...announce, ...this.#routerPorts.addresses, ...own];
+    return [...announce, ...(this.#routerPorts?.addresses ?? []), ...own];
   }
 
   #isUnsure(address: string): boolean {
