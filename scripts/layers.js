@@ -8,7 +8,14 @@ import { build } from 'esbuild';
 /** The code that each step loads, by the modules at its top: an import of the package, a node, and a group. */
 export const LAYERS = [
   ['index.js'],
-  ['node/node.js', 'carry/carrier.js', 'keep/keeper-disk.js', 'peers/addresses/listening-code.js', 'peers/overlays/topic-overlay.js', 'topic/topic-code.js'],
+  [
+    'node/node.js',
+    'carry/carrier.js',
+    'keep/keeper-disk.js',
+    'peers/addresses/listening-code.js',
+    'peers/overlays/topic-overlay.js',
+    'topic/topic-code.js',
+  ],
   ['groups/group-code.js', 'groups/change-code.js', 'groups/keeper-code.js', 'groups/schema-code.js'],
 ];
 /** Most of its calls need no layer as a whole. */

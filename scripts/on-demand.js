@@ -13,7 +13,7 @@ const GROUPS = 'src/groups/group-code.ts';
 /** Only groups use it, so it shares their chunk. */
 const TOPICS = 'src/topic/topic-code.ts';
 /** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
-const WITH_NODE = ['src/alarm.ts', 'src/exchange/wire.ts', 'src/keep/tip.ts', 'src/marks/rumor-bytes.ts'];
+export const WITH_NODE = ['src/alarm.ts', 'src/exchange/wire.ts', 'src/keep/tip.ts', 'src/marks/rumor-bytes.ts'];
 
 /**
  * @param {'.ts' | '.js'} extension of the files that get the lines

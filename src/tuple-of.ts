@@ -10,5 +10,8 @@ export function tupleOf<const Items extends readonly z.ZodMiniType[]>(
     z.transform((all) => Object.fromEntries(all.entries())),
   );
   const checked = z.pipe(byIndex, z.object(Object.fromEntries(items.entries())));
-  return z.pipe(checked, z.transform((all) => Object.values(all))) as never;
+  return z.pipe(
+    checked,
+    z.transform((all) => Object.values(all)),
+  ) as never;
 }

@@ -21,7 +21,9 @@ test('the npm package has the library and its documents, and nothing that only i
 });
 
 test('the command runs in a checkout after each build', async () => {
-  const { LAYERS } = (await import(new URL('../scripts/layers.js', import.meta.url).href)) as { LAYERS: string[][] };
+  const script = (name: string): Promise<unknown> => import(new URL(`../scripts/${name}`, import.meta.url).href);
+  const { LAYERS } = (await script('layers.js')) as { readonly LAYERS: readonly string[][] };
+  const { WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
   const checkout = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
   try {
     for (const path of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'tsconfig.browser.json', 'scripts'])
@@ -34,12 +36,12 @@ test('the command runs in a checkout after each build', async () => {
     };
     for (const [, path = ''] of readFileSync(join(ROOT, 'package.json'), 'utf8').matchAll(/"\.\/dist\/(.*)\.js"/g))
       if (!path.startsWith('bundled/')) stub(path);
-    const tops = LAYERS.flat().filter((file) => file !== 'index.js');
-    for (const top of tops) stub(top.replace(/\.js$/, ''));
-    stub(
-      'index',
-      `export const parts = (): unknown => [${tops.map((top) => `import('./${top.replace(/js$/, 'ts')}')`).join()}];\n`,
-    );
+    // The build fails unless the package reaches each file that its scripts name.
+    const named = [...LAYERS.flat(), ...WITH_NODE]
+      .map((file) => file.replace(/^src\/|\.[jt]s$/g, ''))
+      .filter((path) => path !== 'index');
+    for (const path of named) stub(path);
+    stub('index', `export const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`);
     writeFileSync(join(checkout, 'src/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
     const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
     expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');

@@ -17,8 +17,7 @@ export const WORD_WIRE = '/word';
 
 const MARKS = { offer: 'direct-offer', answer: 'direct-answer' } as const;
 
-const iceText = (min: number): z.ZodMiniString =>
-  z.string().check(z.regex(new RegExp(`^[A-Za-z0-9+/]{${min},256}$`)));
+const iceText = (min: number): z.ZodMiniString => z.string().check(z.regex(new RegExp(`^[A-Za-z0-9+/]{${min},256}$`)));
 const candidate = z.object({
   host: z.string().check(
     z.maxLength(45),

@@ -85,7 +85,9 @@ export function readAddressRecord(bytes: Uint8Array, nowMs: number): ReadRecord 
   if (bytes.length > MAX_RECORD_BYTES) return no('too-large');
   const stated = bytes.subarray(STATED_AT);
   const decoded = decodePayload(stated);
-  const read = form.safeParse(decoded.ok && Array.isArray(decoded.value) ? decoded.value.slice(0, KNOWN_ITEMS) : undefined);
+  const read = form.safeParse(
+    decoded.ok && Array.isArray(decoded.value) ? decoded.value.slice(0, KNOWN_ITEMS) : undefined,
+  );
   if (!read.success) return no('malformed');
   const [seq, expiresMs, dialable, addresses] = read.data;
   // The cheap checks come first: the signature costs a hundred times as much as all of them.
