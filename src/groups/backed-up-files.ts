@@ -100,14 +100,14 @@ export async function writeOwnFiles(dir: string, files: BackedUpFiles): Promise<
 }
 
 function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store: FileStore, our: PeerId): Candidate[] {
-  const { secret, rules = 1 } = credentials;
+  const protocol = protocolOf(credentials);
   const saved = new SavedView(new Map(Object.entries(values)), Infinity);
   const log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0);
   restore(
     saved,
-    protocolOf(credentials).messages,
+    protocol.messages,
     members,
-    new Keyring(secret, rules),
+    new Keyring(credentials.secret, protocol.version),
     log,
     new Blocks({ get: () => undefined, save: () => undefined }),
   );
@@ -126,7 +126,7 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
     return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
   };
   // They are still on the disk if the take-back has just come, or the group has not run since.
-  const { files } = new TakenBackFiles(index, { our, saved: appValues, save: () => undefined }).erasures();
+  const { files } = new TakenBackFiles(index, { our, hasFolder: true, saved: appValues, save: () => undefined }).erasures();
   for (const { file, isOurs } of files) if (isOurs) found.delete(file);
   return [...found.values()];
 }

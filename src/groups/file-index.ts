@@ -83,6 +83,12 @@ export class FileIndex {
       .filter((use) => this.#counts(use.entry, use.message) && !this.#isTakenBack(use.message));
   }
 
+  /** The message that an entry with files is, or edits. `undefined` until the index has that entry. */
+  messageOf(entry: string): string | undefined {
+    this.#read();
+    return this.#indexed.get(entry);
+  }
+
   /** The files in the current version of each message by the person who has that device, oldest first. */
   sentBy(device: PeerId): readonly FileUse[] {
     this.#read();

@@ -244,6 +244,11 @@ export class GroupCore {
     for (const [key, value] of Object.entries(values)) this.#parts.event.save(APP_VALUES + key, value);
   }
 
+  /** Makes the values that this event or an earlier one has deleted leave the store's files, too. */
+  purge(): void {
+    this.#parts.event.outcome.isErasure = true;
+  }
+
   /** Deletes all saved values, or those whose keys begin like this, and what others keep here for the group. */
   wipe(prefix: string = ''): void {
     const { saved, event } = this.#parts;

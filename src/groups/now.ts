@@ -14,7 +14,7 @@ import { PassingNumbers } from './passing-numbers.ts';
 import type { Plan } from './presence.ts';
 import { LAST_PASSING } from './saved-group.ts';
 import type { Keyring } from './seal.ts';
-import { authorOf, shortHash } from './seal.ts';
+import { authorOf } from './seal.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 import { isSame } from './summaries.ts';
 import type { Sync, SyncMessage } from './sync.ts';
@@ -136,7 +136,7 @@ export class Now {
   #heardSign(passing: Passing, nowMs: number): unknown {
     const { version, statements, teller } = this.signs.heard(passing, nowMs);
     this.#port.sync.speaks(passing.author, version);
-    const news = statements.filter((one) => !this.#port.members.knows(shortHash(one)));
+    const news = statements.filter((one) => !this.#port.members.knows(this.#port.members.idOf(one)));
     if (news.length > 0) this.#port.learn(news.filter((one) => this.#port.isGenuine(one)));
     return teller;
   }

@@ -3,6 +3,7 @@ import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { optionsOf } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
 import { copyData, encodePayload } from '../marks/payload.ts';
+import { waitingIn } from './bring-along.ts';
 import type { GroupCore } from './group-core.ts';
 import type { MessageFiles } from './group-files.ts';
 import type { HandlePort } from './handle-port.ts';
@@ -17,6 +18,7 @@ export interface SendingHost {
   /** See `GroupShell.command`. */
   command(run: (core: GroupCore) => void, isBatched?: boolean): Promise<void>;
   admitted(): Promise<void>;
+  saved(prefix: string): Readonly<Record<string, unknown>>;
 }
 
 export class Sending<T> {
@@ -61,7 +63,15 @@ export class Sending<T> {
   async #change(id: string, data: unknown, isTakenBack: boolean): Promise<void> {
     const target = this.#view.history.targetOf(id);
     if (target === undefined) throw notOursError(id);
-    await this.say({ data, changes: { ...target, isTakenBack } });
+    const said = { data, changes: { ...target, isTakenBack } };
+    if (!isTakenBack || target.hash !== undefined) return this.say(said);
+    // A message that still waits to be said is in no log, so no take-back would erase it.
+    const waiting = waitingIn(this.#group).filter(({ origin }) => origin === target.id);
+    await this.#group.command((core) => {
+      core.say(said);
+      core.save(Object.fromEntries(waiting.map(({ key }) => [key, undefined])));
+      core.purge();
+    });
   }
 
   /** @returns what to send: a copy, since the app may go on with its object before the message leaves */

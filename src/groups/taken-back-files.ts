@@ -2,12 +2,16 @@
  * Decides which files go with a message that was taken back: those that no other message and no document names. It
  * follows from the stored messages, so it survives a crash. A saved note for each message says that its files are gone
  * from this device, and from which keepers. Without it, each start would delete what our user has attached again.
+ *
+ * An erased message no longer names its files. The core saves their hashes and keys apart, and `forgetSettled` deletes
+ * those once nothing needs them.
  */
 import type { Attachment } from '../files/attachment.ts';
 import type { Erasure } from '../files/group-files.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
+import { ERASED_FILES } from './saved-group.ts';
 
 /** The keys of the notes begin like this, and go on with the id of the message. */
 const ERASED = 'erased/';
@@ -20,12 +24,17 @@ const SPENT = 'spent';
 /** How many of them we keep, and how many characters of each (our choice). */
 const MAX_SPENT = 256;
 const SPENT_CHARACTERS = 8;
+/** The key of the keepers to which this device may have uploaded files. */
+const KEEPERS = 'file-keepers';
 
 export interface TakenBackPort {
   readonly our: PeerId;
+  /** False if the node has no place for files. */
+  readonly hasFolder: boolean;
   /** The values of the app and of its documents. */
   saved(prefix: string): Readonly<Record<string, unknown>>;
-  save(values: Readonly<Record<string, unknown>>): void;
+  /** @param isErasure the deleted values have to leave the store's files, too */
+  save(values: Readonly<Record<string, unknown>>, isErasure?: boolean): void;
 }
 
 export class TakenBackFiles {
@@ -34,6 +43,7 @@ export class TakenBackFiles {
   /** By message: the places where its files are gone. Read at the first use. */
   #notes: Map<string, readonly string[]> | undefined;
   #spentKeys: readonly string[] | undefined;
+  #keeperIds: readonly PeerId[] | undefined;
   #messages: FileIndex['takenBack'] | undefined;
 
   constructor(index: FileIndex, port: TakenBackPort) {
@@ -46,15 +56,13 @@ export class TakenBackFiles {
     this.#messages = undefined;
   }
 
-  /** Whether the attachment was in a message that was taken back, and nothing else names its file. */
-  has({ file, key }: Attachment): boolean {
-    return this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key);
-  }
-
-  /** Like {@link has}, but also for the latest ones whose messages are no longer stored. */
-  had(attachment: Attachment): boolean {
-    const { file, key } = attachment;
-    if (this.has(attachment)) return true;
+  /**
+   * Whether the attachment was in a message that was taken back, and nothing else names its file. Once that message is
+   * erased or no longer stored, this holds only for the latest ones.
+   */
+  had({ file, key }: Attachment): boolean {
+    if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
+      return true;
     if (!this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) || this.#index.usesOf(file).length > 0) return false;
     return !filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
   }
@@ -84,6 +92,30 @@ export class TakenBackFiles {
     const ours = this.#lostUsesOf(messages.flatMap(([, named]) => named)).filter((use) => this.#isOurs(use));
     const ids = messages.map(([id]) => id);
     return { attachments: ours.map(({ attachment }) => attachment), done: () => this.#note(ids, keeper) };
+  }
+
+  /** These friends keep for the group now, so they may get our files. */
+  keptAt(keepers: readonly PeerId[]): void {
+    if (!this.#port.hasFolder || keepers.every((keeper) => this.#keepers.includes(keeper))) return;
+    this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_PLACES);
+    this.#port.save({ [KEEPERS]: this.#keeperIds });
+  }
+
+  /** Deletes the saved hashes and keys of erased entries whose files are gone wherever this device has put them. */
+  forgetSettled(): void {
+    const { our, hasFolder } = this.#port;
+    const isSettled = (key: string): boolean => {
+      const entry = key.slice(ERASED_FILES.length);
+      const isOurs = this.#index.personOf(entry.split('/')[0] as PeerId) === this.#index.personOf(our);
+      const done = this.#noted.get(this.#index.messageOf(entry) ?? '') ?? [];
+      return [HERE, ...(isOurs ? this.#keepers : [])].every((place) => done.includes(place));
+    };
+    const settled = Object.keys(this.#port.saved(ERASED_FILES)).filter((key) => !hasFolder || isSettled(key));
+    if (settled.length > 0) this.#port.save(Object.fromEntries(settled.map((key) => [key, undefined])), true);
+  }
+
+  get #keepers(): readonly PeerId[] {
+    return (this.#keeperIds ??= (this.#port.saved(KEEPERS)[KEEPERS] as readonly PeerId[] | undefined) ?? []);
   }
 
   get #takenBack(): FileIndex['takenBack'] {
@@ -119,6 +151,7 @@ export class TakenBackFiles {
     }
     for (const id of gone) noted.delete(id);
     this.#port.save({ ...more, ...Object.fromEntries([...ids, ...gone].map((id) => [ERASED + id, noted.get(id)])) });
+    this.forgetSettled();
   }
 
   #lostUsesOf(files: readonly string[]): readonly FileUse[] {

@@ -26,7 +26,7 @@ const MAX_BLANKS = 4_096;
 
 export interface EraserPort {
   readonly log: MessageLog;
-  readonly members: Pick<Membership, 'members'>;
+  readonly members: Pick<Membership, 'members' | 'roles'>;
   readonly saved: ReadonlyMap<string, unknown>;
   tombstones(): readonly Entry[];
   save(key: string, value: unknown): void;
@@ -157,9 +157,7 @@ export class Eraser {
     if (takeBacks.length === 0) return;
     const { log, members } = this.#port;
     const index = new TakeBacks(takeBacks);
-    const people = new Set(takeBacks.flatMap(({ author }) => this.#ownersOf(author)));
-    const devices = [...members.members.keys()].filter((one) => this.#ownersOf(one).some((id) => people.has(id)));
-    for (const device of devices)
+    for (const device of this.#devicesBeside(takeBacks))
       for (const entry of log.messagesBy(device)) {
         const takeBack = entry.takeBack === undefined ? index.covering(entry, members.members) : undefined;
         if (takeBack !== undefined) this.#erase(entry, takeBack);
@@ -177,7 +175,8 @@ export class Eraser {
     const number = Number(digits);
     if (!isPeerId(author) || !(number <= log.floor(author)) || log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
-    this.#port.trim(author);
+    // Its edits may be by other devices.
+    for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
     this.#port.erased(author, number);
   }
 
@@ -193,10 +192,17 @@ export class Eraser {
     const rest = erased(entry, takeBack);
     // Deleting a file takes its hash, and at a keeper its key. `taken-back-files.ts` does that after this commit.
     const files = attachmentsIn(entry.data).map(({ file, key }) => ({ file, key, name: '', type: '' }));
-    if (files.length > 0) this.#port.save(filesKey(entry), files);
+    const isVoid = this.#port.members.roles?.isVoid(entry.author, entry.number) === true;
+    if (files.length > 0 && !isVoid) this.#port.save(filesKey(entry), files);
     this.#port.replace(entry, rest);
     this.stored(rest);
     this.#port.erased(entry.author, entry.number);
+  }
+
+  /** All devices that belong, or belonged, to the authors of these entries. */
+  #devicesBeside(entries: readonly Entry[]): readonly PeerId[] {
+    const people = new Set(entries.flatMap(({ author }) => this.#ownersOf(author)));
+    return [...this.#port.members.members.keys()].filter((one) => this.#ownersOf(one).some((id) => people.has(id)));
   }
 
   #ownersOf(device: PeerId): readonly PeerId[] {
