@@ -36,6 +36,7 @@ const ELSEWHERE = {
     ],
     ['Invites, and removals, that one device can sign in a group without roles', 'groups/statements.ts MAX_SAID'],
     ['Take-backs that members remember after the history has dropped them', 'groups/retractions.ts MAX_RETRACTIONS'],
+    ['Headers without content that wait in memory for their take-back', 'groups/erasure/eraser.ts MAX_BLANKS'],
     ['Live messages of a group whose ids a member holds in RAM, whatever `keep` says', 'topic/spread.ts MAX_MESSAGES'],
     ['Taken-back attachments of a group that `send` still refuses', 'groups/taken-back-files.ts MAX_SPENT'],
     ['Schemas that look alike and share one object of a group', 'groups/schema-faces.ts MAX_SCHEMAS'],

@@ -199,9 +199,9 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   edit(id: string, data: T): Promise<void>;
   /**
-   * Takes back one of your own messages. It leaves everybody's {@link history} for good, whatever edit follows. Its
-   * text stays in the members' databases and backups, and reaches those of newcomers. Throws as {@link edit} does,
-   * but works for a reader.
+   * Takes back one of your own messages. It leaves everybody's {@link history} for good, whatever edit follows. Members
+   * and keepers erase its content and that of its edits, unless it was sent under group protocol v1 or v2: see
+   * "Take a message back" in docs/groups.md. Throws as {@link edit} does, but works for a reader.
    */
   takeBack(id: string): Promise<void>;
   /** Every message once, yours included: first the stored ones, oldest first, then each new one. */

@@ -173,7 +173,8 @@ export class Eraser {
     const { log, members } = this.#port;
     const [author, digits] = takeBack.changes!.id.split('/');
     const number = Number(digits);
-    if (!isPeerId(author) || !(number <= log.floor(author)) || log.get(author, number) !== undefined) return;
+    if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
+    if (log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
     // Its edits may be by other devices.
     for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);

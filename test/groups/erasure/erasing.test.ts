@@ -8,8 +8,7 @@ import { idOf } from '../../../src/groups/log.ts';
 import type { Change, Entry } from '../../../src/groups/log.ts';
 import { AUTHOR_BYTES, hashOfMessage, headerOf, signed } from '../../../src/groups/seal.ts';
 import { encodePayload } from '../../../src/marks/payload.ts';
-import { Circle, NOW } from '../circle.ts';
-import type { Member } from '../circle.ts';
+import { Circle, Member, NOW } from '../circle.ts';
 
 const SECRET = 'the key is under the mat';
 
@@ -187,6 +186,29 @@ test('a take-back still proves the erasure to a newcomer after the removal of it
   circle.pass(10_000);
   expect(holders(circle)).toEqual([]);
   for (const member of [laptop, bob, cat]) expect(numbersAt(member, laptop)).toEqual([-1]);
+});
+
+test('a message returns if the device that took it back was never in, and the members stop exchanging', () => {
+  const [circle, laptop, bob] = circleOf('Ann', 'Bob');
+  const stolen = deviceOf(laptop);
+  const message = say(laptop, SECRET);
+  laptop.disconnect();
+  const intruder = new Member(circle, 'Ann', laptop.creator, laptop.identity.id);
+  stolen.act((core) => core.letIn(intruder.identity.id, true, 'Ann'));
+  circle.members.push(intruder);
+  intruder.connect();
+  circle.pass(10_000);
+  takeBack(intruder, message);
+  expect(numbersAt(bob, laptop)).toEqual([-1]);
+  for (const device of circle.members.splice(2)) device.disconnect();
+  laptop.act((core) => core.remove([stolen.identity.id]));
+  laptop.connect();
+  const cat = circle.join('Cat');
+  circle.pass(20_000);
+  for (const member of [laptop, bob, cat]) expect(numbersAt(member, laptop)).toEqual([1]);
+  const { traffic } = circle;
+  circle.pass(60_000);
+  expect(circle.traffic).toBe(traffic);
 });
 
 test("a take-back of somebody else's message erases nothing", () => {

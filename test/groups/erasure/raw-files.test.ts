@@ -45,7 +45,7 @@ class Devices {
     const store = await openStore({ dir: join(this.#root, name) }, nodeLimits(), Date.now);
     const disk = keeperDisk(store);
     const [largest] = (await disk.load()).toSorted((a, b) => b.bytes - a.bytes);
-    const [item] = await disk.read([largest!.key]);
+    const [item] = (await disk.read([largest!.key])) as readonly Uint8Array[];
     await store.close();
     return item!.slice(item!.length / 2, item!.length / 2 + 32);
   }
@@ -112,7 +112,7 @@ test('a text that came along from a private group leaves that group, too', async
   const [ann, bob] = [await devices.start('ann'), await devices.start('bob')];
   const [hers, his] = [await ann.group('trip'), await bob.group('trip')];
   await his.send(text);
-  await bob.accept(await hers.invite(), { bringAlong: true });
+  await bob.accept(await hers.invite(), { as: 'trip' });
   await shows(hers, text);
   await his.takeBack(his.history[0]!.id);
   await shows(hers);
