@@ -211,6 +211,20 @@ test('a message returns if the device that took it back was never in, and the me
   expect(circle.traffic).toBe(traffic);
 });
 
+test('a take-back erases a message once its device turns out to belong to the author', () => {
+  const [circle, bob, laptop] = circleOf('Bob', 'Ann');
+  const phone = new Member(circle, 'Ann', bob.creator, laptop.identity.id);
+  bob.act((core) => core.letIn(phone.identity.id, false, 'Ann'));
+  circle.members.push(phone);
+  phone.connect();
+  circle.pass(10_000);
+  takeBack(phone, say(laptop, SECRET));
+  expect(holders(circle)).toHaveLength(3);
+  laptop.act((core) => core.letIn(phone.identity.id, true, 'Ann'));
+  circle.pass(10_000);
+  expect(holders(circle)).toEqual([]);
+});
+
 test("a take-back of somebody else's message erases nothing", () => {
   const [circle, ann, mal] = circleOf('Ann', 'Mal');
   takeBack(mal, say(ann, SECRET));
@@ -252,6 +266,18 @@ test('a header with zeros behind it, as from a keeper, is stored once its take-b
   expect(numbersAt(cat, ann)).toEqual([]);
   give(bob, cat, ann, 2, change.signed);
   expect(numbersAt(cat, ann)).toEqual([-1, 2]);
+});
+
+test('more zeroed messages than a log has gaps cost none of the messages between them', () => {
+  const [, ann, bob, cat] = circleOf('Ann', 'Bob', 'Cat');
+  cat.disconnect();
+  const messages = Array.from({ length: 160 }, (_, i) => say(ann, i));
+  const changes = messages.filter((_, i) => i % 2 === 0).map((message) => takeBack(ann, message).signed);
+  meetSilently(cat, bob);
+  give(bob, cat, ann, 240, ...messages.map((one, i) => (i % 2 === 0 ? zeroed(one) : one.signed)), ...changes);
+  cat.restart();
+  const textsAt = ({ texts }: Member): readonly unknown[] => texts.filter((text) => text !== null);
+  expect(textsAt(cat)).toEqual(textsAt(ann));
 });
 
 test('a message in the format of v2 does not count with a signature of v3', () => {
