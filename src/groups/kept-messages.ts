@@ -163,7 +163,11 @@ export class KeptMessages {
   take(given: Entry, nowMs: number): boolean {
     const arrived = seen(given, nowMs);
     const entry = this.#eraser === undefined ? arrived : this.#eraser.arrived(arrived);
-    if (entry === undefined) return false;
+    return entry !== undefined && this.#store(entry, given.follows);
+  }
+
+  /** @param follows see {@link Entry.follows} */
+  #store(entry: Entry, follows: Uint8Array | undefined): boolean {
     const { author, number, signed: bytes } = entry;
     if (this.#keep.isFull === true && author !== this.#our) {
       if (!isOfApp(entry)) this.#fresh.push(entry);
@@ -181,7 +185,7 @@ export class KeptMessages {
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
     if (this.#protocol.isSuperseded && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
     const before = this.#log.get(author, number - 1);
-    if (given.follows === undefined || given.follows !== before?.signed) this.#compare(before, entry);
+    if (follows === undefined || follows !== before?.signed) this.#compare(before, entry);
     this.#compare(entry, this.#log.get(author, number + 1));
     this.#prune();
     this.blocks.join();

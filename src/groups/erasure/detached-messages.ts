@@ -8,7 +8,8 @@
  *     take-back header, with an empty commitment
  *
  * Links and names hash the header alone, so erasing leaves the hash chain whole. The salt goes with the content, so the
- * header does not confirm a guess. A genuine header with anything else behind it is a blank entry. Nothing here throws for bad bytes.
+ * header does not confirm a guess. A genuine header with anything else behind it is a blank entry. Nothing here throws
+ * for bad bytes.
  */
 import { concat } from '../../concat.ts';
 import { primitives } from '../../crypto/index.ts';

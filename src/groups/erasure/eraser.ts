@@ -133,7 +133,7 @@ export class Eraser {
     return unproven;
   }
 
-  /** Call it near the end of each event. One pass over the log serves all its take-backs. @returns whether it had any */
+  /** Call it near the end of each event: one pass over the log serves all take-backs. @returns whether any came */
   flush(): boolean {
     if (this.#due.length === 0) return false;
     const takeBacks = this.#due.splice(0);
