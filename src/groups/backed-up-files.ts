@@ -126,7 +126,12 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
     return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
   };
   // They are still on the disk if the take-back has just come, or the group has not run since.
-  const { files } = new TakenBackFiles(index, { our, hasFolder: true, saved: appValues, save: () => undefined }).erasures();
+  const { files } = new TakenBackFiles(index, {
+    our,
+    hasFolder: true,
+    saved: appValues,
+    save: () => undefined,
+  }).erasures();
   for (const { file, isOurs } of files) if (isOurs) found.delete(file);
   return [...found.values()];
 }

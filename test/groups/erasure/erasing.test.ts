@@ -220,7 +220,10 @@ test('a take-back erases a message once its device turns out to belong to the au
   circle.pass(10_000);
   takeBack(phone, say(laptop, SECRET));
   expect(holders(circle)).toHaveLength(3);
-  laptop.act((core) => core.membership.claim(phone.identity.id, 'Ann'));
+  bob.act((core) => core.remove([phone.identity.id]));
+  circle.settle();
+  laptop.act((core) => core.letIn(phone.identity.id, true, 'Ann'));
+  phone.restart();
   circle.pass(10_000);
   expect(holders(circle)).toEqual([]);
 });

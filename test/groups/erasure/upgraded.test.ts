@@ -22,7 +22,8 @@ test('after an upgrade, a take-back hides a text of v2, and erases its edit and 
   await done(world, Promise.all(ann.trip.history.map(({ id }) => ann.trip.takeBack(id))));
   await ann.say('stays');
   const cat = await (await world.device('Cat')).join(bob);
-  for (const device of [ann, bob, cat]) expect([device.texts, device.eventNames]).toEqual([['stays'], expect.not.arrayContaining(['two-faced'])]);
+  for (const device of [ann, bob, cat])
+    expect([device.texts, device.eventNames]).toEqual([['stays'], expect.not.arrayContaining(['two-faced'])]);
   await stopAll(ann, bob, cat);
   for (const device of [ann, bob, cat]) expect(await storedAt(device, texts)).toEqual([texts[0]]);
 });
