@@ -4,6 +4,7 @@
  * the call is made.
  */
 import type { Device, Open } from './device.ts';
+import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
 import type { Bar, Violation } from './model.ts';
 import { ROLE_CHECKERS } from './role-checkers.ts';
@@ -165,30 +166,26 @@ export const CHECKERS = {
   },
   'taken-back-for-good': {
     promise: 'A message that was taken back goes everywhere, and never shows again',
-    *always({ model, opens }) {
+    *always({ model, opens, nowMs }) {
       for (const open of opens) {
         const [{ shown, hidden }, all] = [model.memoryOf(open), messagesIn(open, model)];
         for (const said of shown) {
           if (said.takenBack?.room !== open.room || !model.stands(said.takenBack)) continue;
           if (!all.includes(said)) {
-            if (showsAll(open) && model.stands(said)) hidden.add(said);
+            if (showsAll(open) && model.stands(said) && !hidden.has(said)) hidden.set(said, nowMs);
           } else if (hidden.has(said) || said.takenBack.by === open.device)
             yield `${at(open)} shows ${about(said)}, which it knows was taken back`;
         }
       }
     },
-    *settled({ model, opens, strict }) {
-      for (const said of strict.has('text-stays') ? model.said.values() : [])
-        if (said.takenBack?.outcome === 'done')
-          for (const { device } of opens)
-            if ([...device.disk.entries.values()].some((value) => Buffer.from(value).includes(said.token)))
-              yield `${device.label} has ${about(said)} on its disk, though it was taken back`;
+    *settled({ model, opens }) {
       for (const open of opens.filter(({ isMember }) => isMember))
         for (const said of messagesIn(open, model))
           if (said.takenBack?.room === open.room && model.stands(said.takenBack) && !model.wasCut(said.takenBack.by))
             yield `${at(open)} still shows ${about(said)}, which was taken back`;
     },
   },
+  erased: ERASED,
   unread: {
     promise: 'A message of somebody else is unread until a device of the person marks it, also if it comes late',
     *always({ model, opens }) {

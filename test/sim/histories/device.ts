@@ -22,6 +22,9 @@ import { machine } from './machine/machine.ts';
 import type { Data, Room } from './model.ts';
 import type { World } from './world.ts';
 
+/** Protocol v2 names a secret by the start of its SHA-256, and an upgraded group keeps its secrets. */
+const SECRET_ID_LENGTH = 16;
+
 /** A group that the app has open. */
 export interface Open {
   readonly device: Device;
@@ -83,6 +86,8 @@ export class Device {
   wasFull = false;
   disk: Disk = new Disk();
   copy: { readonly disk: Disk; readonly step: number; readonly isLinked: boolean } | undefined;
+  /** When its process last began. */
+  startedMs = 0;
   clockAheadMs = 0;
   island = 0;
   node: HearsayNode | undefined;
@@ -147,7 +152,7 @@ export class Device {
       listen: this.address,
       transports: [],
       direct: false,
-      groupProtocol: world.hasRoles ? 3 : 2,
+      groupProtocol: world.protocol,
       keep: this.traits.keeps ?? this.traits.isKeeper ?? false,
       clock: {
         now: () => clock.now() + this.clockAheadMs,
@@ -159,7 +164,7 @@ export class Device {
       random,
       newSecret() {
         const secret = machine.fill(new Uint8Array(32));
-        world.model.secrets.set(hash('sha256', secret), Buffer.from(secret));
+        world.model.secrets.set(hash('sha256', secret).slice(0, SECRET_ID_LENGTH), Buffer.from(secret));
         return secret;
       },
       makeLinks: (links) => (process.links = new WiredLinks(world.wires, this.index, links)),
@@ -171,6 +176,7 @@ export class Device {
       this.kill();
       throw error;
     }
+    this.startedMs = world.nowMs;
     world.model.gossip.follow(this, this.node);
     this.node.events$.subscribe((event) => world.model.nodeEvent(this, event));
     this.node.me.devices$.subscribe((devices) => world.model.emitted(this, 'devices$', devices.length));
@@ -229,22 +235,24 @@ export class Device {
     const group = world.counted('group', face);
     // The API has no id of a group, of a reign or of a key, so this is the one look behind it.
     const shell = () => (insideOf(face) as GroupHandle).shell!;
+    let last: { readonly topic: string; readonly room: Room } | undefined;
     const open: Open = {
       device: this,
       name,
       group,
       face,
       get room() {
-        return world.model.roomOf(shell().name, this);
+        if (last?.topic !== shell().name) last = { topic: shell().name, room: world.model.roomOf(shell(), this) };
+        return last.room;
       },
       get hasRoles() {
-        return shell().members.roles !== undefined;
+        return face.protocolVersion === 3;
       },
       get reign() {
         return this.hasRoles ? (shell().members as RankedMembership)['all'].reign : undefined;
       },
       get secrets() {
-        return shell().members.secrets.map((id) => world.model.secrets.get(id)!);
+        return shell().members.secrets.map((id) => world.model.secrets.get(id.slice(0, SECRET_ID_LENGTH))!);
       },
       get isMember() {
         return face.people.some(({ me }) => me);

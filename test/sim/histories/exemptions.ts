@@ -26,8 +26,8 @@ export const EXEMPTIONS = {
     seed: 71,
   },
   'text-stays': {
-    limit: 'The text of a message that was taken back stays on the disks of members',
-    checker: 'taken-back-for-good',
+    limit: 'The text of a message that was sent under v2 and taken back stays on the disks of members',
+    checker: 'erased',
     seed: 17,
   },
 } as const satisfies Record<string, Exemption>;

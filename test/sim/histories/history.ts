@@ -194,14 +194,15 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   };
   // The model promises the most of a change that has reached everybody.
   const changeOfRoles = function* (from: Dice, settlesOneIn: number): Iterable<Step> {
-    yield* drawn(from.pick(ROLE_STEPS)!, from);
+    const isUpgrade = world.opens.some((open) => !open.hasRoles) && !from.oneIn(4);
+    yield* drawn(isUpgrade ? 'upgrade' : from.pick(ROLE_STEPS)!, from);
     if (from.oneIn(settlesOneIn)) yield ['settle', {}];
   };
   const apps = hasGroupApps(world.seed) ? new Dice(world, seededRandom(`apps ${world.seed}`)) : undefined;
   const roles = hasRoles(world.seed) ? new Dice(world, seededRandom(`roles ${world.seed}`)) : undefined;
   if (apps !== undefined) yield* drawn('runInGroups', apps);
   yield* opening(dice, theme);
-  if (roles?.oneIn(2) === true) yield* changeOfRoles(roles, 2);
+  if (roles?.oneIn(world.protocol === 2 ? 4 : 2) === true) yield* changeOfRoles(roles, 2);
   const length = done.length + MIN_STEPS + dice.below(11);
   while (done.length < length) {
     // If all devices are gone, somebody buys one.

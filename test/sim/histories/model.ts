@@ -6,6 +6,7 @@
  * model promises nothing of an act if a removal in the same epoch could have overruled it.
  */
 import type { Attachment } from '../../../src/files/attachment.ts';
+import type { GroupShell } from '../../../src/groups/group-shell.ts';
 import type { Message } from '../../../src/groups/group.ts';
 import type { Backup } from '../../../src/me/backup.ts';
 import type { NodeEvent } from '../../../src/peers/events.ts';
@@ -95,6 +96,8 @@ export interface Said extends Act {
   readonly name: string;
   /** Its author's device showed that it was a reader. */
   readonly isByReader: boolean;
+  /** Its author's device spoke protocol v3 in the group. */
+  readonly hasRoles: boolean;
   /** The bars that its author had heard of. */
   readonly bars: readonly Bar[];
   /** The messages that its author had. */
@@ -115,6 +118,8 @@ export class Room {
   readonly names = new Set<string>();
   readonly admissions: Admission[] = [];
   readonly bars: Bar[] = [];
+  /** The calls of `upgrade`. */
+  readonly upgrades: Act[] = [];
   /** `person/name` of each private group that its owner brought along with `as`. */
   readonly brought = new Set<string>();
   /** People who muted somebody here. */
@@ -149,8 +154,8 @@ export class Memory {
   memberSince = Infinity;
   readonly listed = new Set<Device>();
   readonly shown = new Set<Said>();
-  /** Messages that it showed, and then hid since they were taken back. */
-  readonly hidden = new Set<Said>();
+  /** Messages that it showed, and then hid since they were taken back, each with the time at which it did. */
+  readonly hidden = new Map<Said, number>();
   readonly marked = new Set<Said>();
   /** How it last was, for when the group is closed. */
   last: Pick<Open, 'name' | 'isMember' | 'listed'> | undefined;
@@ -173,7 +178,7 @@ export class Model {
   readonly rooms = new Map<string, Room>();
   readonly gossip: GossipModel = new GossipModel(this);
   readonly roles: RolesModel = new RolesModel(this);
-  /** The secrets that nodes have made, by their SHA-256 in hex. */
+  /** The secrets that nodes have made, by the start of their SHA-256 in hex. */
   readonly secrets = new Map<string, Buffer>();
   /** What devices got to see since the checkers last ran. */
   readonly reads: { readonly device: Device; readonly said: Said; readonly where: string }[] = [];
@@ -219,6 +224,7 @@ export class Model {
       token: tokenOf(number),
       atMs: this.world.nowMs,
       name,
+      hasRoles: open.hasRoles,
       isByReader: group.people.some(({ me, role }) => me && role === 'reader'),
       bars: room.bars.filter((bar) => this.hasHeard(open, bar)),
       after: group.history.flatMap((message) => this.messageOf(message) ?? []),
@@ -266,9 +272,13 @@ export class Model {
 
   // What devices show.
 
-  roomOf(topic: string, { device, name }: Pick<Open, 'device' | 'name'>): Room {
-    const room = this.rooms.get(topic) ?? new Room(device.person);
-    this.rooms.set(topic, room);
+  /** @param shell has a topic of its own after an upgrade */
+  roomOf(shell: GroupShell, { device, name }: Pick<Open, 'device' | 'name'>): Room {
+    const topic = [...this.rooms.keys()].find(
+      (one) => one === shell.name || shell.succeeds({ name: one, rules: 2 } as GroupShell),
+    );
+    const room = this.rooms.get(topic ?? shell.name) ?? new Room(device.person);
+    this.rooms.set(topic ?? shell.name, room);
     room.names.add(`${device.person}/${name}`);
     return room;
   }

@@ -7,6 +7,20 @@ import type { World } from './world.ts';
 const membersOf = ({ opens }: World): readonly Open[] => opens.filter(({ isMember, hasRoles }) => isMember && hasRoles);
 
 export const ROLE_CHECKERS = {
+  'upgrade-spreads': {
+    promise: 'All members follow an upgrade, and none goes to v3 without one',
+    *settled(world) {
+      const { model, opens } = world;
+      for (const members of membersByRoom(world))
+        yield* differences(members, ({ group }) => `protocol v${group.protocolVersion}`);
+      for (const open of opens.filter(({ isMember }) => isMember)) {
+        const { room, hasRoles } = open;
+        if (!hasRoles && room.splitEpoch < model.epoch && room.upgrades.some((act) => model.stands(act)))
+          yield `${at(open)} was upgraded, and has protocol v2`;
+        if (hasRoles && world.protocol === 2 && room.upgrades.length === 0) yield `${at(open)} was never upgraded`;
+      }
+    },
+  },
   'same-roles': {
     promise: 'Members who follow one owner see the same roles',
     *settled(world) {

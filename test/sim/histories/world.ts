@@ -9,7 +9,7 @@ import type { ExemptionName } from './exemptions.ts';
 import { machine } from './machine/machine.ts';
 import { Model } from './model.ts';
 import type { BackupFile, Invitation } from './model.ts';
-import { hasRoles } from './steps/roles.ts';
+import { beginsWithV2, hasRoles } from './steps/roles.ts';
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;
@@ -58,7 +58,12 @@ export class World {
     this.wires.isCut = (a, b) => !this.connects(this.devices[a]!, this.devices[b]!);
   }
 
-  /** Whether its groups have protocol v3. */
+  /** The version under which its groups are created. */
+  get protocol(): 2 | 3 {
+    return this.hasRoles && !beginsWithV2(this.seed) ? 3 : 2;
+  }
+
+  /** Whether its groups have protocol v3, from the start or by an upgrade. */
   get hasRoles(): boolean {
     return hasRoles(this.seed);
   }

@@ -90,3 +90,14 @@ function mask(secret: number, from: Uint8Array, into: Uint8Array): void {
   const byte = (mix32(secret) & 0xff) | 0x80;
   for (let i = 0; i < from.length; i += 1) into[i] = from[i]! ^ byte;
 }
+
+/** Whether these bytes have a text under any mask, so that somebody with the right key would read it. */
+export function unmasked(bytes: Uint8Array, text: string): boolean {
+  for (let at = 0; at + text.length <= bytes.length; at += 1) {
+    const byte = bytes[at]! ^ text.charCodeAt(0);
+    let length = 1;
+    while (length < text.length && (bytes[at + length]! ^ byte) === text.charCodeAt(length)) length += 1;
+    if (length === text.length) return true;
+  }
+  return false;
+}

@@ -1,6 +1,7 @@
 /** Steps of a person with several devices, and with backups. */
 import type { StillThere } from '../../../../src/me/me.ts';
 import type { Device, Traits } from '../device.ts';
+import { expectErasedBackup } from '../erasure.ts';
 import type { Act } from '../model.ts';
 import { at } from '../views.ts';
 import type { World } from '../world.ts';
@@ -108,8 +109,10 @@ export const DEVICES = {
     async (world, by, { file }) => {
       const { me } = by.node!;
       const before = me.backups.map(({ id }) => id);
+      const expectErased = expectErasedBackup(world, by);
       const made = await world.try(by, () => by.node!.me.backup());
       if (made.is !== 'done') return;
+      expectErased(made.value.data);
       const news = me.backups.filter(({ id }) => !before.includes(id));
       world.backups.set(file, { by, backup: made.value, id: news.length === 1 ? news[0]!.id : undefined, revoked: [] });
       if (!world.model.wasCut(by)) expectEffect(world, by, 'me.backup', () => me.backedUpMs !== undefined);

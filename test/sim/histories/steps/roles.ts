@@ -1,4 +1,4 @@
-/** Steps that change roles and the owner. Only histories whose groups have protocol v3 draw them. */
+/** Steps that change roles and the owner. Only the histories of protocol v3 draw them. */
 import type { Role } from '../../../../src/groups/membership.ts';
 import type { Device, Open } from '../device.ts';
 import type { Terms } from '../roles-model.ts';
@@ -11,6 +11,8 @@ import type { Dice } from './step.ts';
 const BLOCK = 100_000;
 export const FIRST_V3_SEED = BLOCK + 1;
 export const hasRoles = (seed: number): boolean => Math.floor((seed - 1) / BLOCK) % 2 === 1;
+/** In three of eleven histories with roles, groups begin under v2, and get their roles by an upgrade. */
+export const beginsWithV2 = (seed: number): boolean => seed % 11 < 3;
 
 const personOf = ({ group }: Open, device: Device | undefined) =>
   group.people.find(({ devices }) => devices.includes(device?.id as never));
@@ -80,6 +82,21 @@ async function follow(world: World, open: Open): Promise<false | void> {
 }
 
 export const ROLES = {
+  upgrade: inGroup(
+    1,
+    (dice) =>
+      dice.inGroup(
+        () => ({}),
+        ({ hasRoles }) => !hasRoles,
+      ) ?? dice.inGroup(() => ({})),
+    async (world, { device, group, room }) => {
+      const act = world.model.act(device, room);
+      room.upgrades.push(act);
+      act.outcome = (await world.try(device, () => group.upgrade())).is;
+      if (act.outcome === 'done') expectEffect(world, device, 'upgrade', () => group.protocolVersion === 3);
+    },
+  ),
+
   setRole: inGroup(
     12,
     (dice) =>
@@ -132,14 +149,16 @@ export const ROLES = {
     },
     async (world, open) => {
       const [{ roles }, { device, group, room, hasRoles }] = [world.model, open];
-      if (hasRoles) roles.contest(room, device);
+      if (!hasRoles) return false;
+      roles.contest(room, device);
       const outcome = await world.try(device, () => group.takeOver());
       expectRight(world, open, 'take over', outcome, true);
-      if (outcome.is !== 'done') return;
+      if (outcome.is !== 'done') return undefined;
       expectEffect(world, device, 'takeOver', () => roleAt(open) === 'owner');
       await world.pass(3_000);
       for (const other of world.opens)
         if (other.room === room && other.device.node !== undefined) await follow(world, other);
+      return undefined;
     },
   ),
 
