@@ -15,9 +15,9 @@ import { authorOf, bodyOf, isGenuine, isLinkTo, LINK_BYTES, linkTo } from './sea
 import { isRecord } from './summaries.ts';
 import type { SyncMessage } from './sync.ts';
 
-export const natural = z.int().check(z.minimum(0));
+export const natural: z.ZodMiniType<number> = z.int().check(z.minimum(0));
 const HASH = /^[0-9a-f]{32}$/;
-export const hash = z.string().check(z.regex(HASH));
+export const hash: z.ZodMiniType<string> = z.string().check(z.regex(HASH));
 
 const message = z.discriminatedUnion('type', [
   z.object({ type: z.literal('hello'), hash, status: z.unknown(), tips: z.optional(z.unknown()) }),
