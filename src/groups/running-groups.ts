@@ -361,11 +361,7 @@ export class RunningGroups {
       app.earlier = undefined;
     }
     await old.commandEarlier((core) => core.wipe());
-    await old.command((core) => {
-      core.wipe();
-      // Our user may take back the copy of a message, and then the original must not linger.
-      if (!app.succeeds(old)) core.purge();
-    });
+    await old.command((core) => core.wipe());
     await old.close();
     // By now, the group may have moved on.
     const { before } = this.#directory.groups.get(name) ?? {};
