@@ -1,5 +1,6 @@
-/** The code-splitting entry for the calls that invite, remove, leave, upgrade or change roles. */
+/** The code-splitting entry for the calls that invite, remove, leave, upgrade, change roles or bring messages along. */
 export { Departures } from './departures.ts';
 export { MembershipCalls } from './membership-calls.ts';
 export { RoleCalls } from './roles/role-calls.ts';
 export { CHANGE_REFUSALS } from './roles/role-changes.ts';
+export { sayWaiting } from './say-waiting.ts';

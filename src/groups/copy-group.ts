@@ -1,4 +1,4 @@
-/** Copies a group into the one that takes its name. `bring-along.ts` says the copied messages there. */
+/** Copies a group into the one that takes its name. `say-waiting.ts` says the copied messages there. */
 import { firstValueFrom } from 'rxjs';
 import { WAITING, waitingIn } from './bring-along.ts';
 import { Changes, isFinal } from './changes.ts';

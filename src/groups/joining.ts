@@ -4,7 +4,8 @@
  */
 import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { sayWaiting, waitingIn } from './bring-along.ts';
+import { waitingIn } from './bring-along.ts';
+import { changeCode, loadChangeCode } from './change-loader.ts';
 import type { GroupShell } from './group-shell.ts';
 import type { Heartbeats } from './heartbeats.ts';
 import type { HistoryView } from './history-view.ts';
@@ -97,6 +98,8 @@ export class Joining<T> {
       view.history.wait(waitingIn(group.shell!));
       view.listSoon();
     };
-    await (this.#saying ??= sayWaiting(group.shell!, group.shell!.our).then(over, over));
+    const say = async (): Promise<void> =>
+      (changeCode ?? (await loadChangeCode())).sayWaiting(group.shell!, group.shell!.our);
+    await (this.#saying ??= say().then(over, over));
   }
 }

@@ -10,7 +10,7 @@ import { lazily } from '../lazily.ts';
 import type { Invites } from '../pals/invites.ts';
 import { isBelow, NEWEST_RULES, successorOf, topicOf } from './credentials.ts';
 import { withEarlier } from './directory-agent.ts';
-import type { Predecessor, SavedGroup } from './directory-agent.ts';
+import type { SavedGroup } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
 import type { Farewells } from './farewells.ts';
 import type { Person } from './group.ts';
@@ -308,38 +308,21 @@ export class RunningGroups {
     const { name } = handle;
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
+    const ending = before && (await loadEnding());
     // A directory that is letting somebody in saves nothing until this is done, so nothing here may wait for it.
     await this.#visits.get(topicOf(group));
     const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);
     if (before === undefined) await handle.followShell(app);
-    else {
-      const old = handle.shell ?? (await this.#runPredecessor(name, before, keep));
-      try {
-        if (before.isCopied !== true) await (await loadEnding()).copyGroup(old, app);
-      } catch (error) {
-        await app.close();
-        if (handle.shell === undefined) await old.close();
-        throw error;
-      }
-      await handle.followShell(app);
-      // If the node ends meanwhile, the next start does it again.
-      this.#forget(name, old, app).catch(() => undefined);
-    }
+    else
+      await new ending!.Predecessors(name, this.#directory, (one) => runGroup(this.#port, one, keep)).replace(
+        handle,
+        before,
+        app,
+      );
     if (this.#isClosed) await handle.end();
     else this.#opened.next(handle);
     return handle;
-  }
-
-  async #runPredecessor(name: string, group: Predecessor, keep: Keep): Promise<GroupShell> {
-    const shell = await (await load()).runGroup(this.#port, group, keep);
-    if (group.before === undefined) return shell;
-    const old = await this.#runPredecessor(name, group.before, keep).catch(async (error: unknown) => {
-      await shell.close();
-      throw error;
-    });
-    this.#forget(name, old, shell).catch(() => undefined);
-    return shell;
   }
 
   /** Our next messages must not take the numbers of those that we lack. */
@@ -352,26 +335,4 @@ export class RunningGroups {
     });
     this.#directory.change(handle.name, { isRestored: undefined }).catch(() => undefined);
   }
-
-  /** Nobody waits for this, since it may begin while the directory is letting somebody in. */
-  async #forget(name: string, old: GroupShell, app: GroupShell): Promise<void> {
-    if (app.succeeds(old)) {
-      app.earlier = old;
-      await (await loadEnding()).stayBehind(old, app);
-      app.earlier = undefined;
-    }
-    await old.commandEarlier((core) => core.wipe());
-    await old.command((core) => core.wipe());
-    await old.close();
-    // By now, the group may have moved on.
-    const { before } = this.#directory.groups.get(name) ?? {};
-    if (before !== undefined) await this.#directory.change(name, { before: without(old.name, before) });
-  }
-}
-
-/** The predecessors that are newer than the one with that topic. */
-function without(topic: string, { before, ...group }: Predecessor): Predecessor | undefined {
-  if (topicOf(group) === topic) return undefined;
-  const rest = before && without(topic, before);
-  return { ...group, ...(rest && { before: rest }) };
 }
