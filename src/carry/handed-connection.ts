@@ -2,6 +2,9 @@
 import { assert } from '../errors.ts';
 import type { Connection, ConnectionListener } from '../transport/transport.ts';
 
+/** The callee's answer to a tag: it takes the call. */
+export const READY = 1;
+
 /** The hosts that the next listener sees. */
 export interface HandedInfo {
   readonly remoteHost: string;

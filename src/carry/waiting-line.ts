@@ -3,10 +3,8 @@
  * caller, then the call. Shell.
  */
 import type { Connection } from '../transport/transport.ts';
-import { HandedConnection } from './handed-connection.ts';
+import { HandedConnection, READY } from './handed-connection.ts';
 
-/** The callee's answer to a tag: it takes the call. */
-export const READY = 1;
 const GREETING = new Uint8Array(0);
 
 export interface WaitingLinePort {

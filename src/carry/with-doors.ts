@@ -7,8 +7,7 @@ import { readHex } from '../ids.ts';
 import { doorAt, waitAt } from '../transport/address/door.ts';
 import type { Connection, Listening, Transport } from '../transport/transport.ts';
 import { callOf, GREETING_MS, TAG_BYTES } from './call.ts';
-import { HandedConnection } from './handed-connection.ts';
-import { READY } from './waiting-line.ts';
+import { HandedConnection, READY } from './handed-connection.ts';
 
 /** Connections that we keep waiting, so that a second caller need not wait for a new one. */
 const WAITING = 2;

@@ -37,7 +37,7 @@ import { closed } from './file-errors.ts';
 import { FileLocks } from './file-locks.ts';
 import { chunksIn, expectSize, HashList } from './reading.ts';
 import type { FileSource, FileStore } from './file-store.ts';
-import { unreadable } from './source.ts';
+import { unreadable } from './io-errors.ts';
 
 /** A path says no more about the type of a file. */
 const TYPES: Readonly<Record<string, string>> = {

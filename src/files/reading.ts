@@ -6,7 +6,8 @@ import { readHex } from '../ids.ts';
 import { MAX_FILE_BYTES } from './attachment.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { FileSource } from './file-store.ts';
-import { badSource, unreadable, viewOf } from './source.ts';
+import { unreadable } from './io-errors.ts';
+import { badSource, viewOf } from './source.ts';
 
 /** The hashes of a file that somebody reads from its beginning to its end. */
 export class HashList {

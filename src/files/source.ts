@@ -26,10 +26,3 @@ export function badSource(value: unknown): HearsayError {
   const kind = value === null || value === undefined ? value : Object.prototype.toString.call(value).slice(8, -1);
   return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', rule: KINDS, value: kind });
 }
-
-/** The fault is with what the app gave, and not with our disk. */
-export function unreadable(cause: unknown): HearsayError {
-  if (cause instanceof HearsayError) return cause;
-  const message = `The file to attach cannot be read: ${(cause as Error | undefined)?.message ?? String(cause)}`;
-  return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', message, cause });
-}

@@ -3,7 +3,8 @@ import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
-import { devicesWith } from './grants.ts';
+import { claimantOf, isUnanswered } from './grants.ts';
+import type { Grant } from './grants.ts';
 import type { GroupCore } from './group-core.ts';
 import type { GroupShell } from './group-shell.ts';
 import type { GroupEvent, Keeper, Person } from './group.ts';
@@ -178,4 +179,21 @@ function unheardError(name: string, people: readonly string[]): HearsayError {
     message: `Not everybody in "${name}" is online: ${people.join(', ')}. Messages and invites of the removed devices that only they have seen would be deleted. Try again later, or go ahead all the same with { now: true }.`,
     value: people,
   });
+}
+
+/**
+ * All devices and backup keys that have to go so that the owner of this device has no access: those with a grant of
+ * the same person, under any of that person's admissions. A bare claim counts only for a device without another grant,
+ * or a member could have others removed along with it.
+ */
+function devicesWith(device: PeerId, grants: readonly Grant[]): readonly PeerId[] {
+  const open = grants.filter(({ isOpen }) => isOpen);
+  const answered = new Set(open.filter((grant) => !isUnanswered(grant)).map((grant) => grant.device));
+  const binding = open.filter((grant) => !isUnanswered(grant) || !answered.has(grant.device));
+  const devices = new Set([device]);
+  for (const one of devices) {
+    const people = binding.filter((grant) => grant.device === one).map(claimantOf);
+    for (const grant of binding) if (people.includes(claimantOf(grant))) devices.add(grant.device);
+  }
+  return [...devices];
 }

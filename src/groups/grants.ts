@@ -27,20 +27,3 @@ export function claimantOf(grant: Grant): string {
   while (first.isOwn && first.under !== undefined) first = first.under;
   return first.id;
 }
-
-/**
- * All devices and backup keys that have to go so that the owner of this device has no access: those with a grant of
- * the same person, under any of that person's admissions. A bare claim counts only for a device without another grant,
- * or a member could have others removed along with it.
- */
-export function devicesWith(device: PeerId, grants: readonly Grant[]): readonly PeerId[] {
-  const open = grants.filter(({ isOpen }) => isOpen);
-  const answered = new Set(open.filter((grant) => !isUnanswered(grant)).map((grant) => grant.device));
-  const binding = open.filter((grant) => !isUnanswered(grant) || !answered.has(grant.device));
-  const devices = new Set([device]);
-  for (const one of devices) {
-    const people = binding.filter((grant) => grant.device === one).map(claimantOf);
-    for (const grant of binding) if (people.includes(claimantOf(grant))) devices.add(grant.device);
-  }
-  return [...devices];
-}
