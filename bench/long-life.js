@@ -35,7 +35,6 @@ function start(name, storage) {
 /**
  * Each guest is a node that joins by a link. The owner removes all but {@link PEOPLE}, evenly spread among the authors.
  * @param {string} dir @param {number} invites @param {number} [messages] the owner fills the history up to this many
- * @returns {Promise<number>} the length of the history
  */
 async function build(dir, invites, messages = 0) {
   const owner = await start('owner', { dir });
@@ -55,9 +54,7 @@ async function build(dir, invites, messages = 0) {
     if (i % PEOPLE === 0) console.error(`${i} invites, ${club.people.length} people`);
   }
   while (club.history.length < messages) await club.send(`hello ${club.history.length}`);
-  const { length } = club.history;
   await owner.close();
-  return length;
 }
 
 /** @typedef {{ cpuMs: number, people: number, messages: number }} Opening */
@@ -86,7 +83,10 @@ function median(values) {
 /** @param {string} root */
 async function compare(root) {
   const [aged, fresh] = [join(root, 'aged'), join(root, 'fresh')];
-  if (!existsSync(fresh)) await build(fresh, PEOPLE, await build(aged, INVITES));
+  if (!existsSync(aged)) await build(aged, INVITES);
+  // The first start signs a `forget` that was due at the next tick, and so shortens the history.
+  await openHere(aged);
+  if (!existsSync(fresh)) await build(fresh, PEOPLE, (await openHere(aged)).messages);
   for (const [where, open] of Object.entries({ 'a new process': openInNewProcess, 'a warm process': openHere })) {
     /** @type {[Opening, Opening][]} */
     const pairs = [];
