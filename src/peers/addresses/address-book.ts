@@ -38,6 +38,14 @@ export interface AddressBookOptions {
   allows(address: string): boolean;
 }
 
+interface KnownRecord {
+  readonly bytes: Uint8Array;
+  /** The record has expired by then. For a saved one this is an upper bound, which needs no verification. */
+  readonly untilMs: number;
+  /** `undefined` if the saved bytes turn out to be invalid or expired. */
+  readonly read: AddressRecord | undefined;
+}
+
 interface KnownPeer {
   /** Most recent first. */
   readonly worked: readonly string[];
@@ -45,8 +53,7 @@ interface KnownPeer {
   readonly workedMs: number;
   /** When the entry was last written, ms since 1970. */
   readonly writtenMs: number;
-  /** `read` is `undefined` if the saved bytes turn out to be invalid or expired. */
-  readonly record: { readonly bytes: Uint8Array; readonly read: AddressRecord | undefined } | undefined;
+  readonly record: KnownRecord | undefined;
   /** The peer that told us of it. "" if that was long ago, or in an overlay. */
   readonly from: PeerId | '';
 }
@@ -147,7 +154,8 @@ export class AddressBook {
     // Also if ours has expired: an older record that lasts longer must not replace it.
     const known = before.record?.read?.seq ?? -1;
     if (from === id ? known === record.seq : known >= record.seq) return { ok: true, id, changed: false };
-    this.#entries.set(id, { ...before, writtenMs: nowMs, record: { bytes: bytes.slice(), read: record }, from });
+    const kept = { bytes: bytes.slice(), untilMs: record.expiresMs, read: record };
+    this.#entries.set(id, { ...before, writtenMs: nowMs, record: kept, from });
     this.#trim(nowMs);
     return this.#entries.has(id) ? { ok: true, id, changed: true } : { ok: false, reason: 'full' };
   }
@@ -191,13 +199,14 @@ export class AddressBook {
       });
     const book = new AddressBook(options);
     for (const { peer, record, workedMs, writtenMs, ...entry } of read.data.entries) {
+      const untilMs = Math.min(writtenMs, nowMs) + MAX_RECORD_LIFE_MS;
       book.#entries.set(peer, {
         ...entry,
         // Times from a clock that was ahead would keep these entries for as long.
         workedMs: Math.min(workedMs, nowMs),
         writtenMs: Math.min(writtenMs, nowMs),
         from: '',
-        record: record === null || writtenMs + MAX_RECORD_LIFE_MS <= nowMs ? undefined : book.#unread(record, nowMs),
+        record: record === null || untilMs <= nowMs ? undefined : book.#unread(record, untilMs, nowMs),
       });
     }
     for (const { topic, peers, worked } of read.data.topics) {
@@ -209,11 +218,12 @@ export class AddressBook {
   }
 
   /** A saved record is verified on first use: most belong to peers whom this run never dials. */
-  #unread(bytes: Uint8Array, nowMs: number): KnownPeer['record'] {
+  #unread(bytes: Uint8Array, untilMs: number, nowMs: number): KnownRecord {
     let result: ReadRecord | undefined;
     const verified = (): ReadRecord => (result ??= this.read(bytes, nowMs));
     return {
       bytes,
+      untilMs,
       get read() {
         const known = verified();
         return known.ok ? known.record : undefined;
@@ -231,7 +241,7 @@ export class AddressBook {
     let excess = strangers.length - this.#options.maxRecords;
     if (excess <= 0) return;
     const isDead = ([, entry]: readonly [PeerId, KnownPeer]): boolean =>
-      entry.workedMs === 0 && liveRecord(entry, nowMs) === undefined;
+      entry.workedMs === 0 && (entry.record?.untilMs ?? -Infinity) <= nowMs;
     const order = strangers.sort(
       (a, b) =>
         Number(isDead(b)) - Number(isDead(a)) || a[1].workedMs - b[1].workedMs || a[1].writtenMs - b[1].writtenMs,

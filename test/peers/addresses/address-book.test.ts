@@ -184,11 +184,12 @@ describe('on disk', () => {
   test('a saved record is verified on first use, and gives nothing if it is forged', () => {
     const addresses = book();
     const bytes = record(bob, 1, [at(2)]);
+    addresses.learn(record(cat, 1, [at(3)]), NOW - 1);
     addresses.learn(bytes, NOW);
     const saved = Buffer.from(addresses.toBytes());
     saved[saved.indexOf(bytes) + 40]! ^= 1;
     const read = jest.spyOn(AddressBook.prototype, 'read');
-    const again = AddressBook.fromBytes(new Uint8Array(saved), options, NOW);
+    const again = AddressBook.fromBytes(new Uint8Array(saved), { ...options, maxRecords: 1 }, NOW);
     expect(read).toHaveBeenCalledTimes(0);
     expect([again.addressesOf(bob.id, NOW), again.recordOf(bob.id, NOW)]).toEqual([[], undefined]);
     expect(read).toHaveBeenCalledTimes(1);
