@@ -1,4 +1,4 @@
-/** Loads the code of the calls that change a group's members. A page fetches it with the first one, or prefetches it. */
+/** Loads the code of the calls that change a group's members. A page fetches it with the first one at the latest. */
 import { lazily } from '../lazily.ts';
 import type * as code from './change-code.ts';
 

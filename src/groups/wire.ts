@@ -2,7 +2,7 @@
  * Reads what members sign and send to each other. A bad one is `undefined`; nothing here throws.
  *
  * Members have different versions. So fields that we do not know do no harm, and whatever a member signed stays as it
- * is. The first version is stricter: it refuses what has another field. {@link Entry.isLater} marks what it cannot read.
+ * is. Release 8aa7245 is stricter: it refuses what has another field. {@link Entry.isLater} marks what it cannot read.
  */
 import * as z from 'zod/mini';
 import { readHex } from '../ids.ts';
