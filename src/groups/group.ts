@@ -333,8 +333,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   upgrade(): Promise<void>;
   /**
-   * Moves a group of protocol v1 to v2, as {@link upgrade} moves it to v3. Prefer that, unless a member's release speaks
-   * v2 and cannot be updated. In a newer group, this does nothing.
+   * Moves a group of protocol v1 to v2, as {@link upgrade} moves it to v3. Prefer that, unless a member's release
+   * speaks v2 and cannot be updated. In a newer group, this does nothing.
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_STORE_FAILED`
    */
   renew(): Promise<void>;

@@ -1,7 +1,7 @@
 /**
  * The versions of the group protocol, behind one interface. A group's credentials choose the version, and other files
- * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts, and compares
- * versions for the code that runs before any group has loaded.
+ * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts,
+ * and compares versions for the code that runs before any group has loaded.
  */
 import type { PeerId } from '../ids.ts';
 import { lazily } from '../lazily.ts';

@@ -36,8 +36,8 @@ export function translated(roll: Roll, statements: Iterable<Said>): readonly Sai
 }
 
 /**
- * v2 lets a claimed device invite before it has agreed, and v3 does not. So that its guests stay, using the grant counts
- * as agreeing. @param under the statements that name the grant as their place
+ * v2 lets a claimed device invite before it has agreed, and v3 does not. So that its guests stay, using the grant
+ * counts as agreeing. @param under the statements that name the grant as their place
  */
 function impliedAgreement({ id, statement: { isOwn, device, count } }: Said<Add>, under: readonly Said[]): Said[] {
   const said = under.filter(({ by, statement }) => isOwn && by === device && statement.count > count);
