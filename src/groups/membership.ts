@@ -1,7 +1,6 @@
 /**
- * The interface of a membership log: queries, and the statements to sign. Each group keeps the rules that it began with,
- * since all members have to count alike. `first-members.ts` has those of earlier groups, `later-members.ts` those of
- * v2, and `v3/` those of v3.
+ * The interface of a membership log: queries, and the statements to sign. `first-members.ts` has the rules of group
+ * protocol v1, `later-members.ts` those of v2, `v3/` those of v3, and `upgrade/` adds earlier statements to these.
  */
 import type { PeerId } from '../ids.ts';
 import type { Grant } from './grants.ts';
