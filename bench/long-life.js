@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { MemoryLevel } from 'memory-level';
 import { filter, firstValueFrom, timeout } from 'rxjs';
@@ -22,6 +23,8 @@ const INVITES = 1_000;
 const PEOPLE = 100;
 /** The last guests, who write a message each. An inviter forgets earlier ones whether they wrote or not. */
 const AUTHORS = 300;
+/** Between `createNode` and `node.group`. The node dials its friends then, and those whom it still owes a goodbye. */
+const IDLE_MS = 1_500;
 const PATIENCE_MS = 60_000;
 
 const network = new MemoryNetwork();
@@ -57,16 +60,24 @@ async function build(dir, invites, messages = 0) {
   await owner.close();
 }
 
-/** @typedef {{ cpuMs: number, people: number, messages: number }} Opening */
+/** @typedef {{ groupMs: number, allMs: number, people: number, messages: number }} Opening */
 
-/** From `createNode` until the people and the history are there. @param {string} dir @returns {Promise<Opening>} */
+function cpuMs() {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
+}
+
+/** Starts the owner's node, and then opens the group. @param {string} dir @returns {Promise<Opening>} */
 async function openHere(dir) {
-  const before = process.cpuUsage();
+  const startMs = cpuMs();
   const owner = await start('owner', { dir });
+  const startedMs = cpuMs();
+  await delay(IDLE_MS);
+  const openMs = cpuMs();
   const { people, history } = await owner.group('club');
-  const { user, system } = process.cpuUsage(before);
+  const groupMs = cpuMs() - openMs;
   await owner.close();
-  return { cpuMs: (user + system) / 1_000, people: people.length, messages: history.length };
+  return { groupMs, allMs: startedMs - startMs + groupMs, people: people.length, messages: history.length };
 }
 
 /** @param {string} dir @returns {Opening} */
@@ -95,9 +106,12 @@ async function compare(root) {
     const [{ people, messages }] = /** @type {[Opening, Opening]} */ (pairs.shift());
     if (people !== PEOPLE + 1 || pairs.flat().some((one) => one.people !== people || one.messages !== messages))
       throw new Error('The groups differ in their people or messages.');
-    const [a, b] = [median(pairs.map(([one]) => one.cpuMs)), median(pairs.map(([, other]) => other.cpuMs))];
-    const times = `${a.toFixed(0)} ms and ${b.toFixed(0)} ms`;
-    console.log(`${people} people and ${messages} messages, in ${where}: ${(a / b).toFixed(2)}, ${times}`);
+    console.log(`${people} people and ${messages} messages, in ${where}`);
+    for (const part of /** @type {const} */ (['groupMs', 'allMs'])) {
+      const [a, b] = [median(pairs.map(([one]) => one[part])), median(pairs.map(([, other]) => other[part]))];
+      const name = part === 'groupMs' ? 'node.group' : 'with createNode';
+      console.log(`  ${name}: ${(a / b).toFixed(2)}, ${a.toFixed(0)} ms and ${b.toFixed(0)} ms`);
+    }
   }
 }
 
