@@ -8,6 +8,7 @@ import crypto, {
   createPublicKey,
   diffieHellman,
   randomBytes,
+  randomFillSync,
   scrypt,
   sign,
   verify,
@@ -26,6 +27,11 @@ const { hash } = crypto;
 
 /** Ed25519 public keys cached as `KeyObject`s: as many as a group has devices. */
 const MAX_AUTHORS = 256;
+/** Up to this size, copying two parts together is faster than a `Hash` object. At 16 KiB both take 12 µs. */
+const MAX_JOINED_BYTES: number = 16 * 1024;
+/** Nonces and salts come from a batch of random bytes. Keys are longer, and are drawn one by one. */
+const MAX_BATCHED_BYTES = 16;
+const BATCH_BYTES = 2_048;
 const AEAD = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
@@ -43,9 +49,9 @@ function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'h
   return {
     sha256: (data) => hash('sha256', data, 'buffer'),
     sha256Hex: (data) => hash('sha256', data, 'hex'),
-    sha256HexOf: (head, rest) => createHash('sha256').update(head).update(rest).digest('hex'),
+    sha256HexOf: joinedHashes(),
     hmacSha256: (key, data) => createHmac('sha256', key).update(data).digest(),
-    randomBytes: (length) => randomBytes(length),
+    randomBytes: batchedRandomBytes(),
     scrypt: (password, salt, log2Cost) => {
       // It needs a little more than 2^10 N bytes. Node's default limit is 2^25.
       const options = { N: 2 ** log2Cost, r: 8, p: 1, maxmem: 2 ** (log2Cost + 11) };
@@ -53,6 +59,37 @@ function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'h
         scrypt(password, salt, 32, options, (error, key) => (error === null ? resolve(key) : reject(error))),
       );
     },
+  };
+}
+
+function joinedHashes(): Primitives['sha256HexOf'] {
+  const scratch = new ArrayBuffer(MAX_JOINED_BYTES);
+  return (head, rest) => {
+    const length = head.length + rest.length;
+    if (length > MAX_JOINED_BYTES) return createHash('sha256').update(head).update(rest).digest('hex');
+    const joined = new Uint8Array(scratch, 0, length);
+    joined.set(head);
+    joined.set(rest, head.length);
+    const digest = hash('sha256', joined, 'hex');
+    joined.fill(0); // A part may be a secret.
+    return digest;
+  };
+}
+
+/** A call to OpenSSL costs about the same for 16 bytes as for a batch. Node's `randomUUID` draws batches, too. */
+function batchedRandomBytes(): Primitives['randomBytes'] {
+  const batch = new Uint8Array(BATCH_BYTES);
+  let used = BATCH_BYTES;
+  return (length) => {
+    if (length > MAX_BATCHED_BYTES) return randomBytes(length);
+    if (used + length > BATCH_BYTES) {
+      randomFillSync(batch);
+      used = 0;
+    }
+    const bytes = batch.slice(used, used + length);
+    batch.fill(0, used, used + length);
+    used += length;
+    return bytes;
   };
 }
 

@@ -11,7 +11,7 @@ export interface Primitives {
   sha256(data: Uint8Array): Uint8Array;
   /** @returns 64 lower-case hex digits */
   sha256Hex(data: Uint8Array): string;
-  /** The hash of two parts as if joined. Pays off for large parts, because it saves the copy. */
+  /** The hash of two parts as if joined. It saves the caller an array for both. */
   sha256HexOf(head: Uint8Array, rest: Uint8Array): string;
   /** HMAC-SHA-256. @returns 32 bytes */
   hmacSha256(key: Uint8Array, data: Uint8Array): Uint8Array;

@@ -99,13 +99,9 @@ function decodeMark(utf8: Uint8Array): Mark | undefined {
 /** Separates these hashes from all other uses of SHA-256. */
 const DOMAIN = encoder.encode('hearsay/1 datum');
 
-/** Up to this size, copying the parts together is faster than hashing them one by one. At 16 KiB both take 12 us. */
-const SCRATCH_BYTES = 16 * 1024;
 /** Our choice: more topics, and more marks of one topic, than a typical node has. */
 const MAX_KNOWN = 64;
 
-/** Shared, since hashing is synchronous. */
-let scratch: Uint8Array | undefined;
 /** The bytes before the payload, by topic and mark. */
 const prefixes = new Map<string, Map<string, Uint8Array>>();
 
@@ -116,13 +112,7 @@ const prefixes = new Map<string, Map<string, Uint8Array>>();
  * @throws HearsayError `HEARSAY_BAD_DATA` for any other topic or mark.
  */
 export function rumorId(topic: string, mark: string, payload: Uint8Array): RumorId {
-  const prefix = prefixOf(topic, mark);
-  const length = prefix.length + payload.length;
-  if (length > SCRATCH_BYTES) return madeRumorId(primitives().sha256HexOf(prefix, payload));
-  scratch ??= new Uint8Array(SCRATCH_BYTES);
-  scratch.set(prefix);
-  scratch.set(payload, prefix.length);
-  return madeRumorId(primitives().sha256Hex(new Uint8Array(scratch.buffer, 0, length)));
+  return madeRumorId(primitives().sha256HexOf(prefixOf(topic, mark), payload));
 }
 
 function prefixOf(topic: string, mark: string): Uint8Array {

@@ -165,6 +165,21 @@ describe.each([
     expect(toHex(crypto.randomBytes(32))).not.toBe(toHex(crypto.randomBytes(32)));
   });
 
+  test('short random values never repeat, and later draws leave them as they are', () => {
+    const first = crypto.randomBytes(12);
+    const before = toHex(first);
+    const drawn = Array.from({ length: 1_000 }, (_, i) => crypto.randomBytes(i % 2 === 0 ? 16 : 12));
+    expect(drawn.map(({ length }) => length)).toEqual(drawn.map((_, i) => (i % 2 === 0 ? 16 : 12)));
+    for (const part of [(bytes: Uint8Array) => bytes.subarray(0, 8), (bytes: Uint8Array) => bytes.subarray(-8)])
+      expect(new Set(drawn.map((bytes) => toHex(part(bytes)))).size).toBe(drawn.length);
+    expect(toHex(first)).toBe(before);
+  });
+
+  test.each([16_385, 16_384, 100, 7])('the hash of two parts with %i bytes is that of the whole', (length) => {
+    const whole = Uint8Array.from({ length }, (_, i) => i % 251);
+    expect(crypto.sha256HexOf(whole.subarray(0, 7), whole.subarray(7))).toBe(crypto.sha256Hex(whole));
+  });
+
   test('open never throws for bad bytes, and refuses anything shorter than a tag', () => {
     const [key, nonce] = [new Uint8Array(32), new Uint8Array(12)];
     for (let length = 0; length < 16; length += 1)
