@@ -65,6 +65,8 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Up to this length a loop is faster than the decoder. Saves a fifth of the time for a typical payload. */
 const SHORT_TEXT_BYTES = 32;
+/** Up to this length, that of a hash, a loop copies faster than a view. */
+const SHORT_BYTES = 32;
 
 /** An app's objects have the same few keys. */
 const keys = /* @__PURE__ */ new KnownTexts(decodeText);
@@ -128,18 +130,20 @@ class PayloadReader {
   }
 
   #unsigned(at: number, width: number): number | bigint {
-    if (width === 1) return this.#bytes[at]!;
-    if (width === 2) return (this.#bytes[at]! << 8) | this.#bytes[at + 1]!;
-    if (width === 4) return this.#view.getUint32(at);
-    const value = this.#view.getBigUint64(at);
-    return value <= Number.MAX_SAFE_INTEGER ? Number(value) : value;
+    // Every message has a time of 8 bytes, which should cost neither a view nor a bigint.
+    let value = 0;
+    for (let i = 0; i < width; i += 1) value = value * 256 + this.#bytes[at + i]!;
+    return value <= Number.MAX_SAFE_INTEGER ? value : this.#view.getBigUint64(at);
   }
 
   #byteString(length: number): Uint8Array {
     // A copy, so that the value does not keep its whole frame in memory. Faster than `slice`, which would also return a
     // Buffer for a Buffer.
     const copy = new Uint8Array(length);
-    copy.set(new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + this.#at, length));
+    const bytes = this.#bytes;
+    const at = this.#at;
+    if (length <= SHORT_BYTES) for (let i = 0; i < length; i += 1) copy[i] = bytes[at + i]!;
+    else copy.set(new Uint8Array(bytes.buffer, bytes.byteOffset + at, length));
     this.#at += length;
     return copy;
   }
