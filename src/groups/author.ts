@@ -72,8 +72,8 @@ export class Author {
     if (!membership.isIn) return event.refuse('not-a-member');
     if (!protocol.hasEdits && said.changes !== undefined) return event.refuse('old-rules');
     membership.rotateIfStale();
-    const next = this.numbers.next(this.#ordersByTime ? nowMs : 0);
-    const position = { ...next, author: our, at: nowMs };
+    const { number, order, before } = this.numbers.next(this.#ordersByTime ? nowMs : 0);
+    const position = { author: our, number, order, at: nowMs, before };
     const entry = protocol.messages.signed(position, kept.apps.linked(said), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');

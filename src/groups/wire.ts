@@ -121,10 +121,16 @@ export function entryIn(
 
 /** Signs a message whose data are among its signed fields. */
 function inlineEntry(position: Position, said: Said, sign: (body: unknown) => Uint8Array, ...count: number[]): Entry {
-  const { author, number, order, at, before } = position;
+  const { number, at, before } = position;
   const link = linkTo(before?.signed);
-  const signed = sign(messageBody(number, at, said.data, said, link, ...count));
-  return { ...said, author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
+  return ownEntry(position, said, link, sign(messageBody(number, at, said.data, said, link, ...count)));
+}
+
+/** The entry of a message that this device has just signed. A spread of `said` would take V8's slow path. */
+export function ownEntry(position: Position, said: Said, link: Uint8Array, signed: Uint8Array): Entry {
+  const { author, number, order, at, before } = position;
+  const fields = { author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
+  return Object.assign({}, said, fields);
 }
 
 /** A change of v2 has only the start of its target's hash, and not the target's origin. */

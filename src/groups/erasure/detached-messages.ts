@@ -21,7 +21,7 @@ import { bodyOf, isTakeBack } from '../log.ts';
 import type { Entry } from '../log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
 import { BODY_AT, hashOfMessage, headerOf, isDetached, isGenuine, MAX_BODY_BYTES } from '../seal.ts';
-import { COUNTED_MESSAGES, entryIn, provenIn } from '../wire.ts';
+import { COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire.ts';
 import type { MessageCodec } from '../wire.ts';
 import { isNamedBy } from './take-backs.ts';
 
@@ -54,12 +54,12 @@ export const DETACHED_MESSAGES: MessageCodec = {
     );
   },
 
-  signed({ author, number, order, at, before }, said, sign) {
+  signed(position, said, sign) {
+    const { number, order, at, before } = position;
     const link = before === undefined ? NONE : primitives().sha256(headerOf(before.signed));
     const headerWith = (commitment: Uint8Array): Uint8Array =>
       sign(encodePayload(bodyOf(number, at, commitment, said, link, order)));
-    const signed = isTakeBack(said) ? headerWith(NONE) : withContent(said.data, headerWith);
-    return { ...said, author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
+    return ownEntry(position, said, link, isTakeBack(said) ? headerWith(NONE) : withContent(said.data, headerWith));
   },
 };
 
