@@ -1,12 +1,31 @@
 /**
- * Brings back one old fault at a time. The steps are what `--mutant <name> --shrink` made of the seed that found it.
- * They fail with the fault, and hold without it.
+ * Puts in one fault at a time. Most steps are what `--mutant <name> --shrink` made of the seed that found it. They
+ * fail with the fault, and hold without it.
  */
 import { expect, test } from '@jest/globals';
 import { expectToHold, ROOT } from './expect-to-hold.ts';
 import type { Step } from './history.ts';
 import { MUTANTS } from './mutants.ts';
 import { Pool } from './pool.ts';
+
+/** Ann's group with Bob and Cat, for the faults of protocol v3. */
+const TRIO: readonly Step[] = [
+  ['add', { device: 'Ann' }],
+  ['add', { device: 'Bob' }],
+  ['add', { device: 'Cat' }],
+  ['open', { by: 'Ann', group: 'trip' }],
+  ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+  ['join', { by: 'Ann', group: 'trip', who: 'Cat' }, 3000],
+];
+const REMOVAL: readonly Step[] = [
+  ...TRIO,
+  ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', now: true }],
+  ['settle', { n: 100000 }],
+];
+const TAKE_BACK: readonly Step[] = [
+  ['send', { by: 'Ann', group: 'trip', n: 1 }, 30000],
+  ['takeBack', { by: 'Ann', group: 'trip', of: 1 }, 3000],
+];
 
 const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
   'key-before-removal': [
@@ -142,6 +161,40 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['send', { by: 'Ann', group: 'trip', n: 18 }],
     ['settle', { n: 100000 }],
   ],
+  'admin-cannot-remove': [
+    ...TRIO,
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Bob', role: 'admin' }],
+    ['leave', { by: 'Ann', group: 'trip' }],
+    ['settle', {}],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Cat', now: true }],
+    ['settle', { n: 100000 }],
+  ],
+  'handover-demotes': [
+    ...TRIO,
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Bob', role: 'admin' }],
+    ['handOver', { by: 'Ann', group: 'trip', whom: 'Cat' }],
+    ['settle', {}],
+  ],
+  'reader-writes-on': [
+    ...TRIO,
+    ['goOffline', { device: 'Cat' }],
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Cat', role: 'reader' }],
+    ['send', { by: 'Cat', group: 'trip', n: 1 }],
+    ['settle', {}],
+  ],
+  'removed-keep-key': REMOVAL,
+  'sealed-with-old-key': REMOVAL,
+  'backup-keeps-text': [...TRIO, ...TAKE_BACK, ['backup', { by: 'Bob', file: 2 }]],
+  'journal-keeps-text': [...TRIO, ...TAKE_BACK, ['send', { by: 'Bob', group: 'trip', n: 2 }, 70000]],
+  'keeper-keeps-text': [
+    ...TRIO,
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['stop', { device: 'Cat' }, 30000],
+    ...TAKE_BACK,
+    ['settle', {}],
+  ],
+  'upgrade-stays-local': [...TRIO, ['upgrade', { by: 'Bob', group: 'trip' }], ['settle', {}]],
 };
 
 /** Other ids and latencies, in case a change of the sources has shifted a race. */

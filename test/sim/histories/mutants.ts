@@ -1,4 +1,4 @@
-/** Faults that groups, devices and keepers once had, each as the changes that bring it back. */
+/** Faults that groups, devices and keepers once had, or that protocol v3 rules out, each as the changes that cause it. */
 import type { Change } from './pool.ts';
 
 export interface Mutant {
@@ -28,6 +28,11 @@ const CACHES_HANDLES = change(
   'const handle = await this.#port.running.openForFriends(name);\n    this.#wereOpen',
   'const handle = await ((this.cached ??= {})[id] ??= this.#port.running.openForFriends(name));\n    this.#wereOpen',
 );
+const NO_ROTATION = [
+  change('groups/v3/ranked-membership.ts', 'if (this.isIn(this.our)) yield* this.renew(newSecret);'),
+  change('groups/roster-view.ts', 'return this.all.access.isStale;', 'return false;'),
+];
+const NO_ERASURE = change('groups/erasure/eraser.ts', 'if (takeBack !== undefined) this.#erase(entry, takeBack);');
 
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'key-before-removal': {
@@ -141,5 +146,61 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ],
     checker: 'unread',
     seed: 97,
+  },
+  'admin-cannot-remove': {
+    fault: 'An admin can remove only those whom they let in, so the founder takes that right along',
+    changes: [change('groups/v3/authority.ts', 'this.isOfficer(person) || grant.line', 'grant.line')],
+    checker: 'rights-hold',
+    seed: 100004,
+  },
+  'handover-demotes': {
+    fault: 'A handover drops the admins',
+    changes: [change('groups/v3/roles.ts', '[...others, this.#terms.owner.id]', '[this.#terms.owner.id]')],
+    checker: 'roles-hold',
+    seed: 100004,
+  },
+  'reader-writes-on': {
+    fault: 'Members show what a reader wrote before hearing of that role',
+    changes: [change('groups/roles/voids.ts', 'return this.covers(entry.author, entry.number)', 'return false')],
+    checker: 'readers-write-nothing',
+    seed: 100004,
+  },
+  'removed-keep-key': {
+    fault: 'A removal under v3 leaves the key as it is',
+    changes: NO_ROTATION,
+    checker: 'removed-lack-key',
+    ignored: ['new-key', 'removed-read-nothing'],
+    seed: 100004,
+  },
+  'sealed-with-old-key': {
+    fault: 'After a removal under v3, messages are encrypted with the earlier key',
+    changes: NO_ROTATION,
+    checker: 'new-key',
+    ignored: ['removed-lack-key', 'removed-read-nothing'],
+    seed: 100004,
+  },
+  'backup-keeps-text': {
+    fault: 'A take-back only hides a message, which goes into the next backup',
+    changes: [NO_ERASURE],
+    checker: 'erased',
+    seed: 100004,
+  },
+  'journal-keeps-text': {
+    fault: 'An erased text stays in the journal',
+    changes: [change('groups/group-keepers.ts', 'outcome.isErasure = true;')],
+    checker: 'erased',
+    seed: 100004,
+  },
+  'keeper-keeps-text': {
+    fault: 'Nobody redacts an erased text at the keeper',
+    changes: [change('groups/group-keepers.ts', 'else this.#uploads.erased(author, number);')],
+    checker: 'erased',
+    seed: 100004,
+  },
+  'upgrade-stays-local': {
+    fault: 'Members do not follow an upgrade',
+    changes: [change('groups/group-members.ts', "outcome().news.push({ type: 'moved' })", ';')],
+    checker: 'upgrade-spreads',
+    seed: 100001,
   },
 };
