@@ -40,10 +40,14 @@ export class RankedMembership extends RosterView<RankedMembers> implements Membe
     return new Map(isLater ? [] : this.all.statements.map(({ id, signed }) => [id, signed]));
   }
 
-  /** The reader can judge a grant or a removal only if it knows the officers. */
+  /**
+   * The reader can judge a grant or a removal only if it knows the officers. If the succession that we follow does not
+   * count there, our profile makes it a proposal. Otherwise the reader would never learn why we tell it nothing.
+   */
   override papersFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
-    const { termsPapers, forgetPapers } = this.all;
-    const ahead = [...termsPapers, ...(this.members.has(peer) ? [] : forgetPapers)];
+    const { termsPapers, forgetPapers, reign = CREATION } = this.all;
+    const profile = reign === CREATION || peer === this.our ? [] : this.all.papersOf(this.our);
+    const ahead = [...termsPapers, ...profile, ...(this.members.has(peer) ? [] : forgetPapers)];
     return new Map([...ahead.map(({ id, signed }) => [id, signed] as const), ...super.papersFor(peer)]);
   }
 

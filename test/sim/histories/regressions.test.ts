@@ -356,3 +356,18 @@ test('a link and a sibling’s note of the same group do not both start it', () 
     ['join', { by: 'Ann', group: 'home', who: 'Bob2', as: 'home' }, 3000],
     ['join', { by: 'Bob2', group: 'home', who: 'Bob3', as: 'home' }],
   ]));
+
+test('an owner learns of the handover by a device that she has removed meanwhile', () =>
+  expectToHold(100205, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['keepApart', {}],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Ann', now: true }],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Ann2', now: false }],
+    ['handOver', { by: 'Ann2', group: 'trip', whom: 'Bob' }],
+    ['join', { by: 'Ann2', group: 'trip', who: 'Bob' }],
+    ['settle', { n: 100000 }],
+  ]));
