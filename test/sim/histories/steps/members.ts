@@ -2,7 +2,7 @@
 import type { Device, Open } from '../device.ts';
 import type { Act, Admission, Data, Invitation, Room } from '../model.ts';
 import type { World } from '../world.ts';
-import { expectRight, isOfficer, roleAt, successorAt } from './roles.ts';
+import { drawSuccessor, expectRight, isOfficer, personOf, roleAt } from './roles.ts';
 import { expectEffect, inGroup, kind, onDevice, running } from './step.ts';
 import type { Dice } from './step.ts';
 
@@ -252,8 +252,8 @@ export const MEMBERS = {
 
   leave: inGroup(
     1.5,
-    (dice) => dice.inGroup((): { everywhere?: true } => (dice.oneIn(3) ? { everywhere: true } : {})),
-    async (world, open, options) => {
+    (dice) => dice.inGroup((open): { everywhere?: true; successor?: string } => ({ ...(dice.oneIn(3) && { everywhere: true }), ...drawSuccessor(dice, open) })),
+    async (world, open, { successor: label = '', ...options }) => {
       const [{ model }, { device, group, room, name, isMember }] = [world, open];
       const act = model.act(device, room);
       const ours = open.listed.filter(({ id }) => group.people.some(({ me, devices }) => me && devices.includes(id)));
@@ -265,13 +265,13 @@ export const MEMBERS = {
       for (const one of options.everywhere ? ours : [device]) room.leavers.add(one);
       room.isAbandoned ||= isMember && open.listed.every((one) => room.leavers.has(one));
       model.cut(device.person, room, device);
-      const [successor, { hasRoles }] = [successorAt(world, open), open];
+      const [successor, { hasRoles }] = [personOf(open, world.find(label)), open];
       const outcome = await world.try(device, () =>
         group.leave({ ...options, ...(successor && { successor: successor.id }) }),
       );
       act.outcome = outcome.is;
       if (successor !== undefined)
-        model.roles.change(act, { roles: { [device.person]: 'admin', [successor.person]: 'owner' } });
+        model.roles.change(act, { roles: { [device.person]: 'admin', [world.find(label)!.person]: 'owner' } });
       // A device that is out cannot remove its siblings.
       else if (hasRoles && outcome.is === 'refused' && !(options.everywhere && outcome.code === 'HEARSAY_NOT_A_MEMBER'))
         model.broke('rights-hold', `${device.label} cannot leave "${name}": ${outcome.code}`);

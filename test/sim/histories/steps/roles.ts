@@ -14,7 +14,7 @@ export const hasRoles = (seed: number): boolean => Math.floor((seed - 1) / BLOCK
 /** In three of eleven histories with roles, groups begin under v2, and get their roles by an upgrade. */
 export const beginsWithV2 = (seed: number): boolean => seed % 11 < 3;
 
-const personOf = ({ group }: Open, device: Device | undefined) =>
+export const personOf = ({ group }: Open, device: Device | undefined) =>
   group.people.find(({ devices }) => devices.includes(device?.id as never));
 export const roleAt = ({ group }: Open): Role | undefined => group.people.find(({ me }) => me)?.role;
 export const isOfficer = (role: Role | undefined): boolean => role === 'owner' || role === 'admin';
@@ -60,11 +60,10 @@ async function change(
   return outcome.is === 'done';
 }
 
-/** In every other step, an owner who leaves names a successor. */
-export function successorAt(world: World, open: Open) {
-  const next = open.group.people.find(({ me }) => !me);
-  if (roleAt(open) !== 'owner' || world.model.step % 2 === 1 || next === undefined) return undefined;
-  return { id: next.id, person: world.find(next.devices[0]!)!.person };
+/** Every other owner who leaves names a successor. */
+export function drawSuccessor(dice: Dice, open: Open): { successor?: string } {
+  const others = roleAt(open) === 'owner' ? open.listed.filter(({ person }) => person !== open.device.person) : [];
+  return others.length > 0 && dice.oneIn(2) ? { successor: dice.pick(others)!.label } : {};
 }
 
 async function follow(world: World, open: Open): Promise<false | void> {

@@ -39,8 +39,14 @@ async function settle(world: World, number: number | undefined): Promise<void> {
   await converge(world, 1);
 }
 
-/** Members who cannot meet need not hear of each other's changes. */
+/** Members who cannot meet need not hear of each other's changes. Nor do those who are out under each other's owner. */
 function noteSplits(world: World): void {
+  const [{ roles }, members] = [world.model, world.opens.filter(({ isMember, hasRoles }) => isMember && hasRoles)];
+  for (const { room, reign, listed, device, group } of members) {
+    const isEstranged = (other: Open): boolean =>
+      other.room === room && other.reign !== reign && !listed.includes(other.device) && !other.listed.includes(device);
+    if (!roles.isContested(room) && (group.proposals.length > 0 || members.some(isEstranged))) roles.contest(room);
+  }
   const rooms = [...membersByRoom(world)].map(([first]) => first!.room);
   for (const [i, room] of rooms.entries()) if (rooms.indexOf(room) < i) room.splitEpoch = world.model.epoch;
 }
