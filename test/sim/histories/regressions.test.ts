@@ -365,9 +365,9 @@ test('an owner learns of the handover by a device that she has removed meanwhile
     ['open', { by: 'Ann', group: 'trip' }],
     ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
     ['keepApart', {}],
-    ['remove', { by: 'Ann2', group: 'trip', whom: 'Ann', now: true }],
     ['remove', { by: 'Ann', group: 'trip', whom: 'Ann2', now: false }],
     ['handOver', { by: 'Ann2', group: 'trip', whom: 'Bob' }],
     ['join', { by: 'Ann2', group: 'trip', who: 'Bob' }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Ann2', now: true }],
     ['settle', { n: 100000 }],
   ]));
