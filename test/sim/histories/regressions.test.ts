@@ -369,5 +369,6 @@ test('an owner learns of the handover by a device that she has removed meanwhile
     ['handOver', { by: 'Ann2', group: 'trip', whom: 'Bob' }],
     ['join', { by: 'Ann2', group: 'trip', who: 'Bob' }],
     ['remove', { by: 'Bob', group: 'trip', whom: 'Ann2', now: true }],
+    ['destroy', { device: 'Ann2' }],
     ['settle', { n: 100000 }],
   ]));

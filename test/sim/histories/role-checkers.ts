@@ -69,7 +69,7 @@ export const ROLE_CHECKERS = {
       for (const open of membersOf(world).filter(({ room }) => !room.isAbandoned))
         for (const bar of open.room.bars)
           for (const device of devices.filter((one) => model.keepsOut(bar, one) && bar.listed.includes(one)))
-            if (open.secrets.length > 0 && open.secrets.every((secret) => device.disk.has(secret)))
+            if (open.secrets.every((secret) => device.disk.has(secret)))
               yield `${device.label} has the key of ${at(open)}, despite the ${bar.kind} by ${bar.by.label}`;
     },
   },
