@@ -252,7 +252,11 @@ export const MEMBERS = {
 
   leave: inGroup(
     1.5,
-    (dice) => dice.inGroup((open): { everywhere?: true; successor?: string } => ({ ...(dice.oneIn(3) && { everywhere: true }), ...drawSuccessor(dice, open) })),
+    (dice) =>
+      dice.inGroup((open): { everywhere?: true; successor?: string } => ({
+        ...(dice.oneIn(3) && { everywhere: true }),
+        ...drawSuccessor(dice, open),
+      })),
     async (world, open, { successor: label = '', ...options }) => {
       const [{ model }, { device, group, room, name, isMember }] = [world, open];
       const act = model.act(device, room);
