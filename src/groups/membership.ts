@@ -63,16 +63,11 @@ export interface Roles {
   isVoid(device: PeerId, number: number): boolean;
   /** The same as ranges of numbers, in order, for each device that a restriction covers. Computed at each call. */
   voidRanges(): ReadonlyMap<PeerId, readonly (readonly [after: number, upTo: number])[]>;
-  /** Why this device cannot give the person with these devices that role, if it cannot. */
-  refusalToSet(devices: readonly PeerId[], role: Role): string | undefined;
-
-  // Statements for this device to sign, as in `Membership`.
-
-  /** @param lastOf the number of the last message that this node has of a device */
-  setRole(devices: readonly PeerId[], role: Role, lastOf: (device: PeerId) => number): Iterable<object>;
-  setInviters(inviters: Inviters): Iterable<object>;
-  /** Proposes our user as the owner. This device follows its own proposal. */
-  propose(): Iterable<object>;
+  /**
+   * The statement that ends the restrictions of the person with these devices, to sign as in `Membership`.
+   * @param lastOf the number of the last message that this node has of a device
+   */
+  release(devices: readonly PeerId[], lastOf: (device: PeerId) => number): Iterable<object>;
   /** Accepts a proposal. It applies once {@link Membership.introduce} has recorded it. */
   follow(id: string): void;
 }

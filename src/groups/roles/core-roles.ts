@@ -72,7 +72,7 @@ export class CoreRoles {
   releaseOfficer(): void {
     const { our, members, log } = this.port;
     const role = voidsOf(members).silences(our) ? this.#roles.roleOf(our) : undefined;
-    if (role === 'owner' || role === 'admin') this.say(this.#roles.setRole([our], role, (device) => log.high(device)));
+    if (role === 'owner' || role === 'admin') this.say(this.#roles.release([our], (device) => log.high(device)));
   }
 
   say(statements: Iterable<object>): void {

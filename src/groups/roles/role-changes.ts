@@ -8,6 +8,7 @@ import type { Role, Roles } from '../membership.ts';
 import type { KnownPerson } from '../news.ts';
 import { peopleIn } from '../people.ts';
 import type { Refusals } from '../refusals.ts';
+import { RoleStatements } from '../v3/role-statements.ts';
 import type { CoreRoles } from './core-roles.ts';
 import { openProposalsOf } from './proposals.ts';
 import { voidsOf } from './voids.ts';
@@ -40,38 +41,40 @@ export const CHANGE_REFUSALS: Refusals = {
 export class RoleChanges {
   readonly #core: CoreRoles;
   readonly #roles: Roles;
+  readonly #statements: RoleStatements;
 
   constructor(core: CoreRoles) {
     this.#core = core;
     this.#roles = core.port.members.roles!;
+    this.#statements = new RoleStatements(core.port.members);
   }
 
   /** Refuses the current event unless this device can give the person that role. @returns whether it can */
   expectToSet(id: PeerId, role: Role): boolean {
     if (!this.#expectRole(role === 'owner' ? 'owner' : undefined)) return false;
     const person = this.#person(id);
-    return this.#core.expect(person === undefined ? 'nobody' : this.#roles.refusalToSet(person.inside, role));
+    return this.#core.expect(person === undefined ? 'nobody' : this.#statements.refusalToSet(person.inside, role));
   }
 
   setRole(id: PeerId, role: Role): void {
     if (!this.expectToSet(id, role)) return;
     const { members, log } = this.#core.port;
     const { inside } = this.#person(id)!;
-    this.#core.say(this.#roles.setRole(inside, role, (device) => log.high(device)));
+    this.#core.say(this.#statements.setRole(inside, role, (device) => log.high(device)));
     const isAsWanted = (device: PeerId): boolean => voidsOf(members).silences(device) === (role === 'reader');
     this.#expectEffect(this.#person(id)?.role === role && inside.every(isAsWanted));
   }
 
   setInviters(inviters: Inviters): void {
     if (!this.#expectRole('owner')) return;
-    this.#core.say(this.#roles.setInviters(inviters));
+    this.#core.say(this.#statements.setInviters(inviters));
     this.#expectEffect(this.#roles.inviters === inviters);
   }
 
   takeOver(): void {
     const { our, members, membership } = this.#core.port;
     if (!this.#expectRole()) return;
-    if (this.#roles.roleOf(our) !== 'owner') this.#core.say(this.#roles.propose());
+    if (this.#roles.roleOf(our) !== 'owner') this.#core.say(this.#statements.propose());
     membership.introduce();
     this.#core.releaseOfficer();
     this.#expectEffect(this.#roles.roleOf(our) === 'owner' && !voidsOf(members).silences(our));

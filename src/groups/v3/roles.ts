@@ -1,29 +1,27 @@
-/** The roles of a group under protocol v3 as one device sees them, and its statements that change them. */
+/** The roles of a group under protocol v3 as one device sees them. `role-statements.ts` changes them. */
 import type { PeerId } from '../../ids.ts';
 import type { Proposal, Role, Roles } from '../membership.ts';
 import { lastOf as lastMessageIn } from '../places.ts';
-import type { Inviters, Positions, Said, Statement, Succession } from '../statements.ts';
+import type { Inviters, Positions, Said, Succession } from '../statements.ts';
 import type { Terms } from './authority.ts';
 import type { RankedCensus } from './census.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { RankedMembers } from './ranked-members.ts';
 import { bodyFor } from './statement-wire.ts';
-import { withTerms } from './terms.ts';
-import { kindOf, QUOTAS } from './turn.ts';
 
-type LastOf = (device: PeerId) => number;
+export type LastOf = (device: PeerId) => number;
 
 export class RankedRoles implements Roles {
-  readonly #our: PeerId;
-  readonly #all: RankedMembers;
+  readonly our: PeerId;
+  readonly all: RankedMembers;
 
   constructor(our: PeerId, all: RankedMembers) {
-    this.#our = our;
-    this.#all = all;
+    this.our = our;
+    this.all = all;
   }
 
   get #census(): RankedCensus {
-    return this.#all.result;
+    return this.all.result;
   }
 
   get #terms(): Terms {
@@ -31,7 +29,7 @@ export class RankedRoles implements Roles {
   }
 
   roleOf(device: PeerId): Role {
-    const [grant] = this.#all.grantsOf(device);
+    const [grant] = this.all.grantsOf(device);
     return grant === undefined ? 'member' : this.#census.roleOf(grant);
   }
 
@@ -40,7 +38,7 @@ export class RankedRoles implements Roles {
   }
 
   get mayInvite(): boolean {
-    const [grant] = this.#all.grantsOf(this.#our);
+    const [grant] = this.all.grantsOf(this.our);
     return grant !== undefined && this.#census.authority.mayInvite(grant.person);
   }
 
@@ -77,111 +75,29 @@ export class RankedRoles implements Roles {
   }
 
   /** The people whose devices these are. A bare claim of a device counts only if it has no other grant. */
-  #peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
+  peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
     const grants = devices.flatMap((device) => {
-      const all = this.#all.grantsOf(device);
+      const all = this.all.grantsOf(device);
       return all[0]?.isUnanswered === true ? all : all.filter(({ isUnanswered }) => !isUnanswered);
     });
     return [...new Set(grants.map(({ claimant }) => claimant))];
   }
 
-  refusalToSet(devices: readonly PeerId[], role: Role): string | undefined {
-    const [{ tree, counted, authority }, ours] = [this.#census, this.roleOf(this.#our)];
-    const [grant] = this.#all.grantsOf(this.#our);
-    const people = this.#peopleOf(devices);
-    if (grant === undefined || people.length === 0) return 'not-a-member';
-    if (people.includes(this.#terms.owner)) return role === 'owner' ? undefined : 'owner-stays';
-    if (ours === 'admin' && people.includes(grant.person) && (role === 'member' || role === 'reader'))
-      return 'admin-stays';
-    const isForOwner = role === 'owner' || role === 'admin' || people.some((one) => authority.isOfficer(one));
-    if (ours !== 'owner' && (isForOwner || ours !== 'admin')) return isForOwner ? 'owner-only' : 'officers-only';
-    const kind = role === 'reader' ? 'restrict' : 'release';
-    const used = grant.said.filter((one) => counted.has(one.id) && kindOf(tree, one) === kind).length;
-    return used + people.length > QUOTAS[kind] ? 'no-roles-left' : undefined;
-  }
-
-  *setRole(devices: readonly PeerId[], role: Role, lastOf: LastOf): Iterable<object> {
-    for (const statement of this.#setRole(devices, role, lastOf)) yield bodyFor(statement);
-  }
-
-  /** Each statement gives a new census, so this holds ids and not grants. */
-  *#setRole(devices: readonly PeerId[], role: Role, lastOf: LastOf): Iterable<Statement> {
-    const people = this.#peopleOf(devices).map(({ id }) => id);
-    // A reader who has taken over is the owner, and still restricted.
-    if (role !== 'reader') yield* this.#release(people, lastOf);
-    if (people.includes(this.#terms.owner.id)) return;
-    const isAdmin = this.#admins.some((id) => people.includes(id));
-    const others = this.#admins.filter((id) => !people.includes(id));
-    if (role === 'owner') yield this.#succession(people[0]!, [...others, this.#terms.owner.id]);
-    else if (isAdmin !== (role === 'admin')) yield this.#charter(isAdmin ? others : [...others, people[0]!]);
-    for (const id of role === 'reader' ? people : []) yield* this.#restrict(id, lastOf);
-  }
-
-  *setInviters(inviters: Inviters): Iterable<object> {
-    if (inviters !== this.inviters) yield bodyFor(this.#charter(this.#admins, inviters));
-  }
-
-  *propose(): Iterable<object> {
-    const { id } = this.#all.grantsOf(this.#our)[0]!.person;
-    const before = this.proposals;
-    const admins = this.#admins.filter((one) => one !== id);
-    yield bodyFor(this.#succession(id, admins));
-    const made = this.proposals.find((one) => one.by === this.#our && !before.some((old) => old.id === one.id));
-    if (made !== undefined) this.follow(made.id);
+  *release(devices: readonly PeerId[], lastOf: LastOf): Iterable<object> {
+    const [census, people] = [this.#census, this.peopleOf(devices)];
+    const ends = people.flatMap((person) => census.openRestrictionsOf(person)).map(({ id }) => id);
+    if (ends.length > 0)
+      yield bodyFor({ type: 'release', ...this.all.origin(this.our), ends, last: this.positionsOf(people, lastOf) });
   }
 
   follow(id: string): void {
-    this.#all.reign = id;
+    this.all.reign = id;
   }
 
-  /** The admins who are still in the group. */
-  get #admins(): readonly string[] {
-    const census = this.#census;
-    const isIn = (admin: GrantNode): boolean => census.tree.claimedBy(admin).some((one) => census.isOpen(one));
-    return [...this.#terms.admins].filter(isIn).map(({ id }) => id);
-  }
-
-  #positionsOf(people: readonly string[], lastOf: LastOf): Positions {
+  /** The last message of each device of these people. */
+  positionsOf(people: readonly GrantNode[], lastOf: LastOf): Positions {
     const { tree } = this.#census;
-    const grants = people.flatMap((id) => tree.claimedBy(tree.grants.get(id)!));
+    const grants = people.flatMap((person) => tree.claimedBy(person));
     return new Map(grants.map(({ device }) => [device, lastOf(device)]));
-  }
-
-  *#restrict(id: string, lastOf: LastOf): Iterable<Statement> {
-    const census = this.#census;
-    const { tree, counted } = census;
-    const person = tree.grants.get(id)!;
-    if (census.openRestrictionsOf(person).length > 0) return;
-    const inviterOf = ({ parent }: GrantNode): GrantNode | undefined =>
-      (parent?.isKey ? parent.parent : parent)?.person;
-    const invited = [...tree.grants.values()].filter((one) => counted.has(one.id) && inviterOf(one) === person);
-    const keeps = invited.filter(({ claimant }) => claimant !== person).map((one) => one.id);
-    yield { type: 'restrict', ...this.#all.origin(this.#our), grant: id, keeps, last: this.#positionsOf([id], lastOf) };
-  }
-
-  *#release(people: readonly string[], lastOf: LastOf): Iterable<Statement> {
-    const census = this.#census;
-    const ends = people.flatMap((id) => census.openRestrictionsOf(census.tree.grants.get(id)!)).map(({ id }) => id);
-    if (ends.length > 0)
-      yield { type: 'release', ...this.#all.origin(this.#our), ends, last: this.#positionsOf(people, lastOf) };
-  }
-
-  #grants(ids: readonly string[]): ReadonlySet<GrantNode> {
-    return new Set(ids.map((id) => this.#census.tree.grants.get(id)!));
-  }
-
-  #charter(admins: readonly string[], inviters: Inviters = this.inviters): Statement {
-    const { reign } = this.#terms;
-    const replaces = [...this.#census.counted.values()].flatMap(({ id, statement }) =>
-      statement.type === 'charter' ? id : [],
-    );
-    const draft = { type: 'charter' as const, ...this.#all.origin(this.#our), reign, replaces };
-    return withTerms(this.#census, draft, { ...this.#terms, admins: this.#grants(admins), inviters });
-  }
-
-  #succession(owner: string, admins: readonly string[]): Statement {
-    const draft = { type: 'succession' as const, ...this.#all.origin(this.#our), reign: this.#terms.reign, owner };
-    const terms = { ...this.#terms, owner: this.#census.tree.grants.get(owner)!, admins: this.#grants(admins) };
-    return withTerms(this.#census, draft, terms);
   }
 }

@@ -1,6 +1,6 @@
 /** Admins, the right to invite, handing over and taking over, on whole nodes. */
 import { expect, jest, test } from '@jest/globals';
-import { RankedRoles } from '../../../src/groups/v3/roles.ts';
+import { RoleStatements } from '../../../src/groups/v3/role-statements.ts';
 import { Timed } from '../timed.ts';
 import type { Device } from '../timed.ts';
 import { done, keeperOf, rankedGroup, rolesAt, startAll, stopAll } from './ranked.ts';
@@ -78,8 +78,8 @@ test('a change that would not count is refused, with the part of it that would',
   const world = new Timed();
   const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
   await done(world, ann.trip.setRole(bob.id, 'reader'));
-  const spy = jest.spyOn(RankedRoles.prototype, 'setRole');
-  spy.mockImplementationOnce(function (this: RankedRoles, devices, _role, lastOf) {
+  const spy = jest.spyOn(RoleStatements.prototype, 'setRole');
+  spy.mockImplementationOnce(function (this: RoleStatements, devices, _role, lastOf) {
     return this.setRole(devices, 'member', lastOf);
   });
   await expect(world.until(ann.trip.setRole(bob.id, 'admin'))).rejects.toMatchObject(refusal('no-effect'));

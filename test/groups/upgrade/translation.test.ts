@@ -5,6 +5,7 @@ import { granting, redemption, withdrawal } from '../../../src/groups/links/link
 import { freeKeys, keysUnder } from '../../../src/groups/links/link-keys.ts';
 import type { Membership } from '../../../src/groups/membership.ts';
 import { signed } from '../../../src/groups/seal.ts';
+import { RoleStatements } from '../../../src/groups/v3/role-statements.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { seededRandom } from '../../../src/random.ts';
 import { idOf } from '../members.ts';
@@ -99,7 +100,7 @@ const removalOfCat = { type: 'remove', device: CAT, adds: [catsGrant], keeps: []
 
 test.each<[string, (log: Membership) => Iterable<object>, PeerId[]]>([
   ['removed', (log) => log.remove(new Map([[BOB, 0]]), () => 'e'.repeat(64), []), [ANN, CAT, DAN]],
-  ['outranked', (log) => log.roles!.setRole([CAT], 'admin', () => 0), [ANN, BOB, CAT, DAN]],
+  ['outranked', (log) => new RoleStatements(log).setRole([CAT], 'admin', () => 0), [ANN, BOB, CAT, DAN]],
 ])('a member whom v3 has %s removes nobody by a statement of v1, whichever arrives first', (_, say, inside) => {
   const ofV3 = after(UpgradedMembership, ANN, chain, say);
   const forged = signed(BOB, noSignature, removalOfCat);

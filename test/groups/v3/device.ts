@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Role } from '../../../src/groups/membership.ts';
 import { signed } from '../../../src/groups/seal.ts';
 import { RankedMembership } from '../../../src/groups/v3/ranked-membership.ts';
+import { RoleStatements } from '../../../src/groups/v3/role-statements.ts';
 import type { PeerId } from '../../../src/ids.ts';
 
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -29,6 +30,10 @@ export class Device {
 
   get statements(): readonly Uint8Array[] {
     return [...this.log.signed(false).values()];
+  }
+
+  get changes(): RoleStatements {
+    return new RoleStatements(this.log);
   }
 
   /** The id of the succession that it follows. */
@@ -98,7 +103,7 @@ export class Device {
   }
 
   setRole({ id }: Device, role: Role): void {
-    this.say(this.log.roles.setRole([id], role, (device) => this.#all.get(device)?.messages ?? 0));
+    this.say(this.changes.setRole([id], role, (device) => this.#all.get(device)?.messages ?? 0));
   }
 
   readonly #newSecret = (): string => hashOf(`${this.name} ${this.signatures}`);

@@ -29,11 +29,11 @@ function history(seed: number): readonly Device[] {
     else if (choice === 3)
       remove(seed, by, other.person === by.person && dice.below(2) === 0 ? theirs.slice(0, 1) : theirs);
     else if (choice === 4 && mayReturn(by, other)) by.admit(other);
-    else if ([5, 6].includes(choice) && log.roles.refusalToSet([other.id], role) === undefined) {
+    else if ([5, 6].includes(choice) && by.changes.refusalToSet([other.id], role) === undefined) {
       by.setRole(other, role);
       expect([seed, by.names, log.roles.roleOf(other.id)]).toEqual([seed, names, role]);
     } else if (choice === 7 && log.roles.roleOf(by.id) === 'owner') {
-      by.say(log.roles.setInviters(pick(['members', 'admins'] as const)));
+      by.say(by.changes.setInviters(pick(['members', 'admins'] as const)));
       expect([seed, by.names]).toEqual([seed, names]);
     } else if (choice === 8) {
       const { roles } = by;

@@ -110,7 +110,7 @@ describe('admins', () => {
     cat.invite('Early');
     settle(...all);
     cat.invite('Late');
-    ann.say(ann.log.roles.setInviters('admins'));
+    ann.say(ann.changes.setInviters('admins'));
     ann.hear(cat);
     expect([ann.names, ann.log.isKeyStale]).toEqual([['Ann', 'Bob', 'Cat', 'Early', 'Mal'], true]);
     settle(...all);
@@ -309,7 +309,7 @@ describe('succession', () => {
     earlier.hear(ann);
     ann.setRole(bob, 'owner');
     settle(ann, bob, cat);
-    earlier.say(earlier.log.roles.setRole([mal.id], 'owner', () => 0));
+    earlier.say(earlier.changes.setRole([mal.id], 'owner', () => 0));
     cat.hear(earlier);
     cat.restart();
     expect(cat.roles['Bob']).toBe('owner');
@@ -320,7 +320,7 @@ describe('succession', () => {
     const { ann, bob, cat, mal } = group();
     const phone = cat.link('Phone');
     settle(bob, cat, phone, mal);
-    bob.say(bob.log.roles.propose());
+    bob.say(bob.changes.propose());
     settle(bob, cat, phone, mal);
     expect([bob, cat].map(({ roles }) => roles['Bob'])).toEqual(['owner', 'member']);
     cat.log.roles.follow(cat.log.roles.proposals[0]!.id);
@@ -332,7 +332,7 @@ describe('succession', () => {
 
   test('devices that follow different owners do not replace the key for ever over a removal', () => {
     const { bob, cat, mal } = group();
-    bob.say(bob.log.roles.propose());
+    bob.say(bob.changes.propose());
     bob.tick();
     bob.remove(mal);
     settle(bob, cat);
@@ -353,7 +353,7 @@ describe('succession', () => {
 
   test('an owner who is back dismisses a proposal with her next charter', () => {
     const { ann, bob, cat, mal, all } = group();
-    mal.say(mal.log.roles.propose());
+    mal.say(mal.changes.propose());
     settle(...all);
     expect(cat.log.roles.proposals).toHaveLength(1);
     ann.setRole(bob, 'admin');
@@ -402,7 +402,7 @@ describe('a long life', () => {
 
   test('a proposal stays valid when the inviter forgets the person who signed it', () => {
     const { ann, bob, cat, mal } = group();
-    bob.say(bob.log.roles.propose());
+    bob.say(bob.changes.propose());
     settle(bob, cat);
     cat.log.roles.follow(cat.log.roles.proposals[0]!.id);
     bob.setRole(cat, 'owner');
