@@ -67,7 +67,8 @@ export function isDetached(signed: Uint8Array): boolean {
 /** The part of a message that its signature and its hash cover. Erasing the content leaves it as it is. */
 export function headerOf(signed: Uint8Array): Uint8Array {
   if (!isDetached(signed)) return signed;
-  const [first, second] = [signed[BODY_AT + 1] ?? 0, signed[BODY_AT + 2] ?? 0];
+  const first = signed[BODY_AT + 1] ?? 0;
+  const second = signed[BODY_AT + 2] ?? 0;
   return signed.subarray(0, BODY_AT + (signed[BODY_AT] === SHORT_HEADER ? 2 + first : 3 + first * 256 + second));
 }
 

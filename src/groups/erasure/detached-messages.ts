@@ -106,7 +106,8 @@ function read(signed: Uint8Array): Parts | undefined {
   const fields = dataIn(viewBytes(header, BODY_AT));
   if (!Array.isArray(fields) || fields.length < 5) return undefined;
   const commitment: unknown = fields[2];
-  const [kind, rest] = [signed[header.length], signed.subarray(header.length + 1)];
+  const kind = signed[header.length];
+  const rest = signed.subarray(header.length + 1);
   const data = kind === CONTENT ? dataIn(rest.subarray(SALT_BYTES)) : undefined;
   const entry = entryIn(fields, data ?? null, signed, HASH_BYTES);
   if (entry === undefined || entry.isUnreadable === true || !isBytes(commitment)) return undefined;
