@@ -203,6 +203,7 @@ const ELSEWHERE = {
     ],
     ['One letter. More goes into several.', 'keep/wire.ts MAX_LETTER_BYTES'],
     ['Keepers that are friends of other members only', 'groups/group-keepers.ts MAX_TOLD'],
+    ['Keepers of departed members that a device still has to read', 'groups/former-keepers.ts MAX_FORMER'],
     [
       'Documents of other members that your apps do not open, and the members who keep yours',
       'keep/keeper-agent.ts SHELF_LIMITS.maxBytes',

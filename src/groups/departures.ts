@@ -31,7 +31,7 @@ export interface DeparturesHost {
 }
 
 /** How long a removal waits for members to come online, and then for their news, in ms (our choice). */
-const CATCH_UP_MS = 2_000;
+export const CATCH_UP_MS = 2_000;
 /** The polling interval while a removal waits to be in step, in ms (our choice). */
 const LOOK_MS = 50;
 /** How long `leave` waits for somebody to take the goodbye, in ms (our choice). Then a farewell takes over. */
@@ -86,7 +86,24 @@ export class Departures {
     if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
     if (!this.#online.has(this.#port.our)) return absent();
     await group.caughtUp(CATCH_UP_MS);
-    return others().length === 0 || (await this.#isInStep()) ? absent() : others().map(({ name }) => name);
+    const isInStep = others().length === 0 || (await this.#isInStep());
+    await this.#poll(devices);
+    return isInStep ? absent() : others().map(({ name }) => name);
+  }
+
+  /**
+   * A round trip to these devices, since no summary announces a broadcast that is still on its way. Their latest
+   * statements are announced ahead of the answer. A device that does not answer only delays the caller.
+   */
+  async #poll(devices: readonly PeerId[]): Promise<void> {
+    const group = this.#group;
+    const { neighbours } = group.shell!.topic;
+    const isRelayed = devices.some((one) => this.#online.has(one) && !neighbours.includes(one));
+    const asked = neighbours.filter((peer) => isRelayed || devices.includes(peer));
+    if (asked.length === 0) return;
+    // If the group takes no command, the caller's own one says why.
+    await group.command((core) => core.poll(asked)).catch(() => undefined);
+    await group.caughtUp(CATCH_UP_MS);
   }
 
   /** Members show a restored device their messages only once they have its grant, which takes a few round trips. */

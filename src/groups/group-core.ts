@@ -148,6 +148,11 @@ export class GroupCore {
     this.#parts.neighbours.delivered(peer);
   }
 
+  /** Asks these neighbours for messages until each has answered that it has no more. */
+  poll(peers: readonly PeerId[]): void {
+    this.#parts.sync.missed(['log'], this.nowMs, peers);
+  }
+
   received(from: PeerId, sealed: Uint8Array): void {
     this.#parts.neighbours.received(from, sealed);
   }

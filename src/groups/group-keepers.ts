@@ -7,6 +7,7 @@ import { tipOf } from '../keep/tip.ts';
 import type { Post, Put } from '../keep/wire.ts';
 import { dataIn, encodePayload } from '../marks/payload.ts';
 import { mix32 } from '../random.ts';
+import type { FormerKeepers } from './former-keepers.ts';
 import type { Keeper } from './group.ts';
 import type * as KeeperCode from './keeper-code.ts';
 import type { Keeping } from './keeping.ts';
@@ -87,6 +88,8 @@ const TOO_LARGE =
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
   #keeping: Keeping | undefined;
+  /** Set together with `#keeping`. */
+  #former: FormerKeepers | undefined;
   /** Set together with `#keeping`, if the group erases. */
   #uploads: Uploads | undefined;
   readonly #replicas = new Map<string, Replica>();
@@ -136,19 +139,19 @@ export class GroupKeepers {
   }
 
   /** No keeper is asked before this call and a {@link review}. @param code loaded on demand in a page */
-  attach(code: Pick<typeof KeeperCode, 'Keeping' | 'Uploads'>): void {
+  attach(code: Pick<typeof KeeperCode, 'FormerKeepers' | 'Keeping' | 'Uploads'>): void {
     if (this.#keeping !== undefined) return;
     const port = this.#port;
     const { ring } = port;
     const wish = (one: KeeperWish): void => void port.outcome().wishes.push(one);
-    const save = (key: string, place: Progress | null | undefined): void =>
-      void port.outcome().saves.push([PLACES + key, place]);
+    const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
+    const former = (this.#former = new code.FormerKeepers({ ...port, save }));
     if (port.isErasing)
       this.#uploads = new code.Uploads(
         {
           our: port.our,
           now: () => port.now(),
-          save: (key, value) => void port.outcome().saves.push([key, value]),
+          save,
           shelfAt: (keeper) => this.shelfAt(keeper),
           redact: (job) => wish({ type: 'redact', keeper: job.keeper, job }),
         },
@@ -159,6 +162,11 @@ export class GroupKeepers {
         our: port.our,
         isInside: (keeper) => this.#isInside(keeper),
         mayBegin: (keeper) => this.#isInside(keeper) || this.#friends.includes(keeper),
+        isFormer: (keeper) => former.has(keeper) && !this.#isInside(keeper) && !this.#friends.includes(keeper),
+        exhausted: (keeper) => {
+          former.forget(keeper);
+          this.reviewSoon('told');
+        },
         wants: (keeper, name) =>
           !this.#isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
         shelf: (keeper) => (this.#isInside(keeper) ? ring.shelfInside(keeper) : ring.shelf(keeper)),
@@ -173,8 +181,8 @@ export class GroupKeepers {
         ask: (keeper, shelf, chain) => wish({ type: 'ask', keeper, shelf, chain }),
         read: (keeper, shelf, chain, after) => wish({ type: 'read', keeper, shelf, chain, after }),
         put: (keeper, put) => wish({ type: 'put', keeper, put }),
-        remember: (key, place) => save(key, place ?? null),
-        forget: (key) => save(key, undefined),
+        remember: (key, place) => save(PLACES + key, place ?? null),
+        forget: (key) => save(PLACES + key, undefined),
         accuse: (keeper, what) => {
           // Our letters may be lost, too.
           if (what === 'lost') this.returned(keeper);
@@ -350,7 +358,8 @@ export class GroupKeepers {
   /** Keepers who are no friends of ours. */
   #findTold(): readonly PeerId[] {
     const { told, outcome } = this.#port;
-    const others = [...told.all].filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
+    const all = this.#former?.beside(told.all) ?? [...told.all];
+    const others = all.filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
     return others.slice(0, MAX_TOLD).map(([keeper, addresses]) => {
       const text = addresses.join();
       if (this.#found.get(keeper) !== text) outcome().wishes.push({ type: 'find', keeper, addresses });

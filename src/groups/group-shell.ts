@@ -379,7 +379,8 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   }
 
   told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
-    if (mark === FILE && this.files !== undefined) return this.files.asked(from, payload, answer);
+    if (mark === FILE && this.files !== undefined && this.#core.isMember(from))
+      return this.files.asked(from, payload, answer);
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
     // They need not know why.

@@ -263,8 +263,9 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   placesLeft(link: string): number;
   /**
-   * Takes back a link that this device made, or all its links to this group. Nobody else can use it. Those who have
-   * stay in the group. A link with `anyMember` ends at each member that hears of this, and so does an admission by it
+   * Takes back a link that this device made. Nobody else can use it. Those who have stay in the group. Without `link`,
+   * it ends all links of this device to the group, and those with `anyMember` of your other devices, as far as this one
+   * has heard of them. A link with `anyMember` ends at each member that hears of this, and so does an admission by it
    * that this device had not heard of.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links, and with `anyMember` as {@link remove} does
    */

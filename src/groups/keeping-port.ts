@@ -9,6 +9,10 @@ export interface KeepingPort {
   isInside(keeper: PeerId): boolean;
   /** Whether it takes a first item from us. */
   mayBegin(keeper: PeerId): boolean;
+  /** Whether only a departed member had named it. We read its shelves, and put nothing there. */
+  isFormer?(keeper: PeerId): boolean;
+  /** A former keeper has nothing more for us. */
+  exhausted?(keeper: PeerId): void;
   /** Whether we use that keeper for this replica. */
   wants(keeper: PeerId, name: string): boolean;
   /** `undefined` while we lack a secret. */

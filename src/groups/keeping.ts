@@ -26,6 +26,7 @@ import {
   hasBegun,
   hasSomething,
   isBehind,
+  isExhausted,
   isFinished,
   isPuttable,
   MAX_DIFFERENCE,
@@ -98,11 +99,8 @@ export class Keeping {
 
   /** The friends who answer and have something of this group: whether they have everything that we have. */
   get keepers(): ReadonlyMap<PeerId, boolean> {
-    const shelves = [...this.#shelves.values()].filter(
-      (shelf) => !shelf.isOld && !shelf.isInside && hasSomething(shelf),
-    );
     return new Map(
-      shelves.map(({ keeper, chains, states }) => {
+      this.#inUse.filter(hasSomething).map(({ keeper, chains, states }) => {
         const isWhole = ({ sealed, isDone }: Chain): boolean => isDone && states?.get(sealed.id)?.[4] !== true;
         return [keeper, [...chains.values()].every(isWhole)];
       }),
@@ -111,8 +109,14 @@ export class Keeping {
 
   /** Those who answer now and are no members, whether they have something or not. */
   get answering(): readonly PeerId[] {
-    const shelves = [...this.#shelves.values()];
-    return shelves.flatMap(({ keeper, isInside, isOld, states }) => (isInside || isOld || !states ? [] : keeper));
+    return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
+  }
+
+  /** The shelves outside the group to which we upload. */
+  get #inUse(): readonly Shelf[] {
+    return [...this.#shelves.values()].filter(
+      ({ keeper, isInside, isOld }) => !isInside && !isOld && !this.#port.isFormer?.(keeper),
+    );
   }
 
   /** Whether a member has closed a shelf that we take for the current one. Then it has a secret that we lack. */
@@ -199,6 +203,10 @@ export class Keeping {
       const isWaitedFor = shelf.isOld ? this.#next(shelf)?.states !== undefined : shelf.states === undefined;
       if (isWaitedFor) shelf.idle += 1;
       this.#finish(shelf, nowMs);
+    }
+    for (const keeper of this.#keepers.filter((one) => this.#port.isFormer?.(one))) {
+      const shelves = [...this.#shelves.values()].filter((shelf) => shelf.keeper === keeper);
+      if (shelves.length > 0 && shelves.every(isExhausted)) this.#port.exhausted?.(keeper);
     }
   }
 
@@ -541,7 +549,7 @@ export class Keeping {
 
   /** Nobody needs our own shelf for what this device has open. */
   #isForOthers({ isOld, keeper }: Shelf, { isLeaving }: Chain): boolean {
-    return !isOld && (isLeaving || keeper !== this.#port.our);
+    return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
 
   /** The whole replica, if it should take the place of many differences now. */

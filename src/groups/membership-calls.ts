@@ -1,10 +1,11 @@
 /**
- * The calls by which an app changes the members of a group, or its protocol version: `invite`, `remove`, `renew` and
- * `upgrade`. `departures.ts` carries out a removal.
+ * The calls by which an app changes the members of a group, or its protocol version: `invite`, `uninvite`, `remove`,
+ * `renew` and `upgrade`. `departures.ts` carries out a removal.
  */
 import { flagsOf, optionsOf } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
+import { CATCH_UP_MS } from './departures.ts';
 import type { Departures } from './departures.ts';
 import type { GroupCore } from './group-core.ts';
 import { INVITED } from './group-map.ts';
@@ -22,6 +23,7 @@ export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'le
   readonly shell: GroupShell | undefined;
   departures(): Promise<Pick<Departures, 'remove'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
+  caughtUp(withinMs: number): Promise<void>;
   admitted(): Promise<void>;
   refusal(reason: string): Error;
 }
@@ -54,6 +56,14 @@ export class MembershipCalls {
       : this.#port.invites.make({ group: group.name, isOwn: device, people, for: purpose }));
     if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
     return link;
+  }
+
+  async uninvite(link?: string): Promise<void> {
+    const group = this.#group;
+    const hasSiblings = group.people.some(({ me, devices }) => me && devices.length > 1);
+    // Our other devices may have made links of which this one has not heard yet.
+    if (link === undefined && hasSiblings) await group.caughtUp(CATCH_UP_MS);
+    await this.#port.invites.takeBack(link, { group: group.name });
   }
 
   /** @param id of a person, or of one of our user's devices */

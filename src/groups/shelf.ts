@@ -189,6 +189,12 @@ export function isFinished(shelf: Shelf, chain: Chain): boolean {
   return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(shelf, chain);
 }
 
+/** Whether we have read all of a shelf, or its keeper has refused it. */
+export function isExhausted(shelf: Shelf): boolean {
+  const { states, chains, idle } = shelf;
+  return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(shelf, chain));
+}
+
 /** Whether anybody has ever begun that chain. */
 export function hasBegun([number, , mark]: ChainState): boolean {
   return number > 0 || mark !== '';

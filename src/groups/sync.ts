@@ -284,11 +284,11 @@ export class Sync {
     if (Object.keys(summaries).length > 0) for (const peer of this.#neighbours.keys()) this.#sendHave(peer, summaries);
   }
 
-  /** Some message did not reach us. Any neighbour may have it. */
-  missed(names: readonly string[], nowMs: number): void {
+  /** Some message did not reach us. Any neighbour may have it. @param only the neighbours to ask */
+  missed(names: readonly string[], nowMs: number, only?: readonly PeerId[]): void {
     for (const name of names) {
-      for (const { has } of this.#neighbours.values())
-        has.set(name, { summary: has.get(name)?.summary, news: UNKNOWN });
+      for (const [peer, { has }] of this.#neighbours)
+        if (only?.includes(peer) !== false) has.set(name, { summary: has.get(name)?.summary, news: UNKNOWN });
       this.#open.add(name);
     }
     this.#ask(nowMs);

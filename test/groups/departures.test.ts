@@ -1,9 +1,12 @@
 /** Removing and leaving end all access. */
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import { insideOf } from '../../src/face.ts';
 import { GROUPS } from '../../src/groups/directory-agent.ts';
 import type { GroupHandle } from '../../src/groups/group-handle.ts';
+import { FILE } from '../../src/groups/group-shell.ts';
+import type { GroupShell } from '../../src/groups/group-shell.ts';
+import { bodyOf } from '../../src/groups/seal.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/limits.ts';
 import type { AnyLevel } from '../../src/store/database/database.ts';
 import { openStore } from '../../src/store/open-store.ts';
@@ -363,4 +366,127 @@ test('a device that was off hides a private group that its sibling left everywhe
   await world.until(phone.trip.leave());
   await world.settle();
   expect([laptop.node.groups, phone.node.groups, phone.node.me.hidden]).toEqual([[], [], []]);
+});
+
+describe.each([2, 3] as const)('in v%i, a member who was away, and is no friend of the keeper,', (groupProtocol) => {
+  /** Only Ann is a friend of the keeper, and she has written while the others were off. */
+  async function away<Names extends readonly string[]>(...names: Names) {
+    const world = new Timed(groupProtocol);
+    const [ann, ...others] = await world.group('Ann', ...names);
+    await ann.befriend(await world.device('Keeper', { keep: true }));
+    await ann.say('hello');
+    for (const one of others) await one.stop();
+    await ann.say('last words');
+    return { world, ann, others };
+  }
+
+  test.each([[['Bob']], [['Bob', 'Cat']]])('gets the last message of its friend who left %j behind', async (names) => {
+    const { world, ann, others } = await away(...names);
+    await world.until(ann.trip.leave());
+    await world.settle();
+    await ann.stop();
+    for (const one of others) {
+      await one.start();
+      await world.settle();
+      expect([one.texts, one.people.length, one.trip.keepers]).toEqual([['hello', 'last words'], names.length, []]);
+      await one.stop();
+    }
+  });
+
+  test('gets the messages from before and after a removal, which its friend signed and then left', async () => {
+    const { world, ann, others } = await away('Bob', 'Cat', 'Dan');
+    const [bob, cat] = others;
+    await world.until(ann.trip.remove(cat.id));
+    await ann.say('without Cat');
+    await world.until(ann.trip.leave());
+    await world.settle();
+    await ann.stop();
+    await bob.start();
+    await world.settle();
+    expect(bob.texts).toEqual(['hello', 'last words', 'without Cat']);
+    expect(bob.people).toEqual(['Bob: 1', 'Dan: 1']);
+  });
+
+  test('reads on after a restart between the goodbye and the last message', async () => {
+    const { world, ann, others } = await away('Bob');
+    const [bob] = others;
+    await world.until(ann.trip.leave());
+    await world.settle();
+    await ann.stop();
+    await bob.start();
+    await world.until(firstValueFrom(bob.trip.people$.pipe(filter((people) => people.length === 1))));
+    await bob.stop();
+    expect(bob.texts).toEqual(['hello']);
+    await bob.start();
+    await world.settle();
+    expect(bob.texts).toEqual(['hello', 'last words']);
+  });
+
+  if (groupProtocol === 3)
+    test('learns of a demotion by its friend who then left', async () => {
+      const { world, ann, others } = await away('Bob', 'Cat');
+      const [bob, cat] = others;
+      await world.until(ann.trip.setRole(cat.id, 'reader'));
+      await world.settle();
+      await world.until(ann.trip.leave({ successor: bob.id }));
+      await world.settle();
+      await ann.stop();
+      await bob.start();
+      await world.settle();
+      expect(bob.trip.people.map(({ name, role }) => `${name}: ${role}`).sort()).toEqual(['Bob: owner', 'Cat: reader']);
+    });
+});
+
+describe.each<[string, (ann: Device, bob: Device) => Promise<void>]>([
+  ['a removal', (ann, bob) => ann.trip.remove(bob.id, { now: false })],
+  ['a demotion to reader', (ann, bob) => ann.trip.setRole(bob.id, 'reader', { now: false })],
+])('%s', (_, restrict) => {
+  test('keeps a message that its target has sent just before', async () => {
+    const world = new Timed();
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await world.until(bob.trip.send('just in time').then(() => restrict(ann, bob)));
+    await world.settle();
+    expect([ann.texts, bob.texts]).toEqual([['just in time'], ['just in time']]);
+  });
+
+  test('goes ahead after 2 s if its target does not answer', async () => {
+    const world = new Timed();
+    const [ann, bob] = await world.group('Ann', 'Bob', 'Cat');
+    await world.settle();
+    (insideOf(bob.trip) as GroupHandle).shell!.told = (_from, _mark, _payload, answer) => answer();
+    let isDone = false;
+    void restrict(ann, bob).then(() => (isDone = true));
+    await world.settle(2_500);
+    expect([isDone, ann.events]).toEqual([true, []]);
+  });
+});
+
+test.each([2, 3] as const)('in v%i, uninvite() ends the links for any member of all own devices', async (version) => {
+  const world = new Timed(version);
+  const [laptop, bob] = await world.group('Ann', 'Bob');
+  const phone = await laptop.link();
+  await phone.stop();
+  const links = [laptop, bob].map(({ trip }) => trip.invite({ anyMember: true, people: 3 }));
+  const [hers, his] = await world.until(Promise.all(links));
+  await phone.start();
+  await world.until(phone.trip.uninvite());
+  await world.settle();
+  expect([laptop.trip.placesLeft(hers!), bob.trip.placesLeft(his!)]).toEqual([0, 3]);
+  await expect(world.until((await world.device('Cat')).node.accept(hers!))).rejects.toThrow('taken back');
+});
+
+test('a device whose removal only a secret has announced cannot ask for files', async () => {
+  const world = new Timed();
+  const [ann, bob, mal] = await world.group('Ann', 'Bob', 'Mal');
+  const shellOf = ({ trip }: Device): GroupShell => (insideOf(trip) as GroupHandle).shell!;
+  for (const one of [bob, mal]) await one.stop();
+  await world.until(ann.trip.remove(mal.id));
+  const secrets = shellOf(ann).statements.filter((one) => (bodyOf(one) as { type: string }).type === 'secret');
+  await ann.stop();
+  await bob.start();
+  await world.until(shellOf(bob).command((core) => core.membership.merge(secrets)));
+  const served: string[] = [];
+  shellOf(bob).files = { asked: (from) => void served.push(from) };
+  for (const { id } of [ann, mal]) shellOf(bob).told(id, FILE, new Uint8Array(0), () => undefined);
+  expect([bob.people.length, served]).toEqual([3, [ann.id]]);
 });

@@ -107,7 +107,7 @@ export class OwnLinks {
     return first;
   }
 
-  /** Ends the keys of the links that are about to leave the table of invites. */
+  /** Ends the keys of the links that are about to leave the table of invites, and without a token those of all our devices. */
   async takeBack({ token, group, by }: Which): Promise<void> {
     const { node, directory, running } = this.#port;
     const link = token && tokenHash(token);
@@ -117,8 +117,7 @@ export class OwnLinks {
       if ((group ?? name) !== name || !directory.groups.has(name)) continue;
       const handle = await running.openForFriends(name);
       const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
-      const own = (): readonly LinkKey[] =>
-        under().filter((key) => key.inviter === node.our && (link ?? key.link) === key.link);
+      const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
       // The removal stands, whatever becomes of this. Members refuse such a link anyway, and upkeep tries again.
       else await this.#end(handle, () => spoiled(handle.shell!.members, under())).catch(() => undefined);

@@ -31,6 +31,7 @@ export class RoleCalls {
     await this.#catchUp();
     await this.#command((roles) => roles.expectToSet(id, role));
     if (role === 'reader') await this.#hearAbout(id, now);
+    else if (role === 'member') await this.#catchUp(this.#group.people.find((one) => one.id === id)?.devices);
     await this.#command((roles) => roles.setRole(id, role));
   }
 
@@ -57,8 +58,8 @@ export class RoleCalls {
   }
 
   /** A change keeps only those invites and removals of somebody who loses a right that this device has seen. */
-  async #catchUp(): Promise<void> {
-    await (await this.#group.departures()).unheard([], true);
+  async #catchUp(devices: readonly PeerId[] = []): Promise<void> {
+    await (await this.#group.departures()).unheard(devices, true);
   }
 
   /** A restriction voids the messages that this device has not seen. @param isUrgent goes ahead after a warning */

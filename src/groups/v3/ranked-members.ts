@@ -201,10 +201,8 @@ export class RankedMembers extends Roster<RankedCensus> {
     };
     const withKeys = tree.targetsOf({ ends: [grant.id], ...(isWhole && { last: new Map() }) });
     const seen = withKeys.flatMap(({ said }) => said.filter((one) => counted.has(one.id) && !isUnusedKey(one)));
-    // A confirmation leaves the backups alone that the removal before it has kept.
-    const kept = isWhole
-      ? []
-      : [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
+    // A confirmation keeps what the goodbye keeps and has not arrived: backups, and statements that a letter overtook.
+    const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
     const others = places.filter(({ add, device }) => device === from.device && add !== from.id);
     const isGoodbye = targets.includes(from);
