@@ -107,7 +107,7 @@ export class OwnLinks {
     return first;
   }
 
-  /** Ends the keys of the links that are about to leave the table of invites, and without a token those of all our devices. */
+  /** Ends the keys of the links that leave the table of invites. Without a token, also those of our other devices. */
   async takeBack({ token, group, by }: Which): Promise<void> {
     const { node, directory, running } = this.#port;
     const link = token && tokenHash(token);
