@@ -202,6 +202,50 @@ test('a backup from before the upgrade restores after everybody has moved, unles
   expect([versionsAt(restored), thief.texts]).toEqual([[3], ['before']]);
 });
 
+test('a backup from before the upgrade restores through a keeper alone', async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await keeperOf(world, ann, bob);
+  await ann.say('before');
+  const backup = await bob.node.me.backup();
+  await world.settle();
+  await done(world, ann.trip.upgrade());
+  await ann.say('after');
+  await stopAll(ann, bob);
+  const restored = await world.device('Bob', { backup });
+  await world.settle();
+  expect([restored.texts, versionsAt(restored)]).toEqual([['before', 'after'], [3]]);
+  await restored.say('back');
+  await stopAll(restored);
+  await startAll(world, ann);
+  expect([ann.texts, rolesAt(ann)]).toEqual([['before', 'after', 'back'], 'Ann: owner, Bob: member']);
+});
+
+test("the group's map goes on, also for a member who was away and for a newcomer", async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const put = (device: Device, values: Readonly<Record<string, unknown>>) =>
+    done(
+      world,
+      shellOf(device).command((core) => core.map.put(values)),
+    );
+  await put(ann, { stays: 1, changed: 1, deleted: 1 });
+  await stopAll(ann);
+  await put(bob, { unheard: 1 });
+  await stopAll(bob);
+  await startAll(world, ann);
+  await done(world, ann.trip.upgrade());
+  await put(ann, { changed: 2, deleted: null });
+  await startAll(world, bob);
+  const cat = await (await world.device('Cat')).join(bob);
+  await stopAll(ann);
+  await startAll(world, ann);
+  for (const one of [ann, bob, cat]) {
+    const values = ['stays', 'changed', 'deleted', 'unheard'].map((key) => shellOf(one).map.get(key) ?? null);
+    expect([values, versionsAt(one)]).toEqual([[1, 2, null, 1], [3]]);
+  }
+});
+
 test('the other devices of a person follow, and a backup from afterwards restores', async () => {
   const world = new Timed(2);
   const [laptop, bob] = await world.group('Ann', 'Bob');
