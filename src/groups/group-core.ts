@@ -13,7 +13,7 @@ import type { GroupMap } from './group-map.ts';
 import type { GroupMembers } from './group-members.ts';
 import { directReceipt } from './group-receipts.ts';
 import type { Keep } from './kept-messages.ts';
-import type { Entry, Said } from './log.ts';
+import type { Entry, MessageLog, Said } from './log.ts';
 import type { Membership, Past } from './membership.ts';
 import { MOVED, UPGRADE_NOTICE } from './moved.ts';
 import type { Neighbours } from './neighbours.ts';
@@ -38,6 +38,7 @@ export class GroupCore {
   readonly members: Membership;
   readonly membership: GroupMembers;
   readonly keepers: GroupKeepers;
+  readonly log: Pick<MessageLog, 'get' | 'floor' | 'lineOf'>;
   readonly map: GroupMap;
   readonly apps: AppEntries;
   readonly broadcasts: Broadcasts;
@@ -52,6 +53,7 @@ export class GroupCore {
     this.members = parts.members;
     this.membership = parts.membership;
     this.keepers = parts.keepers;
+    this.log = parts.log;
     this.map = parts.map;
     this.apps = parts.kept.apps;
     this.broadcasts = parts.broadcasts;

@@ -143,6 +143,8 @@ export class MessageLog {
   #last = 0;
   /** Members with the first version lack something for good. */
   hasLater = false;
+  /** How many of an author's missing messages only wait for their take-back. Each may be a gap beyond the limit. */
+  blanksOf: (author: PeerId) => number = () => 0;
 
   /** @param countsUpTo the author's last message that counts: 0 for a stranger, `Infinity` for a member */
   constructor(countsUpTo: (author: PeerId) => number) {
@@ -210,7 +212,7 @@ export class MessageLog {
     if (number <= line.high) line.gaps = line.gaps.flatMap((gap) => without(gap, number));
     else if (number > line.high + 1) line.gaps = [...line.gaps, [line.high + 1, number - 1]];
     line.high = Math.max(line.high, number);
-    if (line.gaps.length > MAX_GAPS) raise(line, line.gaps[0]![1]);
+    this.#limitGaps(author, line);
     this.hasLater ||= entry.isLater === true;
     this.#last = Math.max(this.#last, entry.order);
     this.apps.fill(author, number);
@@ -235,7 +237,12 @@ export class MessageLog {
     const line = this.#lines.get(author)!;
     this.#resize(line, -1, -bytesOf(line.entries.splice(placeOf(line.entries, number), 1)[0]!));
     if (number > line.floor) line.gaps = joined([...line.gaps, [number, number]]);
-    if (line.gaps.length > MAX_GAPS) raise(line, line.gaps[0]![1]);
+    this.#limitGaps(author, line);
+  }
+
+  #limitGaps(author: PeerId, line: StoredLine): void {
+    const excess = line.gaps.length - MAX_GAPS;
+    if (excess > 0 && excess > this.blanksOf(author)) raise(line, line.gaps[0]![1]);
   }
 
   #witness({ author, previousApp }: Entry): void {
@@ -368,19 +375,18 @@ export class MessageLog {
     let room = MAX_SUMMARY_GAPS;
     return Object.fromEntries(
       [...this.#lines].map(([author, line]) => {
-        const { floor, high } = line;
         const gaps = isFirst ? gapsForFirst(line) : line.gaps;
-        const shown = gaps.slice(0, Math.min(room, MAX_GAPS));
-        room -= shown.length;
-        return [author, [floor, (gaps[shown.length]?.[0] ?? high + 1) - 1, ...shown.flat()]];
+        const count = Math.min(gaps.length, room, MAX_GAPS);
+        room -= count;
+        return [author, summaryOf(line, gaps, count)];
       }),
     );
   }
 
-  /** One author's part of the {@link summary}, with all its gaps. */
+  /** One author's part of the {@link summary}, whatever room the gaps of others take. */
   lineOf(author: PeerId): readonly number[] | undefined {
     const line = this.#lines.get(author);
-    return line && [line.floor, line.high, ...line.gaps.flat()];
+    return line && summaryOf(line, line.gaps, MAX_GAPS);
   }
 
   /** Whether somebody with that summary has a message that we lack. @param orHad also among those that they pruned */
@@ -440,6 +446,11 @@ export class MessageLog {
     assert(line.entries.length <= this.count && line.bytes >= 0, 'the totals of a log cover each of its authors');
     assert(line.floor <= line.high, 'no message is dropped for good before it is known');
   }
+}
+
+/** A line with its first `count` gaps. It ends before the next one. */
+function summaryOf({ floor, high }: Line, gaps: readonly Range[], count: number): readonly number[] {
+  return [floor, (gaps[count]?.[0] ?? high + 1) - 1, ...gaps.slice(0, count).flat()];
 }
 
 function orderOf(entry: Entry | undefined): number {

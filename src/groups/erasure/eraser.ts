@@ -55,6 +55,7 @@ export class Eraser {
 
   constructor(port: EraserPort) {
     this.#port = port;
+    port.log.blanksOf = (author) => [...this.#blanks.values()].filter((one) => one.author === author).length;
   }
 
   /** An entry without content counts only with a take-back by the same person. Otherwise it is still missing. */
@@ -84,6 +85,7 @@ export class Eraser {
 
   /** The log has taken this entry. */
   stored(entry: Entry): void {
+    if (this.#blanks.size > 0) this.#blanks.delete(idOf(entry.author, entry.number));
     const takeBack = takeBackIn(entry);
     if (takeBack === undefined) return;
     this.#takeBacks.add(takeBack);

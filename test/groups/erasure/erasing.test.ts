@@ -283,6 +283,21 @@ test('more zeroed messages than a log has gaps cost none of the messages between
   expect(textsAt(cat)).toEqual(textsAt(ann));
 });
 
+test('more zeroed messages than a log has gaps do not give up an earlier message that is still missing', () => {
+  const [circle, ann, bob, cat] = circleOf('Ann', 'Bob', 'Cat');
+  cat.disconnect();
+  const late = say(ann, 'late');
+  const messages = Array.from({ length: 160 }, (_, i) => say(ann, i));
+  const changes = messages.filter((_, i) => i % 2 === 1).map((message) => takeBack(ann, message).signed);
+  meetSilently(cat, bob);
+  give(bob, cat, ann, 161, ...messages.map((one, i) => (i % 2 === 1 ? zeroed(one) : one.signed)));
+  expect(cat.core.log.lineOf(ann.identity.id)).toHaveLength(2 + 2 * 64);
+  give(bob, cat, ann, 241, ...changes);
+  give(bob, cat, ann, 241, late.signed);
+  circle.settle();
+  expect(numbersAt(cat, ann)).toEqual(numbersAt(ann, ann));
+});
+
 test('a message in the format of v2 does not count with a signature of v3', () => {
   const [, ann, mal] = circleOf('Ann', 'Mal');
   const sign = (bytes: Uint8Array): Uint8Array =>
