@@ -58,6 +58,8 @@ export class GroupFiles {
   readonly #port: GroupFilesPort;
   #limits: FilesLimits = {};
   #files: Promise<Files> | undefined;
+  /** Resolves when the deletions so far are over. Never rejects. */
+  #deletions: Promise<void> | undefined;
   /** Only the app opens them again. */
   #isClosed = false;
   /** The app has opened the group, and something may still load from the last time. */
@@ -191,11 +193,18 @@ export class GroupFiles {
     erased.catch((cause: unknown) => this.#warnNotErased(cause));
   }
 
+  /** Resolves once the deletions that {@link erase} has begun are over. A failure is an event. */
+  async erased(): Promise<void> {
+    await this.#files?.catch(() => undefined);
+    await this.#deletions;
+  }
+
   /** From this call on, nobody gets them. The disk follows. */
   #erase(files: Files): void {
     const erasures = this.#port.erasures();
     const unwanted = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
-    Promise.all(unwanted.map(({ file }) => files.delete(file, takenBack(file)))).then(
+    const deletions = unwanted.map(({ file }) => files.delete(file, takenBack(file)));
+    this.#deletions = Promise.all([this.#deletions, ...deletions]).then(
       () => erasures.done(),
       (cause: unknown) => this.#warnNotErased(cause),
     );

@@ -2,6 +2,7 @@
 import { firstValueFrom } from 'rxjs';
 import { WAITING, waitingIn } from './bring-along.ts';
 import { Changes, isFinal } from './changes.ts';
+import { discardFiles } from './discarded-files.ts';
 import type { GroupShell } from './group-shell.ts';
 import { idOf } from './history.ts';
 import type { Waiting } from './history.ts';
@@ -50,5 +51,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     ...Object.fromEntries(all.map((text, i) => [WAITING + String(i).padStart(9, '0'), text])),
     ...note,
   };
-  await to.command((core) => core.save(values));
+  await to.command((core) => {
+    core.save(values);
+    discardFiles(core, entries, all);
+  });
 }

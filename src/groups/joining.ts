@@ -24,6 +24,7 @@ export interface JoiningHost {
   readonly isReader: boolean;
   readonly people$: Observable<unknown>;
   readonly personal: { setBaseline(): Promise<void> };
+  readonly files: { erase(): void };
   after(delayMs: number): Observable<void>;
 }
 
@@ -97,6 +98,7 @@ export class Joining<T> {
       // Another device of ours may have said some of them.
       view.history.wait(waitingIn(group.shell!));
       view.listSoon();
+      group.files.erase();
     };
     const say = async (): Promise<void> =>
       (changeCode ?? (await loadChangeCode())).sayWaiting(group.shell!, group.shell!.our);

@@ -57,7 +57,7 @@ export function noGroupError(name: string): HearsayError {
 export function notOursError(id: string): HearsayError {
   return new HearsayError('HEARSAY_REFUSED', {
     field: 'id',
-    message: 'You can only change stored messages of your own that are in `history`.',
+    message: 'You can only change messages of your own that are not taken back, and only edit stored ones.',
     value: id,
   });
 }

@@ -16,6 +16,8 @@ import type { MessageCodec } from './wire.ts';
 export const APP_VALUES = 'app/';
 /** Among them, followed by the id of an erased entry: the hashes and keys of its files, until those are deleted. */
 export const ERASED_FILES = 'erased-files/';
+/** Among the app's values: the hashes and keys of files that a merge has left without a message. */
+export const DISCARDED_FILES = 'discarded/';
 /** Followed by an author and a number: a message that was erased before the keepers' code had loaded. */
 export const UNREDACTED = 'keeper-erased/';
 /** Where the core saves single numbers. */

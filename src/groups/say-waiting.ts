@@ -3,6 +3,7 @@ import type { PeerId } from '../ids.ts';
 import { copyData, encodePayload } from '../marks/payload.ts';
 import { waitingIn } from './bring-along.ts';
 import { isFinal } from './changes.ts';
+import { discardFiles } from './discarded-files.ts';
 import type { GroupCore } from './group-core.ts';
 import type { GroupShell } from './group-shell.ts';
 import type { Entry } from './log.ts';
@@ -35,6 +36,8 @@ export async function sayWaiting(group: GroupShell, our: PeerId): Promise<void> 
         core.save({ [key]: undefined });
         if (copy !== undefined && isFinal(copy)) core.purge();
       }
+      const skipped = next.filter(({ origin }) => origin !== undefined && copies!.has(origin));
+      discardFiles(core, skipped, waiting);
     });
   }
 }

@@ -3,18 +3,18 @@ import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { optionsOf } from '../arguments.ts';
 import { expect, HearsayError } from '../errors.ts';
 import { copyData, encodePayload } from '../marks/payload.ts';
-import { waitingIn } from './bring-along.ts';
+import { changeCode, loadChangeCode } from './change-loader.ts';
 import type { GroupCore } from './group-core.ts';
 import type { MessageFiles } from './group-files.ts';
 import type { HandlePort } from './handle-port.ts';
 import type { HistoryView } from './history-view.ts';
-import type { Said } from './log.ts';
+import type { Change, Said } from './log.ts';
 import { notOursError } from './refusals.ts';
 
 /** The part of a group's handle that sending needs. */
 export interface SendingHost {
   readonly name: string;
-  readonly files: Pick<MessageFiles, 'expectSendable' | 'secure'>;
+  readonly files: Pick<MessageFiles, 'expectSendable' | 'secure' | 'erased'>;
   /** See `GroupShell.command`. */
   command(run: (core: GroupCore) => void, isBatched?: boolean): Promise<void>;
   admitted(): Promise<void>;
@@ -51,8 +51,9 @@ export class Sending<T> {
     return this.#change(id, this.#checked(schema, given), false);
   }
 
-  takeBack(id: string): Promise<void> {
-    return this.#change(id, null, true);
+  async takeBack(id: string): Promise<void> {
+    await this.#change(id, null, true);
+    await this.#group.files.erased();
   }
 
   /** Resolves once the entry is on disk, and so are the files that it brings from other groups. */
@@ -61,16 +62,19 @@ export class Sending<T> {
   }
 
   async #change(id: string, data: unknown, isTakenBack: boolean): Promise<void> {
+    const group = this.#group;
     const target = this.#view.history.targetOf(id);
-    if (target === undefined) throw notOursError(id);
-    const said = { data, changes: { ...target, isTakenBack } };
-    if (!isTakenBack || target.hash !== undefined) return this.say(said);
-    // A message that still waits to be said is in no log, so no take-back would erase it.
-    const waiting = waitingIn(this.#group).filter(({ origin }) => origin === target.id);
-    await this.#group.command((core) => {
-      core.say(said);
-      core.save(Object.fromEntries(waiting.map(({ key }) => [key, undefined])));
-      core.purge();
+    let changes: Change | undefined = target && { ...target, isTakenBack };
+    if (target !== undefined && (!isTakenBack || target.hash !== undefined)) return this.say({ data, changes });
+    const code = changeCode ?? (await loadChangeCode());
+    const change = (core: GroupCore): void => {
+      changes ??= code.unlistedChange(core, this.#port.our, id, isTakenBack);
+      if (changes !== undefined) core.say({ data, changes });
+      if (target !== undefined) code.dropWaiting(core, group, target.id);
+    };
+    await group.files.secure(data, async () => {
+      await group.command(change);
+      if (changes === undefined) throw notOursError(id);
     });
   }
 

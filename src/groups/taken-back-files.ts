@@ -4,14 +4,14 @@
  * from this device, and from which keepers. Without it, each start would delete what our user has attached again.
  *
  * An erased message no longer names its files. The core saves their hashes and keys apart, and `forgetSettled` deletes
- * those once nothing needs them.
+ * those once nothing needs them. The files that `discarded-files.ts` lists go in the same way.
  */
 import type { Attachment } from '../files/attachment.ts';
 import type { Erasure } from '../files/group-files.ts';
 import type { PeerId } from '../ids.ts';
 import { isBytes } from '../is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
-import { ERASED_FILES } from './saved-group.ts';
+import { DISCARDED_FILES, ERASED_FILES } from './saved-group.ts';
 
 /** The keys of the notes begin like this, and go on with the id of the message. */
 const ERASED = 'erased/';
@@ -63,24 +63,33 @@ export class TakenBackFiles {
   had({ file, key }: Attachment): boolean {
     if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
       return true;
-    if (!this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) || this.#index.usesOf(file).length > 0) return false;
-    return !filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
+    return this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) && !this.#isNamed(file);
+  }
+
+  /** Whether a message or a document names the file. */
+  #isNamed(file: string): boolean {
+    if (this.#index.usesOf(file).length > 0) return true;
+    return filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
   }
 
   /** The files that are still to be deleted on this device. Call `done` once they are. */
   erasures(): { readonly files: readonly Erasure[]; done(): void } {
     const messages = this.#lacking(HERE);
     const files = new Map<string, Erasure>();
-    for (const use of this.#lostUsesOf(messages.flatMap(([, named]) => named))) {
-      const { file, key } = use.attachment;
+    const add = ({ file, key }: Attachment, isOurUse: boolean): void => {
       const { keys = [], isOurs = false } = files.get(file) ?? {};
-      files.set(file, { file, keys: [...keys, key], isOurs: isOurs || this.#isOurs(use) });
-    }
+      files.set(file, { file, keys: [...keys, key], isOurs: isOurs || isOurUse });
+    };
+    for (const use of this.#lostUsesOf(messages.flatMap(([, named]) => named))) add(use.attachment, this.#isOurs(use));
+    const discarded = this.#port.saved(DISCARDED_FILES) as Readonly<Record<string, Attachment>>;
+    for (const one of Object.values(discarded)) if (!this.#isNamed(one.file)) add(one, true);
     const ids = messages.map(([id]) => id);
     const spent = [...files.values()].flatMap(({ keys }) => keys.map((key) => key.slice(0, SPENT_CHARACTERS)));
     const done = (): void => {
       if (spent.length > 0) this.#spentKeys = [...new Set([...this.#spent, ...spent])].slice(-MAX_SPENT);
-      this.#note(ids, HERE, spent.length > 0 ? { [SPENT]: this.#spent } : {});
+      const more = spent.length > 0 ? { [SPENT]: this.#spent } : {};
+      this.#note(ids, HERE, more);
+      this.#delete(Object.keys(discarded), more);
     };
     return { files: [...files.values()], done };
   }
@@ -110,8 +119,13 @@ export class TakenBackFiles {
       const done = this.#noted.get(this.#index.messageOf(entry) ?? '') ?? [];
       return [HERE, ...(isOurs ? this.#keepers : [])].every((place) => done.includes(place));
     };
-    const settled = Object.keys(this.#port.saved(ERASED_FILES)).filter((key) => !hasFolder || isSettled(key));
-    if (settled.length > 0) this.#port.save(Object.fromEntries(settled.map((key) => [key, undefined])), true);
+    this.#delete(Object.keys(this.#port.saved(ERASED_FILES)).filter((key) => !hasFolder || isSettled(key)));
+    if (!hasFolder) this.#delete(Object.keys(this.#port.saved(DISCARDED_FILES)));
+  }
+
+  /** Deletes saved values, also from the store's files. @param more to save in the same commit */
+  #delete(keys: readonly string[], more: object = {}): void {
+    if (keys.length > 0) this.#port.save({ ...more, ...Object.fromEntries(keys.map((key) => [key, undefined])) }, true);
   }
 
   get #keepers(): readonly PeerId[] {

@@ -1,14 +1,17 @@
 /** Whole nodes with real directories: after a take-back, a search of their raw files finds nothing of the message. */
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
+import { Joining } from '../../../src/groups/joining.ts';
+import { idOf } from '../../../src/groups/log.ts';
 import { createNode, MemoryNetwork } from '../../../src/index.ts';
 import type { Group, HearsayNode, NodeOptions } from '../../../src/index.ts';
 import { keeperDisk } from '../../../src/keep/keeper-disk.ts';
 import { nodeLimits } from '../../../src/limits.ts';
 import { openStore } from '../../../src/store/open-store.ts';
+import { openDoc } from '../../../src/yjs.ts';
 import { befriend, next } from '../../support/nodes.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-erasure-'));
@@ -118,6 +121,90 @@ test('a text that came along from a private group leaves that group, too', async
   await shows(hers);
   await closeAll(ann, bob);
   expect(devices.holding(text)).toEqual([]);
+}, 60_000);
+
+test('a merge deletes the files that only an earlier version of a message had', async () => {
+  const devices = new Devices();
+  const [ann, bob] = [await devices.start('ann'), await devices.start('bob')];
+  const [hers, his] = [await ann.group('trip'), await bob.group('trip')];
+  const attach = (seed: string) => his.attach(Buffer.from(noise(seed)));
+  const [dropped, ...others] = await Promise.all(['dropped', 'sent again', 'in a document', 'unsent'].map(attach));
+  await his.send([dropped, others[0], others[1]]);
+  await his.edit(his.history[0]!.id, 'no photos');
+  await his.send(others[0]);
+  openDoc(his).getArray('album').push([others[1]]);
+  await bob.accept(await hers.invite(), { as: 'trip' });
+  await next(hers.history$, ({ length }) => length === 2);
+  await his.takeBack(his.history[0]!.id);
+  await expect(his.send(dropped)).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
+  for (const one of others) expect((await his.file(one).blob()).size).toBe(one.size);
+  await closeAll(ann, bob);
+  expect(devices.holding(noise('dropped'), dropped!.key)).toEqual([]);
+}, 60_000);
+
+test('a take-back deletes the file of a merged message that still waits to be said', async () => {
+  const devices = new Devices();
+  const [ann, bob] = [await devices.start('ann'), await devices.start('bob')];
+  const [hers, his] = [await ann.group('trip'), await bob.group('trip')];
+  const photo = await his.attach(Buffer.from(noise('pixels')));
+  const path = await his.file(photo).path();
+  await his.send(photo);
+  // As if no member had brought Bob up to date yet.
+  const { sayWaiting } = Joining.prototype;
+  Joining.prototype.sayWaiting = () => Promise.resolve();
+  try {
+    await bob.accept(await hers.invite(), { as: 'trip' });
+    await his.takeBack(his.history[0]!.id);
+  } finally {
+    Joining.prototype.sayWaiting = sayWaiting;
+  }
+  expect([existsSync(path), his.history]).toEqual([false, []]);
+}, 60_000);
+
+test('the files of a message are gone when its take-back resolves', async () => {
+  const devices = new Devices();
+  const ann = await devices.start('ann');
+  let hers = await ann.group('trip');
+  const photo = await hers.attach(Buffer.from(noise('pixels')));
+  const path = await hers.file(photo).path();
+  await hers.send(photo);
+  await ann.close();
+  hers = await (await devices.start('ann')).group('trip');
+  await hers.takeBack(hers.history[0]!.id);
+  expect(existsSync(path)).toBe(false);
+}, 60_000);
+
+test('an author edits and takes back messages beyond `latest`, and takes back pruned ones', async () => {
+  const devices = new Devices();
+  let ann = await devices.start('ann');
+  const bob = await devices.start('bob');
+  let hers = await ann.group('trip');
+  const his = await bob.accept(await hers.invite());
+  const texts = [noise('pruned'), noise('stored'), 'typo', 'last'];
+  for (const text of texts) await hers.send(text);
+  await shows(his, ...texts);
+  await his.send('his');
+  await shows(hers, ...texts, 'his');
+  const [pruned, stored, typo, , ofBob] = hers.history.map(({ id }) => id) as [string, string, string, string, string];
+  await hers.send('latest');
+  await ann.close();
+  ann = await devices.start('ann');
+  hers = await ann.group('trip', { latest: 1 });
+  const refused = { code: 'HEARSAY_REFUSED' };
+  await hers.edit(typo, 'mended');
+  await hers.takeBack(stored);
+  const [ofEdit, unused] = [6, 99].map((number) => idOf(ann.id, number));
+  for (const id of [stored, ofBob, ofEdit!, unused!, `${ann.id}/1`, undefined as never])
+    await expect(hers.takeBack(id)).rejects.toMatchObject(refused);
+  await shows(his, texts[0], 'mended', 'last', 'his', 'latest');
+
+  hers = await ann.group('trip', { keep: { messages: 7 } });
+  await expect(hers.edit(pruned, 'too late')).rejects.toMatchObject(refused);
+  await hers.takeBack(pruned);
+  await expect(hers.takeBack(pruned)).rejects.toMatchObject(refused);
+  await shows(his, 'mended', 'last', 'his', 'latest');
+  await closeAll(ann, bob);
+  expect(devices.holding(texts[0]!, texts[1]!)).toEqual([]);
 }, 60_000);
 
 test('a keeper loses the ciphertext, and a member who only reaches the keeper never stores the text', async () => {
