@@ -142,6 +142,8 @@ interface Asked {
   readonly peer: PeerId;
   parts: Uint8Array[];
   untilMs: number;
+  /** The neighbour has announced more since we asked, which its answer cannot hold. */
+  isOutdated?: boolean;
 }
 
 /** Peers that have told us what they have, and are not yet neighbours (our choice: more than come at one moment). */
@@ -415,7 +417,7 @@ export class Sync {
     this.#release(name);
     const isUseful = of > 0 && applies(replica, asked.parts);
     if (isUseful) this.#changed.add(name);
-    else this.#comesLast(from, name);
+    else this.#comesLast(from, asked.isOutdated === true ? undefined : name);
     if (this.#first.includes(name)) {
       this.#isHeldUp = !isUseful;
       if (isUseful) this.#lookAgain();
@@ -443,7 +445,8 @@ export class Sync {
       this.#port.reviewed();
     for (const neighbour of neighbours) {
       for (const [name, summary] of known) {
-        const before = neighbour.has.get(name);
+        const [before, asked] = [neighbour.has.get(name), this.#asked.get(name)];
+        if (asked?.peer === neighbour.peer) asked.isOutdated = true;
         neighbour.has.set(name, {
           summary: merged(before?.summary, summary),
           news: before?.news === UNKNOWN ? UNKNOWN : merged(before?.news, summary),
