@@ -277,7 +277,11 @@ export class MessageLog {
       else if (!isChat) apps.push(entry);
       if (!isChat) lastApp = end;
       if (end <= line.high) continue;
-      if (number > line.high + 1) gaps.push([line.high + 1, number - 1]);
+      if (number > line.high + 1) {
+        gaps.push([line.high + 1, number - 1]);
+        // A device on an old copy skips numbers, and its Lamport clock goes back.
+        this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)));
+      }
       line.high = end;
       if (!isChat) continue;
       line.entries.push(entry);
@@ -288,7 +292,7 @@ export class MessageLog {
     line.gaps = gaps;
     if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
     this.hasLater ||= hasLater;
-    // Those of an author are in order.
+    // Between gaps, those of an author are in order.
     this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
     if (line.high > 0) this.#lines.set(author, line);
     for (const entry of links) this.#witness(entry);
