@@ -2,7 +2,10 @@
 import type { PeerId } from '../ids.ts';
 import { claimantOf, isUnanswered } from './grants.ts';
 import type { KnownPerson } from './news.ts';
-import type { Membership } from './membership.ts';
+import type { Membership, Role } from './membership.ts';
+
+/** The roles, from the highest. */
+export const RANKS: readonly Role[] = ['owner', 'admin', 'member', 'reader'];
 
 /** Everybody who is, or was, in the group. A suspended device shows as out, which it is about to be. */
 export function peopleIn(roll: Membership): readonly KnownPerson[] {
@@ -21,8 +24,9 @@ export function peopleIn(roll: Membership): readonly KnownPerson[] {
   return [...people].map(([id, { isIn, devices }]) => {
     const reassigned = devices.map((device) => roll.members.get(device)!).filter(({ former }) => former);
     const inside = devices.filter(isActive);
-    // Devices that have yet to agree to their claim come last, and have no role of their own.
-    const role = inside[0] && roll.roles?.roleOf(inside[0]);
+    // A device that joined by itself, and was claimed later, keeps the role that it had.
+    const roles = inside.map((device) => roll.roles?.roleOf(device));
+    const role = RANKS.find((one) => roles.includes(one));
     return { id, name: roll.nameOf(id), isIn, role, devices, inside, reassigned };
   });
 }

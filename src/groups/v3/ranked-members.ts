@@ -5,7 +5,7 @@
 import type { PeerId } from '../../ids.ts';
 import { lineOf } from '../key-access.ts';
 import type { KeyRules } from '../key-access.ts';
-import type { Role } from '../membership.ts';
+import { RANKS } from '../people.ts';
 import { Roster } from '../roster.ts';
 import { lastOf } from '../places.ts';
 import type { Place } from '../places.ts';
@@ -26,7 +26,6 @@ const RESERVED_REMOVALS: number = MAX_OPEN;
 const MAX_SIBLING_COUNT: number = 2 ** 40;
 /** Ids that fit a removal beside the positions of 256 devices. Only a device that floods the log has more. */
 const MAX_KEPT = 3_500;
-const RANKS: readonly Role[] = ['owner', 'admin', 'member', 'reader'];
 
 export class RankedMembers extends Roster<RankedCensus> {
   readonly #our: PeerId;
