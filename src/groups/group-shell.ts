@@ -89,6 +89,8 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   topic!: Topic;
   /** Of the topic. */
   readonly name: string;
+  /** Gets each new neighbour, once the group has moved to another topic. */
+  onMet: ((peer: PeerId) => void) | undefined;
   /** The topic of the protocol version that this group had before, as long as somebody may only be there. */
   earlier: GroupShell | undefined;
   /** Members may ask for them. */
@@ -326,6 +328,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
 
   met(peer: PeerId): void {
     this.#do((core) => core.met(peer));
+    this.onMet?.(peer);
   }
 
   left(peer: PeerId): void {

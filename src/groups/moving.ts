@@ -16,11 +16,15 @@ import { APP_VALUES } from './saved-group.ts';
  */
 export async function stayBehind(old: GroupShell, successor: GroupShell): Promise<void> {
   const brings = old.news$.subscribe({ next: (news) => bring(news, old, successor), error: () => undefined });
+  // Members who are not pals have only the overlay of the old topic, and would never meet in the successor's.
+  old.onMet = (peer) => successor.topic.seek(peer);
+  old.topic.neighbours.forEach(old.onMet);
   try {
     await firstValueFrom(successor.news$.pipe(filter(() => hasEverybody(successor))));
     if (protocolOf(old).isUpgradable) await remainAsSignpost(old, successor);
   } finally {
     brings.unsubscribe();
+    old.onMet = undefined;
   }
 }
 

@@ -18,6 +18,8 @@ export interface JoinsOverlays {
   load?(): Promise<void>;
   /** @returns leaves it */
   join(name: string, role: 'member', changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
+  /** A peer with a link seems to be in the topic. @param topic its name on the wire */
+  memberAt?(topic: string, peer: PeerId): void;
   /** That neighbour is to give its place to another one. */
   dismiss(name: string, peer: PeerId): void;
   /** The first of these neighbours that takes a place from others is to give it away. */
@@ -80,6 +82,7 @@ export class OpenTopics {
         isPal: (peer) => host.pals().isNear(peer),
         pals: () => host.pals().known.keys(),
         join: (changed) => this.#overlays.join(name, 'member', changed),
+        seek: (peer) => this.#overlays.memberAt?.(place, peer),
         soon,
         app: host.app?.(name),
         report: (each) => this.#port.report(name, each),

@@ -32,6 +32,8 @@ export interface TopicPort {
   pals(): Iterable<PeerId>;
   /** Joins the topic's overlay. @returns leaves it */
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
+  /** See {@link Topic.seek}. */
+  seek(peer: PeerId): void;
   /** {@link Topic.serve} is due at the end of the next turn. */
   soon(): void;
   /** Knows whether anybody wants to hear of each message. Without it, somebody does. */
@@ -114,6 +116,11 @@ export class Topic {
   /** The peers that hear us directly. */
   get neighbours(): readonly PeerId[] {
     return [...this.#listeners.keys()];
+  }
+
+  /** Joins the overlay by way of a peer with a link: now, or when that peer opens the topic. */
+  seek(peer: PeerId): void {
+    if (!this.#isClosed && !this.#listeners.has(peer)) this.#port.seek(peer);
   }
 
   get metrics(): readonly PeerMetrics[] {
