@@ -311,14 +311,24 @@ export function check(world: World, when: 'always' | 'settled'): Violation | und
 }
 
 /** @param isAtOnce looks only at the device that did the removal */
-function* listedThoughOut({ model, opens }: World, isAtOnce: boolean): Iterable<string> {
-  for (const open of opens)
+function* listedThoughOut(world: World, isAtOnce: boolean): Iterable<string> {
+  const { model, opens } = world;
+  const untold = isAtOnce ? [] : untoldIn(world);
+  for (const open of opens.filter((one) => !untold.includes(one)))
     for (const bar of open.room.bars) {
       if (!open.isMember || open.room.isAbandoned || (isAtOnce && (bar.by !== open.device || bar.kind === 'leave')))
         continue;
       const back = open.listed.find((device) => model.keepsOut(bar, device));
       if (back !== undefined) yield `${at(open)} lists ${back.label}, despite the ${bar.kind} by ${bar.by.label}`;
     }
+}
+
+/** Devices that are out and can reach no member, since those whom they know are destroyed. */
+function untoldIn(world: World): readonly Open[] {
+  const { model, devices } = world;
+  const isOut = ({ room, device }: Open): boolean => room.bars.some((bar) => model.keepsOut(bar, device));
+  if (!devices.some(({ isGone }) => isGone)) return [];
+  return [...membersByRoom(world)].filter((members) => members.every(isOut)).flat();
 }
 
 function tipsAt({ tips }: Device): readonly string[] {

@@ -275,11 +275,14 @@ function* firstGroup(dice: Dice, people: readonly string[]): Iterable<Step> {
 }
 
 function describe(world: World): readonly string[] {
-  return world.opens.map(({ device, name, group, room }) => {
-    const people = group.people.map(({ devices }) => devices.map((id) => world.find(id)?.label).join('+'));
+  return world.opens.map(({ device, name, group, room, reign }) => {
+    const people = group.people.map(({ devices, role }) => {
+      const labels = devices.map((id) => world.find(id)?.label).join('+');
+      return role === 'member' ? labels : `${labels}(${role})`;
+    });
     const keepers = group.keepers.map(({ id, hasAll }) => `${world.find(id)?.label}${hasAll ? '' : '?'}`);
     const number = [...world.model.rooms.values()].indexOf(room);
     const texts = group.history.map(({ data }) => /\d+/.exec(data.text));
-    return `      ${device.label} "${name}" #${number}: ${people.join(' ')} | ${keepers.join(' ')} | ${texts.join(' ')}`;
+    return `      ${device.label} "${name}" #${number}${reign ? `/${reign.slice(0, 4)}` : ''}: ${people.join(' ')} | ${keepers.join(' ')} | ${texts.join(' ')}`;
   });
 }

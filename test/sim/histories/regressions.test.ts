@@ -372,3 +372,80 @@ test('an owner learns of the handover by a device that she has removed meanwhile
     ['destroy', { device: 'Ann2' }],
     ['settle', { n: 100000 }],
   ]));
+
+test('a statement that a neighbour announces while its empty answer is on the way still arrives', () =>
+  expectToHold(100456, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }],
+    ['handOver', { by: 'Ann', group: 'trip', whom: 'Cat' }],
+    ['settle', {}],
+    ['handOver', { by: 'Cat', group: 'trip', whom: 'Bob' }],
+    ['sendPhoto', { by: 'Bob', group: 'trip', n: 22, kiB: 90 }, 40],
+    ['sendPhoto', { by: 'Bob', group: 'trip', n: 23, kiB: 45 }, 40],
+    ['handOver', { by: 'Bob', group: 'trip', whom: 'Cat' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('a device that takes over, and is then claimed by its sibling, shows as the owner', () =>
+  expectToHold(100522, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['leave', { by: 'Bob2', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob2', as: 'trip' }],
+    ['takeOver', { by: 'Bob2', group: 'trip' }],
+  ]));
+
+test('after a restart, a message sorts behind those from before an old copy was put back', () =>
+  expectToHold(100547, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['copyDirectory', { device: 'Bob' }],
+    ['send', { by: 'Bob', group: 'trip', n: 2 }],
+    ['send', { by: 'Bob', group: 'trip', n: 4 }, 300],
+    ['send', { by: 'Bob', group: 'trip', n: 5 }],
+    ['putCopyBack', { device: 'Bob' }],
+    ['send', { by: 'Bob', group: 'trip', n: 8 }],
+    ['settle', {}],
+    ['takeTurns', { n: 1900 }],
+  ]));
+
+test('members who are not pals meet again after an upgrade', () =>
+  expectToHold(100584, [
+    ['add', { device: 'Ann', keep: 8 }],
+    ['add', { device: 'Bob', latest: 3 }],
+    ['add', { device: 'Cat', keep: 3 }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann', as: 'trip' }],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: true }, 300],
+    ['upgrade', { by: 'Cat', group: 'trip' }],
+    ['settle', {}],
+    ['handOver', { by: 'Ann', group: 'trip', whom: 'Cat' }],
+    ['settle', {}],
+    ['remove', { by: 'Cat', group: 'trip', whom: 'Ann', now: true }],
+    ['settle', {}],
+  ]));
+
+test('a revoked backup that can reach nobody breaks no promise', () =>
+  expectToHold(100673, [
+    ['add', { device: 'Ann', latest: 3 }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['backup', { by: 'Ann', file: 3 }],
+    ['revoke', { by: 'Ann', file: 3 }],
+    ['settle', { n: 1600 }],
+    ['destroy', { device: 'Ann' }],
+    ['restore', { device: 'Ann3', file: 3 }],
+    ['settle', {}],
+  ]));

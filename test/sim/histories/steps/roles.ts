@@ -144,7 +144,13 @@ export const ROLES = {
     2,
     (dice) => {
       const hasNoOwner = ({ group }: Open): boolean => !group.people.some(({ role }) => role === 'owner');
-      return dice.inGroup(() => ({}), hasNoOwner) ?? withRole(dice, ['admin', 'member', 'reader'], () => ({}));
+      return (
+        dice.inGroup(() => ({}), hasNoOwner) ??
+        dice.inGroup(
+          () => ({}),
+          (open) => roleAt(open) !== 'owner',
+        )
+      );
     },
     async (world, open) => {
       const [{ roles }, { device, group, room, hasRoles }] = [world.model, open];
