@@ -195,7 +195,10 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   // The model promises the most of a change that has reached everybody.
   const changeOfRoles = function* (from: Dice, settlesOneIn: number): Iterable<Step> {
     const isUpgrade = world.opens.some((open) => !open.hasRoles) && !from.oneIn(4);
-    yield* drawn(isUpgrade ? 'upgrade' : from.pick(ROLE_STEPS)!, from);
+    for (const step of drawn(isUpgrade ? 'upgrade' : from.pick(ROLE_STEPS)!, from)) {
+      yield step;
+      if (step[0] === 'setRole') yield* sequelOf(step[1], dice);
+    }
     if (from.oneIn(settlesOneIn)) yield ['settle', {}];
   };
   const apps = hasGroupApps(world.seed) ? new Dice(world, seededRandom(`apps ${world.seed}`)) : undefined;
@@ -214,6 +217,20 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   }
   if (world.isApart || 'absence' in theme.favours || dice.oneIn(6)) yield* drawn('takeTurns');
   yield ['settle', { n: 100_000 }];
+}
+
+/** A new role is put to the test: a reader writes at once, and an admin removes somebody, also without the owner. */
+function* sequelOf({ by, group, whom, role }: Parameters<Kinds['setRole']['run']>[1], dice: Dice): Iterable<Step> {
+  const room = dice.world.find(by)?.open.get(group)?.room;
+  const open = dice.world.opens.find((one) => one.device.label === whom && one.room === room);
+  if (open === undefined) return;
+  const place = { by: whom, group: open.name };
+  const other = dice.pick(open.listed.filter(({ label, person }) => label !== by && person !== open.device.person));
+  if (role === 'reader' && dice.oneIn(2)) yield ['send', { ...place, n: dice.number() }];
+  if (role !== 'admin' || other === undefined || !dice.oneIn(3)) return;
+  if (dice.oneIn(2)) yield ['leave', { by, group }];
+  yield ['settle', {}];
+  yield ['remove', { ...place, whom: other.label, now: true }];
 }
 
 /** Each seed leaves out some kinds of steps, and favours a few, and those of its theme. */

@@ -155,7 +155,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'handover-demotes': {
     fault: 'A handover drops the admins',
-    changes: [change('groups/v3/roles.ts', '[...others, this.#terms.owner.id]', '[this.#terms.owner.id]')],
+    changes: [change('groups/v3/role-statements.ts', '[...others, this.#terms.owner.id]', '[this.#terms.owner.id]')],
     checker: 'roles-hold',
     seed: 100004,
   },
