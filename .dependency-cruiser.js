@@ -1,41 +1,36 @@
-// Rooms of src/ import each other only as the table in ARCHITECTURE.md says, and no two files import each other in a
-// circle.
+// Enforces the two tables under "Layers" in ARCHITECTURE.md, and forbids import cycles.
 import { readFileSync } from 'node:fs';
 
 const text = readFileSync(new URL('ARCHITECTURE.md', import.meta.url), 'utf8');
-/** By room: the rooms that it may import. */
-const rooms = new Map(
-  Array.from(text.matchAll(/^\| `src\/(\w+)` \|.*\|([^|]*)\|$/gm), ([, room, others]) => [
-    room,
-    Array.from(others.matchAll(/`(\w+)`/g), ([, other]) => other),
-  ]),
-);
-if (rooms.size === 0) throw new Error('ARCHITECTURE.md has no table of rooms.');
+/** The folders of `src`, from the top layer down. */
+const layers = Array.from(text.matchAll(/^\| `src\/(\w+)` \|[^|]*\|$/gm), ([, layer]) => layer);
+/** The modules with a narrower limit, each with the folders that it may import. */
+const modules = Array.from(text.matchAll(/^\| `src\/([\w/-]+)` \|[^|]*\|([^|]*)\|$/gm), ([, module, imports]) => [
+  module,
+  Array.from(imports.matchAll(/`([\w/-]+)`/g), ([, folder]) => folder),
+]);
+if (layers.length === 0 || modules.length === 0) throw new Error('ARCHITECTURE.md lacks a table under "Layers".');
 
-const SHARED = '^src/(crypto/|platform/|[^/]+\\.ts$)';
+const within = (folders) => `^src/(${folders.join('|')})/`;
+const importsOnly = (name, folder, allowed) => ({
+  name,
+  severity: 'error',
+  from: { path: within([folder]) },
+  to: { path: '^src/', pathNot: within(allowed) },
+});
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 export default {
   forbidden: [
-    { name: 'circle', severity: 'error', from: {}, to: { circular: true } },
+    { name: 'cycle', severity: 'error', from: {}, to: { circular: true } },
     {
-      name: 'room-without-a-row',
+      name: 'outside-the-layers',
       severity: 'error',
-      from: { path: '^src/[^/]+/', pathNot: `^src/(crypto|platform|${[...rooms.keys()].join('|')})/` },
+      from: { path: '^src/', pathNot: [within(layers), '^src/index\\.ts$'] },
       to: {},
     },
-    {
-      name: 'shared-imports-a-room',
-      severity: 'error',
-      from: { path: SHARED, pathNot: '^src/(index|yjs|react)\\.ts$' },
-      to: { path: '^src/', pathNot: SHARED },
-    },
-    ...Array.from(rooms, ([room, others]) => ({
-      name: `not-for-${room}`,
-      severity: 'error',
-      from: { path: `^src/${room}/` },
-      to: { path: '^src/', pathNot: [`^src/(${[room, ...others].join('|')})/`, SHARED] },
-    })),
+    ...layers.map((layer, at) => importsOnly(`upward-from-${layer}`, layer, layers.slice(at))),
+    ...modules.map(([module, imports]) => importsOnly(`not-for-${module}`, module, [module, 'base', ...imports])),
   ],
   options: {
     tsPreCompilationDeps: true,

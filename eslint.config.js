@@ -83,7 +83,7 @@ export default tseslint.config(
     rules: {
       'no-restricted-properties': [
         'error',
-        { object: 'Math', property: 'random', message: 'Dice come from src/random.ts.' },
+        { object: 'Math', property: 'random', message: 'Dice come from src/base/random.ts.' },
       ],
     },
   },

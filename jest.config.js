@@ -14,16 +14,16 @@ export default {
   // Examples import the package by its name, as users do; what package.json says of both names is about dist.
   moduleNameMapper: {
     '^hearsay$': '<rootDir>/src/index.ts',
-    '^#ciphers$': '<rootDir>/src/files/node-ciphers.ts',
+    '^#ciphers$': '<rootDir>/src/groups/files/node-ciphers.ts',
     '^#control$': '<rootDir>/src/node/control/server.ts',
-    '^hearsay/libp2p$': '<rootDir>/src/libp2p/index.ts',
-    '^hearsay/sim$': '<rootDir>/src/sim/index.ts',
+    '^hearsay/libp2p$': '<rootDir>/src/integrations/libp2p/index.ts',
+    '^hearsay/sim$': '<rootDir>/src/tools/sim/index.ts',
     '^#database$': '<rootDir>/src/store/database/level-folder.ts',
-    '^#nearby$': '<rootDir>/src/nearby/nearby.ts',
-    '^#platform$': '<rootDir>/src/platform/node.ts',
-    '^#primitives$': '<rootDir>/src/crypto/node.ts',
+    '^#nearby$': '<rootDir>/src/network/nearby/nearby.ts',
+    '^#platform$': '<rootDir>/src/base/platform/node.ts',
+    '^#primitives$': '<rootDir>/src/base/crypto/node.ts',
     '^#rtc$': '<rootDir>/src/transport/rtc/rtc.ts',
-    '^#file-store$': '<rootDir>/src/files/folder.ts',
+    '^#file-store$': '<rootDir>/src/groups/files/storage/folder.ts',
     '^#ws$': '<rootDir>/src/transport/ws/ws.ts',
   },
   // Only a test that hangs takes so long. On a busy machine others may need minutes, so none has a limit of its own.

@@ -15,10 +15,10 @@ import { setTimeout as after } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { filter, firstValueFrom } from 'rxjs';
 import { createNode } from '../dist/index.js';
-import { keeperDisk } from '../dist/keep/keeper-disk.js';
-import { SHELF_LIMITS } from '../dist/keep/keeper-agent.js';
-import { Shelves } from '../dist/keep/shelves.js';
-import { DEFAULT_NODE_LIMITS } from '../dist/limits.js';
+import { keeperDisk } from '../dist/groups/keepers/server/keeper-disk.js';
+import { SHELF_LIMITS } from '../dist/groups/keepers/server/keeper-agent.js';
+import { Shelves } from '../dist/groups/keepers/server/shelves.js';
+import { DEFAULT_NODE_LIMITS } from '../dist/base/limits.js';
 import { openStore } from '../dist/store/open-store.js';
 
 const GROUPS = 1_000;
@@ -82,7 +82,7 @@ async function fill(dir) {
   const friends = Array.from({ length: FRIENDS }, () => hex(32));
   for (let number = 0; number < GROUPS; number += 1) {
     const shelf = hex(16);
-    /** @type {import('../dist/keep/shelves.js').Change[]} */
+    /** @type {import('../dist/groups/keepers/server/shelves.js').Change[]} */
     const changes = [];
     for (const [items = 0, bytes = 0] of CHAINS) {
       const chain = hex(8);

@@ -1,5 +1,5 @@
 /** The process of one node in the kill run. Its arguments are a directory, the node's index and its address. */
-import { HearsayError } from '../src/errors.ts';
+import { HearsayError } from '../src/base/errors.ts';
 import { startNode } from '../src/node/node.ts';
 import { withGossip } from '../src/wrapper/with-gossip.ts';
 import { serveCommands, say } from './commands.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { filter, firstValueFrom, timeout } from 'rxjs';
 import * as z from 'zod';
-import { HearsayError } from '../src/errors.ts';
+import { HearsayError } from '../src/base/errors.ts';
 import { defineMarks } from '../src/marks/define-marks.ts';
 import type { Marks } from '../src/marks/define-marks.ts';
 import type { GossipApp } from '../src/node/app.ts';

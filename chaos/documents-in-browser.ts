@@ -2,7 +2,7 @@
  * Closes the database of a page in which somebody edits documents, and reloads it. Then everything that was reported as
  * saved must be there.
  */
-import { seededRandom } from '../src/random.ts';
+import { seededRandom } from '../src/base/random.ts';
 import { findChromium, openBrowser } from '../test/browser/chromium.ts';
 import { serve } from '../test/browser/web-server.ts';
 import type { DocumentsOptions } from './documents.ts';

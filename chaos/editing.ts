@@ -4,9 +4,9 @@
  */
 import type * as Y from 'yjs';
 import type { Group } from '../src/groups/group.ts';
-import { seededRandom } from '../src/random.ts';
-import type { Random } from '../src/random.ts';
-import { openDoc, whenSaved } from '../src/yjs.ts';
+import { seededRandom } from '../src/base/random.ts';
+import type { Random } from '../src/base/random.ts';
+import { openDoc, whenSaved } from '../src/integrations/yjs/index.ts';
 import { check, NAMES } from './edits.ts';
 import type { Check, Note } from './edits.ts';
 

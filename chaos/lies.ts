@@ -4,10 +4,10 @@
  */
 import { filter, firstValueFrom, merge, timeout } from 'rxjs';
 import type { Group } from '../src/groups/group.ts';
-import { KEEPER } from '../src/keep/wire.ts';
+import { KEEPER } from '../src/groups/keepers/server/wire.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { startNode } from '../src/node/node.ts';
-import { seededRandom } from '../src/random.ts';
+import { seededRandom } from '../src/base/random.ts';
 import type { AnyLevel } from '../src/store/database/database.ts';
 import { createIdentity } from '../src/transport/identity.ts';
 import { MemoryNetwork } from '../src/transport/memory.ts';

@@ -6,7 +6,7 @@
 import type { App } from '../src/node/app.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { startNode } from '../src/node/node.ts';
-import { seededRandom } from '../src/random.ts';
+import { seededRandom } from '../src/base/random.ts';
 import type { AnyLevel } from '../src/store/database/database.ts';
 import { createIdentity } from '../src/transport/identity.ts';
 import { MemoryNetwork } from '../src/transport/memory.ts';

@@ -1,10 +1,10 @@
 /** The agent of a friend who says that it keeps, and does what the dice say. */
-import { fact, refuse } from '../src/agent.ts';
-import type { Agent, Effect, FactEffect } from '../src/agent.ts';
-import { keeperAgent } from '../src/keep/keeper-agent.ts';
-import type { KeeperDisk } from '../src/keep/keeper-agent.ts';
-import type { Change } from '../src/keep/shelves.ts';
-import type { Random } from '../src/random.ts';
+import { fact, refuse } from '../src/base/agent.ts';
+import type { Agent, Effect, FactEffect } from '../src/base/agent.ts';
+import { keeperAgent } from '../src/groups/keepers/server/keeper-agent.ts';
+import type { KeeperDisk } from '../src/groups/keepers/server/keeper-agent.ts';
+import type { Change } from '../src/groups/keepers/server/shelves.ts';
+import type { Random } from '../src/base/random.ts';
 import { after } from './verdict.ts';
 
 export const LIES = ['dropped', 'delayed', 'invented', 'repeated', 'mixed up'] as const;

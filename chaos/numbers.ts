@@ -3,9 +3,9 @@
  * in the same event. It also saves which numbers of the other nodes it has heard, and how often.
  */
 import * as z from 'zod';
-import { save } from '../src/agent.ts';
-import type { Agent } from '../src/agent.ts';
-import type { NodeLimits } from '../src/limits.ts';
+import { save } from '../src/base/agent.ts';
+import type { Agent } from '../src/base/agent.ts';
+import type { NodeLimits } from '../src/base/limits.ts';
 import { defineMarks } from '../src/marks/define-marks.ts';
 import type { Marks } from '../src/marks/define-marks.ts';
 

@@ -6,7 +6,7 @@ import { build } from 'esbuild';
 import { licences } from './bundle.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const source = `${root}src/web/page/`;
+const source = `${root}src/tools/web/page/`;
 const FONT = '@fontsource-variable/atkinson-hyperlegible-next';
 
 /** @param {string} into a folder */
@@ -28,7 +28,7 @@ export async function buildPage(into) {
   });
   // Apps copy this one beside their own page. A browser takes it as a plain script.
   await build({
-    entryPoints: [`${root}src/files/film-worker.ts`],
+    entryPoints: [`${root}src/groups/files/streaming/film-worker.ts`],
     tsconfig: `${root}tsconfig.page.json`,
     absWorkingDir: root,
     outdir: into,

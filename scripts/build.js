@@ -1,6 +1,6 @@
 // Builds the package into dist.
 import { execSync } from 'node:child_process';
-import { appendFileSync, chmodSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { bundle } from './bundle.js';
@@ -17,9 +17,10 @@ try {
   // After the bundle for Node, whose command loads some parts without a node.
   for (const [source, line] of await importsOfNode('.js'))
     appendFileSync(new URL(source.replace(/^src(.*)\.ts$/, 'dist$1.js'), root), line);
-  // npm links `hearsay` to this file when it installs, and only then makes it executable.
-  const { bin } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));
-  for (const file of Object.values(bin)) chmodSync(new URL(file, root), 0o755);
+  // The `bin` of package.json. Units that `hearsay service` has installed hold this path, so it never changes.
+  mkdirSync(new URL('dist/cli', root));
+  const bin = "#!/usr/bin/env node\nimport '../tools/cli/bin.js';\n";
+  writeFileSync(new URL('dist/cli/bin.js', root), bin, { mode: 0o755 });
 } catch (error) {
   if (error.status === undefined) throw error;
   process.exitCode = error.status;

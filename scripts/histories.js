@@ -6,7 +6,7 @@ import { build } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { outputFiles } = await build({
-  entryPoints: [`${root}test/sim/histories/command.ts`],
+  entryPoints: [`${root}test/tools/sim/histories/command.ts`],
   bundle: true,
   packages: 'external',
   platform: 'node',

@@ -10,16 +10,21 @@ export const LAYERS = [
   ['index.js'],
   [
     'node/node.js',
-    'carry/carrier.js',
-    'keep/keeper-disk.js',
-    'peers/addresses/listening-code.js',
-    'peers/overlays/topic-overlay.js',
-    'topic/topic-code.js',
+    'network/relay/carrier.js',
+    'groups/keepers/server/keeper-disk.js',
+    'network/peers/addresses/listening-code.js',
+    'network/peers/overlays/topic-overlay.js',
+    'runtime/broadcast/topic-code.js',
   ],
-  ['groups/group-code.js', 'groups/change-code.js', 'groups/keeper-code.js', 'groups/schema-code.js'],
+  [
+    'groups/group-code.js',
+    'groups/api/change-code.js',
+    'groups/keepers/client/keeper-code.js',
+    'groups/api/schema-code.js',
+  ],
 ];
 /** Most of its calls need no layer as a whole. */
-const COMMAND = 'cli/command.js';
+const COMMAND = 'tools/cli/command.js';
 
 /**
  * @param {import('esbuild').BuildOptions} options of the bundle

@@ -1,4 +1,4 @@
-// Makes the tables of docs/limits.md from the constants in `src`, and the docstrings of src/limits.ts:
+// Makes the tables of docs/limits.md from the constants in `src`, and the docstrings of src/base/limits.ts:
 //   npm run limits [-- --check]
 import { readFileSync, writeFileSync } from 'node:fs';
 import process from 'node:process';
@@ -9,73 +9,95 @@ const ELSEWHERE = {
   Groups: [
     [
       'Messages on a device. Past it, whoever wrote most loses the oldest there.',
-      'groups/group-options.ts DEFAULT_KEEP.messages',
-      'groups/group-options.ts DEFAULT_KEEP.bytes',
+      'groups/api/group-options.ts DEFAULT_KEEP.messages',
+      'groups/api/group-options.ts DEFAULT_KEEP.bytes',
     ],
-    ['One message', 'limits.ts HARD_MAX_PAYLOAD_BYTES'],
-    ['A message with `keep: false`, with its signature and encryption', 'limits.ts DEFAULT_LIMITS.maxPayloadBytes'],
-    ['How much smaller than that a status of `show` has to be', 'groups/own-status.ts HEARTBEAT_BYTES'],
-    ['Devices in all, and those that one person may let in', 'groups/roll.ts MAX_DEVICES', 'groups/roll.ts MAX_LET_IN'],
+    ['One message', 'base/limits.ts HARD_MAX_PAYLOAD_BYTES'],
+    [
+      'A message with `keep: false`, with its signature and encryption',
+      'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
+    ],
+    ['How much smaller than that a status of `show` has to be', 'groups/presence/own-status.ts HEARTBEAT_BYTES'],
+    [
+      'Devices in all, and those that one person may let in',
+      'groups/membership/v1/roll.ts MAX_DEVICES',
+      'groups/membership/v1/roll.ts MAX_LET_IN',
+    ],
     [
       'Messages with `keep: false`: at once, and then a second',
-      'groups/fair-share.ts BURST',
-      'groups/fair-share.ts A_SECOND',
+      'groups/presence/fair-share.ts BURST',
+      'groups/presence/fair-share.ts A_SECOND',
     ],
     [
       'Messages of all [apps in a group](wrap-your-app.md#in-a-group), as a share of `maxSavedBytes`: up to which a device writes, and up to which it stores those of others',
-      'groups/app-entries.ts WRITE_SHARE',
-      'groups/app-entries.ts STORE_SHARE',
+      'groups/messages/app-entries.ts WRITE_SHARE',
+      'groups/messages/app-entries.ts STORE_SHARE',
     ],
     ['Share of the first of these at which apps get `nearly-full`', 'node/in-group/log-status.ts NEARLY_FULL_SHARE'],
     ['How much smaller than one message the data of an app have to be', 'node/in-group/message.ts AROUND_BYTES'],
-    ['Revoked messages of apps whose content a device keeps for agents', 'groups/app-entries.ts MAX_REVOKED_BYTES'],
+    [
+      'Revoked messages of apps whose content a device keeps for agents',
+      'groups/messages/app-entries.ts MAX_REVOKED_BYTES',
+    ],
     [
       'Gaps in the messages of apps: those of one author that a device tracks, and those in one request',
-      'groups/app-log.ts MAX_HOLES',
-      'groups/app-entries.ts MAX_ASKED',
+      'groups/messages/app-log.ts MAX_HOLES',
+      'groups/messages/app-entries.ts MAX_ASKED',
     ],
-    ['Invites, and removals, that one device can sign in a group without roles', 'groups/statements.ts MAX_SAID'],
-    ['Take-backs that members remember after the history has dropped them', 'groups/retractions.ts MAX_RETRACTIONS'],
-    ['Headers without content that wait in memory for their take-back', 'groups/erasure/eraser.ts MAX_BLANKS'],
-    ['Live messages of a group whose ids a member holds in RAM, whatever `keep` says', 'topic/spread.ts MAX_MESSAGES'],
-    ['Taken-back attachments of a group that `send` still refuses', 'groups/taken-back-files.ts MAX_SPENT'],
-    ['Schemas that look alike and share one object of a group', 'groups/schema-faces.ts MAX_SCHEMAS'],
+    [
+      'Invites, and removals, that one device can sign in a group without roles',
+      'groups/membership/v2/statements.ts MAX_SAID',
+    ],
+    [
+      'Take-backs that members remember after the history has dropped them',
+      'groups/messages/retractions.ts MAX_RETRACTIONS',
+    ],
+    ['Headers without content that wait in memory for their take-back', 'groups/messages/erasure/eraser.ts MAX_BLANKS'],
+    [
+      'Live messages of a group whose ids a member holds in RAM, whatever `keep` says',
+      'runtime/broadcast/spread.ts MAX_MESSAGES',
+    ],
+    ['Taken-back attachments of a group that `send` still refuses', 'groups/attachments/taken-back-files.ts MAX_SPENT'],
+    ['Schemas that look alike and share one object of a group', 'groups/api/schema-faces.ts MAX_SCHEMAS'],
     [
       'Values of one depth that are tested one by one for whether a schema needs them',
       'marks/check-to-send.ts MAX_SINGLY',
     ],
-    ['Groups that were left offline, and whose goodbye waits', 'groups/directory-agent.ts MAX_FAREWELLS'],
-    ['Groups that were left, and whose goodbye a device remembers', 'groups/directory-agent.ts MAX_PASTS'],
-    ['Messages that a device repairs after it ran on an old copy', 'groups/forks.ts MAX_COMPARED'],
+    ['Groups that were left offline, and whose goodbye waits', 'groups/invites/directory-agent.ts MAX_FAREWELLS'],
+    ['Groups that were left, and whose goodbye a device remembers', 'groups/invites/directory-agent.ts MAX_PASTS'],
+    ['Messages that a device repairs after it ran on an old copy', 'groups/messages/forks.ts MAX_COMPARED'],
     [
       'Backups of one device that `me.revoke` can end in every group before they are used',
-      'me/revocation.ts MAX_DETAILED',
+      'groups/devices/revocation.ts MAX_DETAILED',
     ],
-    ['One value in a document. A larger one stays on its device.', 'yjs/document.ts MAX_VALUE_BYTES'],
-    ['A difference of your own shared data', 'groups/replicas.ts MAX_PACKED_BYTES'],
+    ['One value in a document. A larger one stays on its device.', 'integrations/yjs/document.ts MAX_VALUE_BYTES'],
+    ['A difference of your own shared data', 'groups/sync/replicas.ts MAX_PACKED_BYTES'],
   ],
   'Groups with roles': [
     [
       'Devices and open places of links, and admissions on record. A node invites up to half of the second.',
-      'groups/v3/ranked-members.ts MAX_OPEN',
-      'groups/v3/census.ts MAX_GRANTS',
+      'groups/membership/v3/ranked-members.ts MAX_OPEN',
+      'groups/membership/v3/census.ts MAX_GRANTS',
     ],
-    ['Devices and backups of one person on record. A node links up to half of them.', 'groups/v3/census.ts MAX_CLAIMS'],
+    [
+      'Devices and backups of one person on record. A node links up to half of them.',
+      'groups/membership/v3/census.ts MAX_CLAIMS',
+    ],
     [
       'Admissions, and removals, that one device has on record',
-      'groups/v3/turn.ts QUOTAS.add',
-      'groups/v3/turn.ts QUOTAS.remove',
+      'groups/membership/v3/turn.ts QUOTAS.add',
+      'groups/membership/v3/turn.ts QUOTAS.remove',
     ],
     [
       'Void messages of all readers in a group, and the bytes of those and of void app entries, each',
       'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
       'groups/roles/void-quota.ts MAX_VOID_BYTES',
     ],
-    ['Readers that one device has made, and has on record', 'groups/v3/turn.ts QUOTAS.restrict'],
+    ['Readers that one device has made, and has on record', 'groups/membership/v3/turn.ts QUOTAS.restrict'],
     [
       'Former members of one inviter whose messages stay, and the same from 1,024 admissions on',
-      'groups/v3/forgetting.ts MAX_FORMER_AUTHORS',
-      'groups/v3/forgetting.ts MIN_FORMER_AUTHORS',
+      'groups/membership/v3/forgetting.ts MAX_FORMER_AUTHORS',
+      'groups/membership/v3/forgetting.ts MIN_FORMER_AUTHORS',
     ],
   ],
   'Names and data': [
@@ -98,35 +120,39 @@ const ELSEWHERE = {
     ],
     [
       'Devices that a link for any member names, and their ids and addresses',
-      'groups/links/link-format.ts MAX_CONTACTS',
-      'groups/links/link-format.ts MAX_CONTACT_BYTES',
+      'groups/invites/any-member/link-format.ts MAX_CONTACTS',
+      'groups/invites/any-member/link-format.ts MAX_CONTACT_BYTES',
     ],
     [
       'How long such a link keeps its places after it has expired, unless the inviter needs them',
-      'groups/links/link-keys.ts GRACE_MS',
+      'groups/invites/any-member/link-keys.ts GRACE_MS',
     ],
-    ['Such links whose attempts a newcomer remembers', 'groups/links/link-holder.ts MAX_ATTEMPTS'],
+    ['Such links whose attempts a newcomer remembers', 'groups/invites/any-member/link-holder.ts MAX_ATTEMPTS'],
     ['Invites of one node. Past it, the one that expires first ends.', 'pals/invite-table.ts MAX_INVITES'],
   ],
   Files: [
-    ['One file', 'files/attachment.ts MAX_FILE_BYTES'],
+    ['One file', 'groups/files/attachment.ts MAX_FILE_BYTES'],
     [
       'Files of a new message that load by themselves, each, and how many',
-      'files/group-files.ts LOADED_BYTES',
-      'files/attachment.ts MAX_IN_MESSAGE',
+      'groups/files/group-files.ts LOADED_BYTES',
+      'groups/files/attachment.ts MAX_IN_MESSAGE',
     ],
     [
       'A file name, in characters and in bytes',
-      'files/attachment.ts MAX_NAME_CHARACTERS',
-      'files/attachment.ts MAX_NAME_BYTES',
+      'groups/files/attachment.ts MAX_NAME_CHARACTERS',
+      'groups/files/attachment.ts MAX_NAME_BYTES',
     ],
-    ['Your files in one backup', 'groups/backed-up-files.ts MAX_BACKUP_BYTES'],
-    ['Files that `notKept` lists, and their age', 'groups/kept-files.ts MAX_RECENT', 'groups/kept-files.ts RECENT_MS'],
-    ['Members that a file comes from at once', 'files/loading.ts MAX_SOURCES'],
+    ['Your files in one backup', 'groups/attachments/backed-up-files.ts MAX_BACKUP_BYTES'],
+    [
+      'Files that `notKept` lists, and their age',
+      'groups/attachments/kept-files.ts MAX_RECENT',
+      'groups/attachments/kept-files.ts RECENT_MS',
+    ],
+    ['Members that a file comes from at once', 'groups/files/loading.ts MAX_SOURCES'],
     [
       'The latest files of one person at friends who keep, in bytes and in number',
-      'groups/kept-files.ts KEPT_BYTES',
-      'groups/kept-files.ts MAX_KEPT',
+      'groups/attachments/kept-files.ts KEPT_BYTES',
+      'groups/attachments/kept-files.ts MAX_KEPT',
     ],
   ],
   Gossip: [
@@ -144,70 +170,77 @@ const ELSEWHERE = {
     ],
     [
       'New messages after which an app writes a checkpoint of its log when it starts or closes',
-      'host/rumors/agent-rumors.ts CHECKPOINT_AT_REST',
+      'runtime/host/rumors/agent-rumors.ts CHECKPOINT_AT_REST',
     ],
-    ['Hops of a message', 'limits.ts MAX_HOPS'],
-    ['Messages of one app that its node can still pass on', 'host/rumors/agent-rumors.ts MAX_RUMORS'],
-    ['Old ones among them, for friends who are away', 'exchange/log.ts KEPT_SHARE', 'exchange/peers.ts OWED_SECONDS'],
+    ['Hops of a message', 'base/limits.ts MAX_HOPS'],
+    ['Messages of one app that its node can still pass on', 'runtime/host/rumors/agent-rumors.ts MAX_RUMORS'],
+    [
+      'Old ones among them, for friends who are away',
+      'runtime/exchange/log.ts KEPT_SHARE',
+      'runtime/exchange/peers.ts OWED_SECONDS',
+    ],
     [
       'The latest ones, for newcomers where anybody may listen',
-      'exchange/telling.ts RECENT_SECONDS',
-      'exchange/telling.ts MAX_RECENT',
-      'exchange/telling.ts MAX_RECENT_BYTES',
+      'runtime/exchange/telling.ts RECENT_SECONDS',
+      'runtime/exchange/telling.ts MAX_RECENT',
+      'runtime/exchange/telling.ts MAX_RECENT_BYTES',
     ],
     [
       'Messages of one app in RAM, and waiting for the disk. A peer that sends more loses its link.',
-      'host/rumors/agent-rumors.ts MAX_BYTES',
-      'exchange/log.ts MAX_UNWRITTEN_BYTES',
+      'runtime/host/rumors/agent-rumors.ts MAX_BYTES',
+      'runtime/exchange/log.ts MAX_UNWRITTEN_BYTES',
     ],
     [
       'Messages that a subscriber may leave unacknowledged, and with those that it asked for',
-      'exchange/peer.ts WINDOW',
-      'exchange/peer.ts MAX_PLACES',
+      'runtime/exchange/peer.ts WINDOW',
+      'runtime/exchange/peer.ts MAX_PLACES',
     ],
     [
       'Offered messages that an app lacks. Past it, the peer that offered most loses its link.',
-      'exchange/wanted.ts MAX_WANTED',
+      'runtime/exchange/wanted.ts MAX_WANTED',
     ],
   ],
   'Friends who keep': [
     [
       'Everything that a node keeps. Past it, the person who takes up most loses the oldest files, then the oldest messages.',
-      'keep/keeper-agent.ts SHELF_LIMITS.maxBytes',
+      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxBytes',
     ],
     [
       'Groups, documents of each, and how long an unused group stays',
-      'keep/keeper-agent.ts SHELF_LIMITS.maxShelves',
-      'keep/keeper-agent.ts SHELF_LIMITS.maxChains',
-      'keep/keeper-agent.ts SHELF_LIMITS.unusedMs',
+      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxShelves',
+      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxChains',
+      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.unusedMs',
     ],
     [
       'Letters that wait for one device, and letters of one writer',
-      'keep/keeper-agent.ts LETTER_LIMITS.maxWaiting',
-      'keep/keeper-agent.ts LETTER_LIMITS.maxWritten',
+      'groups/keepers/server/keeper-agent.ts LETTER_LIMITS.maxWaiting',
+      'groups/keepers/server/keeper-agent.ts LETTER_LIMITS.maxWritten',
     ],
     [
       'Friends whom a group asks, and who keep for it',
-      'groups/group-keepers.ts MAX_ASKED',
-      'groups/keeping.ts MAX_KEEPERS',
+      'groups/keepers/client/group-keepers.ts MAX_ASKED',
+      'groups/keepers/client/keeping.ts MAX_KEEPERS',
     ],
     [
       'Traffic of a group for [redactions](never-together.md#messages-that-are-taken-back) at one keeper: at once, and then an hour',
-      'groups/redaction/uploads.ts BURST_BYTES',
-      'groups/redaction/uploads.ts HOURLY_BYTES',
+      'groups/keepers/redaction/uploads.ts BURST_BYTES',
+      'groups/keepers/redaction/uploads.ts HOURLY_BYTES',
     ],
     [
       "Stretches of a group's chains in which a device can redact its uploads, and the items of each. Past it, it forgets the oldest.",
-      'groups/redaction/uploads.ts MAX_SPANS',
-      'groups/redaction/uploads.ts SPAN_ITEMS',
+      'groups/keepers/redaction/uploads.ts MAX_SPANS',
+      'groups/keepers/redaction/uploads.ts SPAN_ITEMS',
     ],
-    ['One letter. More goes into several.', 'keep/wire.ts MAX_LETTER_BYTES'],
-    ['Keepers that are friends of other members only', 'groups/group-keepers.ts MAX_TOLD'],
-    ['Keepers of departed members that a device still has to read', 'groups/former-keepers.ts MAX_FORMER'],
+    ['One letter. More goes into several.', 'groups/keepers/server/wire.ts MAX_LETTER_BYTES'],
+    ['Keepers that are friends of other members only', 'groups/keepers/client/group-keepers.ts MAX_TOLD'],
+    [
+      'Keepers of departed members that a device still has to read',
+      'groups/keepers/client/former-keepers.ts MAX_FORMER',
+    ],
     [
       'Documents of other members that your apps do not open, and the members who keep yours',
-      'keep/keeper-agent.ts SHELF_LIMITS.maxBytes',
-      'groups/group-keepers.ts MAX_MEMBERS',
+      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxBytes',
+      'groups/keepers/client/group-keepers.ts MAX_MEMBERS',
     ],
   ],
   'One computer': [
@@ -217,26 +250,26 @@ const ELSEWHERE = {
       'store/purge/purger.ts PURGE_BURST',
       'store/purge/purger.ts PURGE_INTERVAL_MS',
     ],
-    ['Characters of a line on standard input', 'cli/text-file.ts MAX_LINE_CHARACTERS'],
-    ['Characters that are read where the six words are asked for', 'cli/commands/me.ts MAX_TYPED'],
+    ['Characters of a line on standard input', 'tools/cli/text-file.ts MAX_LINE_CHARACTERS'],
+    ['Characters that are read where the six words are asked for', 'tools/cli/commands/me.ts MAX_TYPED'],
     [
       'A graph file of `hearsay sim`, its edges, and the characters of one line',
-      'cli/commands/sim.ts MAX_GRAPH_BYTES',
-      'sim/people/graphs.ts MAX_EDGES',
-      'sim/people/graphs.ts MAX_LINE_LENGTH',
+      'tools/cli/commands/sim.ts MAX_GRAPH_BYTES',
+      'tools/sim/people/graphs.ts MAX_EDGES',
+      'tools/sim/people/graphs.ts MAX_LINE_LENGTH',
     ],
     [
       'Characters and files of a message that you write in the page',
-      'web/commands.ts MAX_TEXT',
-      'web/commands.ts MAX_FILES',
+      'tools/web/commands.ts MAX_TEXT',
+      'tools/web/commands.ts MAX_FILES',
     ],
     [
       'The latest messages of a group that the page shows, and the characters of each',
-      'web/followed-group.ts MAX_STORED',
-      'web/text-of.ts MAX_SHOWN',
+      'tools/web/followed-group.ts MAX_STORED',
+      'tools/web/text-of.ts MAX_SHOWN',
     ],
-    ['The latest files that `/save` knows', 'cli/chat/files.ts MAX_FILES'],
-    ['Files of one message that the page shows', 'web/followed-group.ts MAX_FILES'],
+    ['The latest files that `/save` knows', 'tools/cli/chat/files.ts MAX_FILES'],
+    ['Files of one message that the page shows', 'tools/web/followed-group.ts MAX_FILES'],
     [
       'A turn of one peer, when many keep the node busy. Strangers share one.',
       'transport/links/reading-turns.ts TURN_MS',
@@ -250,8 +283,8 @@ const ELSEWHERE = {
     ],
     [
       'Browsers that show its page, and what each may leave unread',
-      'web/serve.ts MAX_PAGES',
-      'web/serve.ts MAX_UNREAD_BYTES',
+      'tools/web/server/serve.ts MAX_PAGES',
+      'tools/web/server/serve.ts MAX_UNREAD_BYTES',
     ],
   ],
 };
@@ -298,7 +331,7 @@ function shown(name, value) {
 /** @returns what the docstring of a field says to users */
 function docOf(name) {
   const [, doc = ''] =
-    new RegExp(`/\\*\\*((?:(?!\\*/).)*)\\*/\\n  (?:readonly )?${name}: `, 's').exec(textOf('limits.ts')) ?? [];
+    new RegExp(`/\\*\\*((?:(?!\\*/).)*)\\*/\\n  (?:readonly )?${name}: `, 's').exec(textOf('base/limits.ts')) ?? [];
   return doc
     .replace(/\n\s*\*/g, '')
     .replace(/@defaultValue.*| \(our choice[^)]*\)/gs, '')
@@ -306,9 +339,9 @@ function docOf(name) {
     .trim();
 }
 
-/** @returns the rows of all fields of a constant in src/limits.ts */
+/** @returns the rows of all fields of a constant in src/base/limits.ts */
 const fieldsOf = (constant) =>
-  Object.entries(valueOf('limits.ts', constant)).map(([name, value]) => [
+  Object.entries(valueOf('base/limits.ts', constant)).map(([name, value]) => [
     `\`${name}\``,
     shown(name, value),
     docOf(name),

@@ -11,9 +11,14 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-code.ts';
 /** Only groups use it, so it shares their chunk. */
-const TOPICS = 'src/topic/topic-code.ts';
+const TOPICS = 'src/runtime/broadcast/topic-code.ts';
 /** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
-export const WITH_NODE = ['src/alarm.ts', 'src/exchange/wire.ts', 'src/keep/tip.ts', 'src/marks/rumor-bytes.ts'];
+export const WITH_NODE = [
+  'src/base/util/alarm.ts',
+  'src/runtime/exchange/wire.ts',
+  'src/groups/keepers/server/tip.ts',
+  'src/marks/rumor-bytes.ts',
+];
 
 /**
  * @param {'.ts' | '.js'} extension of the files that get the lines

@@ -24,7 +24,7 @@ const PAGES = {
       app.received$.subscribe(console.log);
       await node.pals.redeem(location.hash.slice(1));
       await app.poke('say', 'hello');`,
-    awaits: ['src/node/node.ts', 'src/host/rumors/agent-rumors.ts'],
+    awaits: ['src/node/node.ts', 'src/runtime/host/rumors/agent-rumors.ts'],
     maxKb: 180,
   },
   'a page with a group': {
@@ -37,8 +37,8 @@ const PAGES = {
     awaits: [
       'src/node/node.ts',
       'src/groups/group-code.ts',
-      'src/topic/topic-code.ts',
-      'src/peers/overlays/topic-overlay.ts',
+      'src/runtime/broadcast/topic-code.ts',
+      'src/network/peers/overlays/topic-overlay.ts',
     ],
     maxKb: 210,
   },

@@ -7,7 +7,7 @@ import { buildPage } from './build-page.js';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const out = `${root}build/start`;
 const command = build({
-  entryPoints: [`${root}src/cli/bin.ts`],
+  entryPoints: [`${root}src/tools/cli/bin.ts`],
   tsconfig: `${root}tsconfig.build.json`,
   absWorkingDir: root,
   outdir: out,

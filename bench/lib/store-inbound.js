@@ -10,28 +10,29 @@ import { defineMarks, withGossip } from 'hearsay';
 import * as z from 'zod';
 import { nowMs } from './message.js';
 
-/** @import { Message } from '../../src/peers/wire/messages.ts' */
+/** @import { Message } from '../../src/network/peers/wire/messages.ts' */
 /** @import { PeerId } from 'hearsay' */
 
 const built = (/** @type {string} */ path) => import(new URL(`../../dist/${path}.js`, import.meta.url).href);
 // The package exports none of these.
-const { fact } = /** @type {typeof import('../../src/agent.ts')} */ (await built('agent'));
+const { fact } = /** @type {typeof import('../../src/base/agent.ts')} */ (await built('base/agent'));
 const { encodePayload } = /** @type {typeof import('../../src/marks/payload.ts')} */ (await built('marks/payload'));
-const { systemClock } = /** @type {typeof import('../../src/clock.ts')} */ (await built('clock'));
-const { DEFAULT_NODE_LIMITS } = /** @type {typeof import('../../src/limits.ts')} */ (await built('limits'));
-const { ACK, FrameReader, FrameWriter, ID_AT, recordOf } = /** @type {typeof import('../../src/exchange/wire.ts')} */ (
-  await built('exchange/wire')
+const { systemClock } = /** @type {typeof import('../../src/base/clock.ts')} */ (await built('base/clock'));
+const { DEFAULT_NODE_LIMITS } = /** @type {typeof import('../../src/base/limits.ts')} */ (await built('base/limits'));
+const { ACK, FrameReader, FrameWriter, ID_AT, recordOf } =
+  /** @type {typeof import('../../src/runtime/exchange/wire.ts')} */ (await built('runtime/exchange/wire'));
+const { HALF_ID_BYTES } = /** @type {typeof import('../../src/base/ids.ts')} */ (await built('base/ids'));
+const { Host } = /** @type {typeof import('../../src/runtime/host/host.ts')} */ (await built('runtime/host/host'));
+const { decodeMessage, encodeMessage } = /** @type {typeof import('../../src/network/peers/wire/messages.ts')} */ (
+  await built('network/peers/wire/messages')
 );
-const { HALF_ID_BYTES } = /** @type {typeof import('../../src/ids.ts')} */ (await built('ids'));
-const { Host } = /** @type {typeof import('../../src/host/host.ts')} */ (await built('host/host'));
-const { decodeMessage, encodeMessage } = /** @type {typeof import('../../src/peers/wire/messages.ts')} */ (
-  await built('peers/wire/messages')
+const { Router } = /** @type {typeof import('../../src/network/peers/wire/router.ts')} */ (
+  await built('network/peers/wire/router')
 );
-const { Router } = /** @type {typeof import('../../src/peers/wire/router.ts')} */ (await built('peers/wire/router'));
-const { TopicNames } = /** @type {typeof import('../../src/peers/wire/topic-names.ts')} */ (
-  await built('peers/wire/topic-names')
+const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/topic-names.ts')} */ (
+  await built('network/peers/wire/topic-names')
 );
-const { seededRandom } = /** @type {typeof import('../../src/random.ts')} */ (await built('random'));
+const { seededRandom } = /** @type {typeof import('../../src/base/random.ts')} */ (await built('base/random'));
 const { openStore } = /** @type {typeof import('../../src/store/open-store.ts')} */ (await built('store/open-store'));
 const { encodeRumor, rumorId } = /** @type {typeof import('../../src/marks/rumor-bytes.ts')} */ (
   await built('marks/rumor-bytes')

@@ -15,8 +15,8 @@ import { nowMs } from './message.js';
 // The package exports neither.
 /** @type {typeof import('../../src/store/open-store.ts')} */
 const { openStore } = await import(new URL('../../dist/store/open-store.js', import.meta.url).href);
-/** @type {typeof import('../../src/limits.ts')} */
-const { DEFAULT_NODE_LIMITS } = await import(new URL('../../dist/limits.js', import.meta.url).href);
+/** @type {typeof import('../../src/base/limits.ts')} */
+const { DEFAULT_NODE_LIMITS } = await import(new URL('../../dist/base/limits.js', import.meta.url).href);
 
 const AGENT = 'bench';
 const PAYLOAD_BYTES = 256;

@@ -51,7 +51,12 @@ export const cases = [
     name: 'removed',
     what: 'Members remove each other and let others in, while some have not heard of it',
     must: 'All end with the same people, and whoever was removed changes nothing any more',
-    command: () => ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', '--json', 'test/groups/taking-turns'],
+    command: () => [
+      '--experimental-vm-modules',
+      'node_modules/jest/bin/jest.js',
+      '--json',
+      'test/groups/lifecycle/taking-turns',
+    ],
     env: (seed) => ({ SEED: `${seed}`, RUNS: '60' }),
     faults: ({ testResults }) =>
       testResults.flatMap(({ assertionResults, message }) => {

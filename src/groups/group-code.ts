@@ -2,8 +2,8 @@
  * The code-splitting entry for groups: loaded on demand, when the first group opens. Other on-demand parts import the
  * code of groups from here, so that bundlers leave it in one chunk, which compresses better than several.
  */
-export { loadChangeCode } from './change-loader.ts';
-export { GroupHandle } from './group-handle.ts';
-export { runGroup } from './group-shell.ts';
+export { loadChangeCode } from './api/change-loader.ts';
+export { GroupHandle } from './api/group-handle.ts';
+export { runGroup } from './core/group-shell.ts';
 export { protocolOf } from './protocol.ts';
-export { isRecord } from './summaries.ts';
+export { isRecord } from './sync/summaries.ts';

@@ -1,11 +1,11 @@
 /** The types of groups: `node.group` and `node.accept` return a {@link Group}. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Observable } from 'rxjs';
-import type { Attachment } from '../files/attachment.ts';
-import type { GroupFile } from '../files/port.ts';
-import type { FileSource } from '../files/file-store.ts';
-import type { PeerId } from '../ids.ts';
-import type { Replica } from './sync.ts';
+import type { Attachment } from './files/attachment.ts';
+import type { GroupFile } from './files/port.ts';
+import type { FileSource } from './files/storage/file-store.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { Replica } from './sync/sync.ts';
 
 export interface GroupOptions<T = unknown> {
   /** Any Standard Schema (zod, valibot, arktype). It types `send` and every message, and must answer at once. */

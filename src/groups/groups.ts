@@ -1,32 +1,32 @@
 /** `node.group` and `node.accept`. */
 import { isCodeLocal, nextTurn } from '#platform';
-import { flagsOf } from '../arguments.ts';
-import { HearsayError } from '../errors.ts';
-import { faceOf } from '../face.ts';
-import type { PeerId } from '../ids.ts';
-import { lazily } from '../lazily.ts';
+import { flagsOf } from '../base/arguments.ts';
+import { HearsayError } from '../base/errors.ts';
+import { faceOf } from '../base/util/facade.ts';
+import type { PeerId } from '../base/ids.ts';
+import { lazily } from '../base/util/lazily.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
 import { parseInvite } from '../pals/invite.ts';
-import { credentialsOf } from './credentials.ts';
-import type { Welcome } from './directory-agent.ts';
-import { Directory } from './directory.ts';
-import type { DirectoryHost } from './directory.ts';
-import type { Keep } from './kept-messages.ts';
-import { expectName, groupOptionsOf, keepOf } from './group-options.ts';
+import { credentialsOf } from './keys/credentials.ts';
+import type { Welcome } from './invites/directory-agent.ts';
+import { Directory } from './invites/directory.ts';
+import type { DirectoryHost } from './invites/directory.ts';
+import type { Keep } from './messages/kept-messages.ts';
+import { expectName, groupOptionsOf, keepOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group.ts';
-import { Inviter } from './inviter.ts';
-import type { InviterPort } from './inviter.ts';
-import type { AnyMemberLinks } from './links/any-member.ts';
-import { Newcomer } from './newcomer.ts';
-import type { AnyHandle } from './open-groups.ts';
-import { offlineText } from './offline-text.ts';
-import { noGroupError } from './refusals.ts';
-import { RunningGroups } from './running-groups.ts';
-import type { RunningPort } from './running-groups.ts';
-import type { SchemaFaces } from './schema-faces.ts';
-import { loadSchemaCode, schemaCode } from './schema-loader.ts';
+import { Inviter } from './invites/inviter.ts';
+import type { InviterPort } from './invites/inviter.ts';
+import type { AnyMemberLinks } from './invites/any-member/any-member.ts';
+import { Newcomer } from './invites/newcomer.ts';
+import type { AnyHandle } from './lifecycle/open-groups.ts';
+import { offlineText } from './keepers/client/offline-text.ts';
+import { noGroupError } from './api/refusals.ts';
+import { RunningGroups } from './lifecycle/running-groups.ts';
+import type { RunningPort } from './lifecycle/running-groups.ts';
+import type { SchemaFaces } from './api/schema-faces.ts';
+import { loadSchemaCode, schemaCode } from './api/schema-loader.ts';
 
-const loadLinks = /* @__PURE__ */ lazily(() => import('./links/any-member.ts'));
+const loadLinks = /* @__PURE__ */ lazily(() => import('./invites/any-member/any-member.ts'));
 
 export type GroupsPort = DirectoryHost & InviterPort & RunningPort;
 

@@ -3,17 +3,17 @@
  * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts,
  * and compares versions for the code that runs before any group has loaded.
  */
-import type { PeerId } from '../ids.ts';
-import { lazily } from '../lazily.ts';
-import type { Credentials } from './credentials.ts';
-import type * as EarlierRules from './earlier-rules-code.ts';
-import { DETACHED_MESSAGES } from './erasure/detached-messages.ts';
-import { Eraser } from './erasure/eraser.ts';
-import type { EraserPort } from './erasure/eraser.ts';
-import type { Membership } from './membership.ts';
+import type { PeerId } from '../base/ids.ts';
+import { lazily } from '../base/util/lazily.ts';
+import type { Credentials } from './keys/credentials.ts';
+import type * as EarlierRules from './membership/earlier-rules-code.ts';
+import { DETACHED_MESSAGES } from './messages/erasure/detached-messages.ts';
+import { Eraser } from './messages/erasure/eraser.ts';
+import type { EraserPort } from './messages/erasure/eraser.ts';
+import type { Membership } from './membership/membership.ts';
 import * as roleCode from './roles/role-code.ts';
-import { COUNTED_MESSAGES, TIMED_MESSAGES } from './wire.ts';
-import type { MessageCodec } from './wire.ts';
+import { COUNTED_MESSAGES, TIMED_MESSAGES } from './messages/wire.ts';
+import type { MessageCodec } from './messages/wire.ts';
 
 export interface GroupProtocol {
   /** The number in credentials and invites. It also selects the wire format and the key derivation. */
@@ -64,7 +64,7 @@ export interface GroupProtocol {
 
 let earlierRules: typeof EarlierRules;
 const loadEarlierRules = /* @__PURE__ */ lazily(async () =>
-  provideEarlierRules(await import('./earlier-rules-code.ts')),
+  provideEarlierRules(await import('./membership/earlier-rules-code.ts')),
 );
 
 /** Takes the place of `load` for v1 and v2, for a caller that runs cores synchronously and imports the code itself. */

@@ -6,7 +6,7 @@
  * that the schema never reads is not needed. For the others, we run the schema without them. If we cannot tell, nothing
  * is sent.
  */
-import { HearsayError } from '../errors.ts';
+import { HearsayError } from '../base/errors.ts';
 import { compareOutputs } from './compare-outputs.ts';
 import type { Comparison } from './compare-outputs.ts';
 import { oneLine } from './names.ts';

@@ -1,7 +1,7 @@
 /** The saved form of the config that a user chose, which the wrapper and `node.me` both read. Pure. */
-import type { PeerId } from '../ids.ts';
-import { nextVersion } from '../registers.ts';
-import type { Openness, Registers, Version } from '../registers.ts';
+import type { PeerId } from '../base/ids.ts';
+import { nextVersion } from '../base/registers.ts';
+import type { Openness, Registers, Version } from '../base/registers.ts';
 import { CONFIG_PATH } from './paths.ts';
 
 /** The key of the version vector of each field that is saved under {@link CONFIG_PATH}. */

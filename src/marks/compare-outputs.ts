@@ -1,5 +1,5 @@
 /** Compares two outputs of a schema, including objects of classes, by what they show of themselves. */
-import { isBytes } from '../is-bytes.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from './payload-encode.ts';
 
 /** `unknown`: they differ in nothing that we can see, but have functions, or objects that show nothing. */

@@ -1,12 +1,12 @@
 /** Encodes payloads, in the profile that payload.ts describes. The data come from our own app, so bad ones throw. */
-import { HearsayError } from '../errors.ts';
-import { keepNewest } from '../keep-newest.ts';
-import { isBytes } from '../is-bytes.ts';
-import { giveBack, lend } from '../lent-bytes.ts';
-import { HARD_MAX_PAYLOAD_BYTES } from '../limits.ts';
+import { HearsayError } from '../base/errors.ts';
+import { keepNewest } from '../base/util/keep-newest.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
+import { giveBack, lend } from '../base/util/buffer-pool.ts';
+import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';
 import { toHalf } from './payload-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-format.ts';
-import { MAX_SHARED_BYTES, Slab } from '../slab.ts';
+import { MAX_SHARED_BYTES, Slab } from '../base/util/slab.ts';
 
 /** Size of the buffer that a writer reuses. Larger payloads are written into a lent one. */
 const REUSED_BYTES = 32 * 1024;

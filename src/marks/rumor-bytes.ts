@@ -4,14 +4,14 @@
  *
  * Two rumors have the same id if their topic, mark and payload are the same: test/rules.md#same-data.
  */
-import type { Mark } from '../agent.ts';
-import { concat } from '../concat.ts';
-import { primitives } from '../crypto/index.ts';
-import { HearsayError } from '../errors.ts';
-import { madeRumorId } from '../ids.ts';
-import type { RumorId } from '../ids.ts';
-import { isBytes } from '../is-bytes.ts';
-import { keepNewest } from '../keep-newest.ts';
+import type { Mark } from '../base/agent.ts';
+import { concat } from '../base/util/concat.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { HearsayError } from '../base/errors.ts';
+import { madeRumorId } from '../base/ids.ts';
+import type { RumorId } from '../base/ids.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
+import { keepNewest } from '../base/util/keep-newest.ts';
 import { KnownTexts } from './known-texts.ts';
 import { isMark, isName, MAX_NAME_BYTES } from './names.ts';
 

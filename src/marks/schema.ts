@@ -1,6 +1,6 @@
 /** Runs an app's schemas: any Standard Schema v1, such as zod, valibot or arktype, or a function that throws. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { HearsayError } from '../errors.ts';
+import { HearsayError } from '../base/errors.ts';
 import { oneLine } from './names.ts';
 
 /**

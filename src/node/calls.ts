@@ -1,6 +1,6 @@
 /** `app.call`: one function for each shared method of a wrapped object. */
-import type { WrappedObject } from '../agent.ts';
-import { HearsayError } from '../errors.ts';
+import type { WrappedObject } from '../base/agent.ts';
+import { HearsayError } from '../base/errors.ts';
 
 type Call = (data?: unknown) => Promise<void>;
 

@@ -1,5 +1,5 @@
 /** Copies what a caller hands to an agent, which reads it in a later turn. The caller may reuse its object at once. */
-import { isBytes } from '../is-bytes.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from '../marks/payload-encode.ts';
 
 /** Deeper than any data that can be stored or sent. */

@@ -1,10 +1,10 @@
 /** Members find each other through pals. A guest has none in the group, so it joins the overlay where it was let in. */
 import type { Observable } from 'rxjs';
-import { topicOf as topicOfGroup } from '../groups/credentials.ts';
-import type { SavedGroup } from '../groups/directory-agent.ts';
-import { topicOf } from '../host/open-topics.ts';
-import type { NodeEvent } from '../peers/events.ts';
-import type { Peers } from '../peers/peers.ts';
+import { topicOf as topicOfGroup } from '../groups/keys/credentials.ts';
+import type { SavedGroup } from '../groups/invites/directory-agent.ts';
+import { topicOf } from '../runtime/host/open-topics.ts';
+import type { NodeEvent } from '../network/peers/events.ts';
+import type { Peers } from '../network/peers/peers.ts';
 import type { RunningApp } from './app.ts';
 
 /**

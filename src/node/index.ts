@@ -1,11 +1,11 @@
 /** The values that the package exports for every node, whichever apps it runs. */
-export { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../agent.ts';
-export { HearsayError } from '../errors.ts';
-export { isPeerId, peerId } from '../ids.ts';
-export { DEFAULT_LIMITS } from '../limits.ts';
+export { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../base/agent.ts';
+export { HearsayError } from '../base/errors.ts';
+export { isPeerId, peerId } from '../base/ids.ts';
+export { DEFAULT_LIMITS } from '../base/limits.ts';
 export { createNode } from './create-node.ts';
-export { bridge } from '../topics/bridge.ts';
-export { verifyAgent } from '../agent-signature.ts';
+export { bridge } from './topics/bridge.ts';
+export { verifyAgent } from '../base/agent-signature.ts';
 export { createIdentity, identityFromSeed, openIdentity } from '../transport/identity.ts';
 export { MemoryNetwork } from '../transport/memory.ts';
 export { rtcTransport } from '../transport/rtc/rtc-transport.ts';

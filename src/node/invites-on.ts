@@ -1,9 +1,9 @@
 /** Connects the invites of a node to its pals agent and its links. */
-import type { Clock } from '../clock.ts';
-import type { NodeLimits } from '../limits.ts';
+import type { Clock } from '../base/clock.ts';
+import type { NodeLimits } from '../base/limits.ts';
 import { Invites } from '../pals/invites.ts';
 import type { PalsPort } from '../pals/pals-port.ts';
-import type { Peers } from '../peers/peers.ts';
+import type { Peers } from '../network/peers/peers.ts';
 import type { Identity } from '../transport/identity.ts';
 
 /** @param name the user's, which may change */

@@ -4,11 +4,11 @@
  * from which data can be guessed.
  */
 import type { Observable } from 'rxjs';
-import { TokenBucket } from '../token-bucket.ts';
-import type { Rumor } from '../agent.ts';
-import type { Clock } from '../clock.ts';
-import { HearsayError } from '../errors.ts';
-import type { NodeEvent } from '../peers/events.ts';
+import { TokenBucket } from '../base/util/token-bucket.ts';
+import type { Rumor } from '../base/agent.ts';
+import type { Clock } from '../base/clock.ts';
+import { HearsayError } from '../base/errors.ts';
+import type { NodeEvent } from '../network/peers/events.ts';
 import type { RunningApp } from './app.ts';
 
 export type LogFields = Readonly<Record<string, string | number | boolean>>;

@@ -1,7 +1,7 @@
 /** Collects the figures of `node.metrics`. */
-import type { NodeMetrics } from '../metrics.ts';
-import type { NodeEvent, NodeEvents } from '../peers/events.ts';
-import type { Peers } from '../peers/peers.ts';
+import type { NodeMetrics } from '../base/metrics.ts';
+import type { NodeEvent, NodeEvents } from '../network/peers/events.ts';
+import type { Peers } from '../network/peers/peers.ts';
 import type { RunningApp } from './app.ts';
 
 export function metricsOf(peers: Peers, events: NodeEvents, seen: number, apps: Iterable<RunningApp>): NodeMetrics {

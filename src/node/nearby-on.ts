@@ -1,9 +1,9 @@
 /** Connects the search in the local network to a node's links and pals. */
 import { makeNearby } from '#nearby';
-import type { Clock } from '../clock.ts';
-import type { Nearby } from '../nearby/port.ts';
-import type { NodeEvents } from '../peers/events.ts';
-import type { Peers } from '../peers/peers.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Nearby } from '../network/nearby/port.ts';
+import type { NodeEvents } from '../network/peers/events.ts';
+import type { Peers } from '../network/peers/peers.ts';
 import { parseAddress, privateNetworkOf } from '../transport/address/address.ts';
 import type { CheckedOptions } from './options.ts';
 

@@ -1,20 +1,20 @@
 /** The options of `createNode`. They are checked once, and every error names its option. */
 import { Buffer, isLasting } from '#platform';
-import { expectMethods, expectObject } from '../arguments.ts';
-import type { Carry } from '../carry/carrier.ts';
-import type { Clock } from '../clock.ts';
-import { primitives } from '../crypto/index.ts';
-import { systemClock } from '../clock.ts';
-import { expect, HearsayError } from '../errors.ts';
-import { peerId } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
-import { limits, nodeLimits } from '../limits.ts';
-import type { Limits, NodeLimits } from '../limits.ts';
+import { expectMethods, expectObject } from '../base/arguments.ts';
+import type { Carry } from '../network/relay/carrier.ts';
+import type { Clock } from '../base/clock.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { systemClock } from '../base/clock.ts';
+import { expect, HearsayError } from '../base/errors.ts';
+import { peerId } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
+import { limits, nodeLimits } from '../base/limits.ts';
+import type { Limits, NodeLimits } from '../base/limits.ts';
 import { isPersonName } from '../marks/names.ts';
 import { formatAddress, isDialable, parseAddress, readAddress } from '../transport/address/address.ts';
 import type { Identity } from '../transport/identity.ts';
 import type { Transport } from '../transport/transport.ts';
-import type { Backup } from '../me/backup.ts';
+import type { Backup } from '../groups/devices/backup/backup.ts';
 import type { Logger } from './logger.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** The arguments of `node.run`, and their checks. */
-import { expect, HearsayError } from '../errors.ts';
+import { expect, HearsayError } from '../base/errors.ts';
 import type { Group } from '../groups/group.ts';
 
 /** The options of `node.run`. Any other is refused. */

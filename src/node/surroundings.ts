@@ -1,4 +1,4 @@
-import type { Random } from '../random.ts';
+import type { Random } from '../base/random.ts';
 import type { AnyLinks } from '../transport/links/links.ts';
 import type { LinksOptions } from '../transport/links/options.ts';
 

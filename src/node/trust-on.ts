@@ -1,10 +1,10 @@
 /** Joins what the pals agent and `node.me` know of whom our user trusts. */
-import type { Trust } from '../agent.ts';
-import { APP_TRUST, ME } from '../me/me-agent.ts';
-import type { MeHandle } from '../me/me-handle.ts';
+import type { Trust } from '../base/agent.ts';
+import { APP_TRUST, ME } from '../groups/devices/me-agent.ts';
+import type { MeHandle } from '../groups/devices/me-handle.ts';
 import type { Acquaintance } from '../pals/pals-handle.ts';
 import { trustOf } from '../pals/trust.ts';
-import type { Registers } from '../registers.ts';
+import type { Registers } from '../base/registers.ts';
 
 export function trustOn(
   peek: (agent: string, path: string) => unknown,

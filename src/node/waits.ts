@@ -1,7 +1,7 @@
 /** The waits of a node that closes or leaves a topic. Each lasts `limits.closeTimeoutMs` at most. */
-import type { Clock } from '../clock.ts';
-import type { Host } from '../host/host.ts';
-import type { PeerId } from '../ids.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Host } from '../runtime/host/host.ts';
+import type { PeerId } from '../base/ids.ts';
 
 /** How many rumors each connected peer has not acknowledged. */
 type Unacknowledged = ReadonlyMap<PeerId, number>;

@@ -1,7 +1,7 @@
 /** The devices that our user has blocked, among the saved values of the pals agent. Peers are never told of a block. */
-import { forget, refuse, save } from '../agent.ts';
-import type { Bowl, Effect } from '../agent.ts';
-import type { PeerId } from '../ids.ts';
+import { forget, refuse, save } from '../base/agent.ts';
+import type { Bowl, Effect } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
 
 const PREFIX = '/blocked/';
 /** Our choice: the default of `limits.maxPals`. */

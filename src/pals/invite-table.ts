@@ -2,11 +2,11 @@
  * All our invites: for friends, for groups, and for devices of our own. The pals agent saves them by the hashes of
  * their tokens, so nobody can use one with a copy of the disk. Pure.
  */
-import { forget, save } from '../agent.ts';
-import type { Effect } from '../agent.ts';
-import { primitives } from '../crypto/index.ts';
-import { readHex } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
+import { forget, save } from '../base/agent.ts';
+import type { Effect } from '../base/agent.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { readHex } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
 
 export type TokenRefusal = 'bad-invite' | 'invite-used' | 'invite-expired';
 

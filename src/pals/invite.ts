@@ -10,12 +10,12 @@
  */
 import { Buffer } from '#platform';
 import * as z from 'zod/mini';
-import { HearsayError } from '../errors.ts';
-import { isBytes } from '../is-bytes.ts';
-import type { PeerId } from '../ids.ts';
+import { HearsayError } from '../base/errors.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
+import type { PeerId } from '../base/ids.ts';
 import { isPersonName } from '../marks/names.ts';
 import { decodePayload, encodePayload } from '../marks/payload.ts';
-import { orElse } from '../or-else.ts';
+import { orElse } from '../base/util/or-else.ts';
 import { isAddress, isDialable, parseAddress } from '../transport/address/address.ts';
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
@@ -47,7 +47,7 @@ export interface Invite {
   readonly name?: string | undefined;
   /** It leads into a group, and makes no friends. */
   readonly isGuest?: true;
-  /** Set if any member of a group can honour the link. `groups/links/link-format.ts` reads it. */
+  /** Set if any member of a group can honour the link. `groups/invites/any-member/link-format.ts` reads it. */
   readonly group?: unknown;
 }
 

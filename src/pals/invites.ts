@@ -1,12 +1,12 @@
 /** Makes invites and uses those of friends, on top of the pals agent. For `node.pals` and groups. */
 import { defer, filter, firstValueFrom, ignoreElements, map, merge, Observable, takeUntil, throwIfEmpty } from 'rxjs';
-import { systemClock } from '../clock.ts';
-import { primitives } from '../crypto/index.ts';
-import { expect, HearsayError } from '../errors.ts';
-import type { ErrorCode } from '../errors.ts';
-import { readHex } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
-import type { NodeLimits } from '../limits.ts';
+import { systemClock } from '../base/clock.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { expect, HearsayError } from '../base/errors.ts';
+import type { ErrorCode } from '../base/errors.ts';
+import { readHex } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { NodeLimits } from '../base/limits.ts';
 import type { Identity } from '../transport/identity.ts';
 import { RETRY_FOR_MS } from './core/register.ts';
 import type { PalsEvent } from './core/types.ts';

@@ -3,9 +3,9 @@
  * commands from our own process.
  */
 import * as z from 'zod/mini';
-import { isPeerId } from '../ids.ts';
-import { isBytes } from '../is-bytes.ts';
-import type { PeerId } from '../ids.ts';
+import { isPeerId } from '../base/ids.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
+import type { PeerId } from '../base/ids.ts';
 import type { Gesture, Hello, SentGesture } from './core/register.ts';
 import type { SavedInvite, Which } from './invite-table.ts';
 

@@ -3,13 +3,13 @@
  * redemptions. Agents of our own node can also watch it and read from it.
  */
 import { Buffer } from '#platform';
-import { fact, leave, poke, refuse, wait, watch } from '../agent.ts';
-import type { Agent, Bowl, MarkedData, Effect, Sign } from '../agent.ts';
-import { assertNever } from '../errors.ts';
-import { isPeerId } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
-import type { NodeLimits } from '../limits.ts';
-import type { Random } from '../random.ts';
+import { fact, leave, poke, refuse, wait, watch } from '../base/agent.ts';
+import type { Agent, Bowl, MarkedData, Effect, Sign } from '../base/agent.ts';
+import { assertNever } from '../base/errors.ts';
+import { isPeerId } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { NodeLimits } from '../base/limits.ts';
+import type { Random } from '../base/random.ts';
 import { block, blockedIn, isBlockedIn, unblock } from './blocks.ts';
 import { Pals } from './core/core.ts';
 import type { PalsEvent, PalsInput } from './core/types.ts';

@@ -2,11 +2,11 @@
  * Translates between the friend graph and the pals agent: its effects, and its records, which are saved under one key
  * per peer.
  */
-import { fact, forget, poke, refuse, save, wait } from '../agent.ts';
-import type { Effect } from '../agent.ts';
-import { assertNever } from '../errors.ts';
-import { isPeerId } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
+import { fact, forget, poke, refuse, save, wait } from '../base/agent.ts';
+import type { Effect } from '../base/agent.ts';
+import { assertNever } from '../base/errors.ts';
+import { isPeerId } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
 import type { PalRecord, PalsEffect } from './core/types.ts';
 import { EFFECT, GESTURE, HELLO, PALS } from './messages.ts';
 

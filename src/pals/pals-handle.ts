@@ -1,9 +1,9 @@
 /** `node.pals`: the API of the friend graph, on top of the pals agent. */
 import { concat, map, merge, Observable, Subject } from 'rxjs';
-import { expectText, optionsOf } from '../arguments.ts';
-import { HearsayError } from '../errors.ts';
-import { peerId } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
+import { expectText, optionsOf } from '../base/arguments.ts';
+import { HearsayError } from '../base/errors.ts';
+import { peerId } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
 import { MAX_NAME_BYTES } from '../marks/names.ts';
 import { badList } from './core/lists.ts';
 import type { PalsEvent } from './core/types.ts';

@@ -1,8 +1,8 @@
 /** Sends commands to the running pals agent, and explains its refusals. */
 import type { Observable } from 'rxjs';
-import type { MarkedData } from '../agent.ts';
-import { HearsayError } from '../errors.ts';
-import type { NodeLimits } from '../limits.ts';
+import type { MarkedData } from '../base/agent.ts';
+import { HearsayError } from '../base/errors.ts';
+import type { NodeLimits } from '../base/limits.ts';
 import { MAX_BLOCKED } from './blocks.ts';
 import { MAX_LISTS_PER_PAL } from './core/lists.ts';
 import { COMMAND } from './messages.ts';

@@ -1,6 +1,6 @@
 /** Answers the wrapper's questions about blocks and labels, for people and not for single devices. */
-import type { Trust } from '../agent.ts';
-import type { PeerId } from '../ids.ts';
+import type { Trust } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
 import type { Acquaintance } from './pals-handle.ts';
 
 /** @param peek reads from the pals agent, and returns `undefined` while that does not run. Then nobody is trusted. */

@@ -1,10 +1,10 @@
 /**
  * Everything that agents changed in one turn. It becomes one record of the journal.
  */
-import { concat } from '../concat.ts';
-import { HearsayError } from '../errors.ts';
-import type { PeerId } from '../ids.ts';
-import { Slab } from '../slab.ts';
+import { concat } from '../base/util/concat.ts';
+import { HearsayError } from '../base/errors.ts';
+import type { PeerId } from '../base/ids.ts';
+import { Slab } from '../base/util/slab.ts';
 import { agentOperations } from './agent-state.ts';
 import type { AgentChanges, AgentNumbers } from './agent-state.ts';
 import { put } from './database/database.ts';

@@ -5,11 +5,11 @@
  */
 import { cancelTurn, nextTurn, unref } from '#platform';
 import type { Turn } from '#platform';
-import type { Seen } from '../agent.ts';
-import { HearsayError } from '../errors.ts';
-import type { RumorId } from '../ids.ts';
-import { lazily } from '../lazily.ts';
-import type { NodeLimits } from '../limits.ts';
+import type { Seen } from '../base/agent.ts';
+import { HearsayError } from '../base/errors.ts';
+import type { RumorId } from '../base/ids.ts';
+import { lazily } from '../base/util/lazily.ts';
+import type { NodeLimits } from '../base/limits.ts';
 import { AgentNumbers, FoundStates, READ_BYTES, readAgentState, readAgentValues, savedAgent } from './agent-state.ts';
 import { batchesOf, damage, checkedValue, readDouble, readChecked, storeError } from './database/database.ts';
 import type { Database, Operation } from './database/database.ts';

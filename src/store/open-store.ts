@@ -2,9 +2,9 @@
  * Opens the store of a node. A damaged database in the node's directory is repaired or set aside, and reported.
  */
 import { findTorn } from '#database';
-import { expect, HearsayError } from '../errors.ts';
-import { lazily } from '../lazily.ts';
-import type { NodeLimits } from '../limits.ts';
+import { expect, HearsayError } from '../base/errors.ts';
+import { lazily } from '../base/util/lazily.ts';
+import type { NodeLimits } from '../base/limits.ts';
 import { isDamage, rootCause, storeError } from './database/database.ts';
 import { openDatabase } from './database/open-database.ts';
 import type { StorePlace } from './database/open-database.ts';

@@ -2,8 +2,8 @@
  * The interface of the store, one for each node. What is appended in one turn of the event loop is written as one
  * batch, and acknowledged in order once it is on disk.
  */
-import type { Seen } from '../agent.ts';
-import type { PeerId, RumorId } from '../ids.ts';
+import type { Seen } from '../base/agent.ts';
+import type { PeerId, RumorId } from '../base/ids.ts';
 
 /** Everything that one event changed. Either all of it reaches the disk, or nothing. */
 export interface Changes {

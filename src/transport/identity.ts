@@ -3,11 +3,11 @@
  * The seed is private. It never shows in a property, in JSON, in an inspection or in an error message.
  */
 import { Buffer, readSeed, writeSeed } from '#platform';
-import { primitives } from '../crypto/index.ts';
-import { expect, HearsayError } from '../errors.ts';
-import { readHex } from '../ids.ts';
-import type { PeerId } from '../ids.ts';
-import { isBytes } from '../is-bytes.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { expect, HearsayError } from '../base/errors.ts';
+import { readHex } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
 
 /** The key pair of a node. Anybody who has it can act as that peer, so keep it secret and backed up. */
 export interface Identity {

@@ -3,8 +3,8 @@
  * An unread connection buffers without limit, so senders have to watch `bufferedBytes`.
  */
 import { nextTurn } from '#platform';
-import { expectFunction, expectKey, optionsOf } from '../arguments.ts';
-import { assert, HearsayError } from '../errors.ts';
+import { expectFunction, expectKey, optionsOf } from '../base/arguments.ts';
+import { assert, HearsayError } from '../base/errors.ts';
 import { parseAddress } from './address/address.ts';
 import { doorPathIn } from './address/door.ts';
 import type { Meeting } from './rtc/description.ts';

@@ -2,7 +2,7 @@
  * The transport port: ordered binary messages between two ends. hearsay has WebSockets, WebRTC and memory; you can add
  * your own, and test it with `transportCompliance` from `hearsay/testing`.
  */
-import { HearsayError } from '../errors.ts';
+import { HearsayError } from '../base/errors.ts';
 import type { Meeting } from './rtc/description.ts';
 
 /** Longest message, in bytes: one Noise message, which travels as one message of the transport. */

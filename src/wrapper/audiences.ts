@@ -1,5 +1,5 @@
 /** Lets the node give a wrapped app another audience than friends: a group. */
-import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../agent.ts';
+import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base/agent.ts';
 import type { Code } from './effects/orders.ts';
 import type { Target } from './object/options.ts';
 

@@ -2,8 +2,8 @@
  * The gossip config: whom to hear, whom to tell, and how far messages travel. Pure. Modelled on `$config` of Urbit's
  * /lib/gossip.
  */
-import { expect } from '../errors.ts';
-import { MAX_HOPS } from '../limits.ts';
+import { expect } from '../base/errors.ts';
+import { MAX_HOPS } from '../base/limits.ts';
 import { isName } from '../marks/names.ts';
 
 /**

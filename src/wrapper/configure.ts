@@ -1,10 +1,10 @@
 /**
  * Lets an agent under `withGossip` read and change its config.
  */
-import { fact } from '../agent.ts';
-import type { Bowl, Effect } from '../agent.ts';
-import { expectObject } from '../arguments.ts';
-import { HearsayError } from '../errors.ts';
+import { fact } from '../base/agent.ts';
+import type { Bowl, Effect } from '../base/agent.ts';
+import { expectObject } from '../base/arguments.ts';
+import { HearsayError } from '../base/errors.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../marks/paths.ts';
 import type { GossipConfig } from './config.ts';
 

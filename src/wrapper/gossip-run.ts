@@ -1,10 +1,10 @@
 /**
  * One run of one wrapped agent: connects the core to the inner agent's handlers. Synchronous.
  */
-import { forget, refuse, save } from '../agent.ts';
-import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../agent.ts';
-import { isPeerId } from '../ids.ts';
-import type { PeerId, RumorId } from '../ids.ts';
+import { forget, refuse, save } from '../base/agent.ts';
+import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../base/agent.ts';
+import { isPeerId } from '../base/ids.ts';
+import type { PeerId, RumorId } from '../base/ids.ts';
 import {
   GOSSIP_CONFIG_MARK,
   GOSSIP_PUBLISH_MARK,

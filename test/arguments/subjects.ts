@@ -11,12 +11,12 @@ import * as z from 'zod';
 import * as Y from 'yjs';
 import * as hearsay from '../../src/index.ts';
 import type { Effect, Group, HearsayNode } from '../../src/index.ts';
-import * as libp2p from '../../src/libp2p/index.ts';
-import * as react from '../../src/react.ts';
-import * as sim from '../../src/sim/index.ts';
-import * as testing from '../../src/testing/index.ts';
-import * as web from '../../src/web/index.ts';
-import * as yjs from '../../src/yjs.ts';
+import * as libp2p from '../../src/integrations/libp2p/index.ts';
+import * as react from '../../src/integrations/react.ts';
+import * as sim from '../../src/tools/sim/index.ts';
+import * as testing from '../../src/tools/testing/index.ts';
+import * as web from '../../src/tools/web/index.ts';
+import * as yjs from '../../src/integrations/yjs/index.ts';
 import { anything, flag, openOptions, optional, options, payload, required } from './parameters.ts';
 import type { Parameter } from './parameters.ts';
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { firstValueFrom, isObservable } from 'rxjs';
 import { HearsayError } from '../../src/index.ts';
-import { Friends, people } from '../groups/friends.ts';
+import { Friends, people } from '../groups/support/friends.ts';
 import { methodsOf, wrongCalls } from './parameters.ts';
 import { ENTRY_POINTS, OBJECTS } from './subjects.ts';
 import type { Method, World } from './subjects.ts';

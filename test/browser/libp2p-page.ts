@@ -4,7 +4,7 @@ import { webSockets } from '@libp2p/websockets';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 import { createNode } from '../../src/index.ts';
-import { libp2pTransport } from '../../src/libp2p/index.ts';
+import { libp2pTransport } from '../../src/integrations/libp2p/index.ts';
 
 /** Joins a group over libp2p. @returns the first message that others say there */
 export async function join(link: string): Promise<unknown> {

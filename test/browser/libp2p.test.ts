@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { libp2pTransport } from '../../src/libp2p/index.ts';
-import { startLibp2p } from '../libp2p/libp2p-nodes.ts';
+import { libp2pTransport } from '../../src/integrations/libp2p/index.ts';
+import { startLibp2p } from '../integrations/libp2p/libp2p-nodes.ts';
 import { TestNetwork } from '../support/nodes.ts';
 import { findChromium, openBrowser } from './chromium.ts';
 import type { Browser } from './chromium.ts';

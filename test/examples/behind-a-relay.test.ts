@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import '../fixtures/with-resolvers.ts';
-import '../libp2p/timers.ts';
+import '../integrations/libp2p/timers.ts';
 import { main } from '../../examples/behind-a-relay/main.ts';
 
 test('behind-a-relay: a friend joins somebody who cannot be dialled, through a libp2p relay', async () => {

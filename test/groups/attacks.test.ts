@@ -1,21 +1,21 @@
 /** What a hostile member, or a friend outside of the group, can do. */
 import { describe, expect, test } from '@jest/globals';
-import { BURST, FairShare } from '../../src/groups/fair-share.ts';
-import { concat } from '../../src/concat.ts';
-import { contextOf } from '../../src/groups/credentials.ts';
-import type { Credentials } from '../../src/groups/credentials.ts';
-import * as earlierRules from '../../src/groups/earlier-rules-code.ts';
+import { BURST, FairShare } from '../../src/groups/presence/fair-share.ts';
+import { concat } from '../../src/base/util/concat.ts';
+import { contextOf } from '../../src/groups/keys/credentials.ts';
+import type { Credentials } from '../../src/groups/keys/credentials.ts';
+import * as earlierRules from '../../src/groups/membership/earlier-rules-code.ts';
 import { provideEarlierRules } from '../../src/groups/protocol.ts';
-import { GroupCore } from '../../src/groups/group-core.ts';
-import type { News } from '../../src/groups/news.ts';
-import { Keyring, linkTo, newSecret, signed } from '../../src/groups/seal.ts';
+import { GroupCore } from '../../src/groups/core/group-core.ts';
+import type { News } from '../../src/groups/core/news.ts';
+import { Keyring, linkTo, newSecret, signed } from '../../src/groups/keys/seal.ts';
 import { defineMarks, withGossip } from '../../src/index.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { DEFAULT_NODE_LIMITS } from '../../src/limits.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { befriend, next } from '../support/nodes.ts';
-import { Friends, history } from './friends.ts';
+import { Friends, history } from './support/friends.ts';
 
 provideEarlierRules(earlierRules);
 

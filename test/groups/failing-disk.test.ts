@@ -1,7 +1,7 @@
 /** A group on a disk that takes nothing for a while. */
 import { expect, test } from '@jest/globals';
 import { ManualClock } from '../support/clock.ts';
-import { Friends, history, linesOf } from './friends.ts';
+import { Friends, history, linesOf } from './support/friends.ts';
 
 /** @returns repairs it */
 function fail(store: unknown): () => void {

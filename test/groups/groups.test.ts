@@ -8,7 +8,7 @@ import type { Group, Person, Replica } from '../../src/index.ts';
 import { createNode } from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { next } from '../support/nodes.ts';
-import { Friends, history, linesOf, people } from './friends.ts';
+import { Friends, history, linesOf, people } from './support/friends.ts';
 
 const count =
   (expected: number) =>

@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { mutantOf } from '../support/mutant.ts';
 import type { Mutation } from '../support/mutant.ts';
-import { simulate } from './world.ts';
-import type { Outcome } from './world.ts';
+import { simulate } from './support/world.ts';
+import type { Outcome } from './support/world.ts';
 
 const SEEDS = Array.from({ length: 8 }, (_, seed) => `mutant ${seed}`);
 const EVERYTHING = {
@@ -31,59 +31,68 @@ function isSound(run: typeof simulate, seed: string): boolean {
 test.each<Mutation & { readonly without: string }>([
   {
     without: 'that a message which got lost is asked for',
-    file: 'signs-of-life.ts',
+    file: 'presence/signs-of-life.ts',
     code: 'this.#claims.set(author, high);',
   },
   {
     without: 'that a message before a later one is still missing',
-    file: 'log.ts',
+    file: 'messages/log.ts',
     code: 'else if (number > line.high + 1)',
     changed: 'else if (false)',
   },
   {
     without: 'that neighbours learn what we got from others',
-    file: 'sync.ts',
+    file: 'sync/sync.ts',
     code: 'if (isUseful) this.#changed.add(name);',
     changed: 'if (isUseful);',
   },
   {
     without: 'that messages are saved',
-    file: 'blocks.ts',
+    file: 'messages/blocks.ts',
     code: 'save(messageKey(author, number)',
     changed: "save('nothing'",
   },
   {
     without: 'that members are saved',
-    file: 'group-members.ts',
+    file: 'membership/group-members.ts',
     code: '...this.#members.signed(false).values(), ...this.#members.signed(true).values()',
     changed: '',
   },
-  { without: 'that secrets are saved', file: 'group-members.ts', code: "save('secrets'", changed: "save(''" },
+  {
+    without: 'that secrets are saved',
+    file: 'membership/group-members.ts',
+    code: "save('secrets'",
+    changed: "save(''",
+  },
   {
     without: 'that a new secret changes the key',
-    file: 'seal.ts',
+    file: 'keys/seal.ts',
     code: 'this.#learn(secrets) : undefined',
     changed: 'this.#learn([]) : undefined',
   },
   {
     without: 'that only members get messages',
-    file: 'neighbours.ts',
+    file: 'sync/neighbours.ts',
     code: 'name === ROLL || members.mayRead(peer)',
     changed: 'true',
-    also: { file: 'first-members.ts', code: 'return this.isRemoved(peer);', changed: 'return false;' },
+    also: { file: 'membership/v1/first-members.ts', code: 'return this.isRemoved(peer);', changed: 'return false;' },
   },
   {
     without: 'that a removal says which message was the last',
-    file: 'roll.ts',
+    file: 'membership/v1/roll.ts',
     code: 'place.upTo = Math.min(...ends.map(({ statement }) => statement.upTo));',
   },
   {
     without: 'that messages from after a removal disappear',
-    file: 'kept-messages.ts',
+    file: 'messages/kept-messages.ts',
     code: 'this.#drop(dropped, false);',
   },
 ])('the simulation notices a group without "$without"', async ({ without: _without, ...mutation }) => {
-  const { simulate: run } = await mutantOf<{ simulate: typeof simulate }>('test/groups/world.ts', 'groups', mutation);
+  const { simulate: run } = await mutantOf<{ simulate: typeof simulate }>(
+    'test/groups/support/world.ts',
+    'groups',
+    mutation,
+  );
   expect(SEEDS.some((seed) => !isSound(run, seed))).toBe(true);
 });
 

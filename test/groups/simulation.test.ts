@@ -1,10 +1,10 @@
 /** Two hundred members, half of them away at any time. */
 import { expect, test } from '@jest/globals';
-import type { Entry } from '../../src/groups/log.ts';
-import { PATIENCE_MS } from '../../src/groups/sync.ts';
-import type { SyncMessage } from '../../src/groups/sync.ts';
-import { seededRandom } from '../../src/random.ts';
-import { idOf, TestMember } from './members.ts';
+import type { Entry } from '../../src/groups/messages/log.ts';
+import { PATIENCE_MS } from '../../src/groups/sync/sync.ts';
+import type { SyncMessage } from '../../src/groups/sync/sync.ts';
+import { seededRandom } from '../../src/base/random.ts';
+import { idOf, TestMember } from './support/members.ts';
 
 const SEED = process.env['SEED'] ?? 'half are away';
 const MEMBERS = 200;

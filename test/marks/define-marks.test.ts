@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { signAs } from '../../src/agent-signature.ts';
-import type { Sign } from '../../src/agent.ts';
-import type { RumorId } from '../../src/ids.ts';
+import { signAs } from '../../src/base/agent-signature.ts';
+import type { Sign } from '../../src/base/agent.ts';
+import type { RumorId } from '../../src/base/ids.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import type { Author, MarkSchemas } from '../../src/marks/define-marks.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { decode as cborgDecode, encode as cborgEncode, rfc8949EncodeOptions } from 'cborg';
 import fc from 'fast-check';
-import { HearsayError } from '../../src/errors.ts';
+import { HearsayError } from '../../src/base/errors.ts';
 import { copyData, dataIn, decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { plain } from './arbitraries.ts';
 

@@ -4,8 +4,8 @@ import { expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import { createNode } from '../../src/index.ts';
 import type { Group, HearsayNode } from '../../src/index.ts';
-import { newDir } from '../cli/processes.ts';
-import { history } from '../groups/friends.ts';
+import { newDir } from '../tools/cli/processes.ts';
+import { history } from '../groups/support/friends.ts';
 
 test('after a restore from a backup, nothing that was written before or after it is lost', async () => {
   const [dir, backup] = [newDir(), newDir()];

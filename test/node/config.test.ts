@@ -4,8 +4,8 @@ import { Subject } from 'rxjs';
 import * as z from 'zod';
 import { createNode, defineMarks, poke, withGossip } from '../../src/index.ts';
 import type { App } from '../../src/index.ts';
-import { run } from '../cli/command.ts';
-import { newDir } from '../cli/processes.ts';
+import { run } from '../tools/cli/command.ts';
+import { newDir } from '../tools/cli/processes.ts';
 import { newRemains, next, TestNetwork } from '../support/nodes.ts';
 import { FIRST, versionOf } from '../support/version.ts';
 

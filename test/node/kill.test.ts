@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { createIdentity, createNode, withGossip } from '../../src/index.ts';
-import { seededRandom } from '../../src/random.ts';
+import { seededRandom } from '../../src/base/random.ts';
 import { spawnFixture } from '../support/child.ts';
 import type { Fixture } from '../support/child.ts';
 import type { Command, Start } from './fixtures/gossiper.ts';

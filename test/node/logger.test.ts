@@ -4,7 +4,7 @@ import { EMPTY, of, Subject } from 'rxjs';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { Agent, LogFields, Logger, NodeEvent, PeerId, Rumor } from '../../src/index.ts';
 import { logApp, logNode } from '../../src/node/logger.ts';
-import { Paper } from '../cli/command.ts';
+import { Paper } from '../tools/cli/command.ts';
 import { ManualClock } from '../support/clock.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
 

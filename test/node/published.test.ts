@@ -1,9 +1,9 @@
 /** Tests what `published$` and `listeners` say about the audience of a publication. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import type { Report } from '../../src/agent.ts';
-import { topicOf } from '../../src/host/open-topics.ts';
-import { Subscriber } from '../../src/host/subscriptions/subscriber.ts';
+import type { Report } from '../../src/base/agent.ts';
+import { topicOf } from '../../src/runtime/host/open-topics.ts';
+import { Subscriber } from '../../src/runtime/host/subscriptions/subscriber.ts';
 import { configure, defineMarks, withGossip } from '../../src/index.ts';
 import type { Agent, GossipConfig } from '../../src/index.ts';
 import { RUMORS_PATH } from '../../src/marks/paths.ts';

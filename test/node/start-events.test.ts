@@ -4,7 +4,7 @@ import { pino } from 'pino';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { Agent, AgentEvent } from '../../src/index.ts';
 import { MAX_START_EVENTS } from '../../src/node/app.ts';
-import { Paper } from '../cli/command.ts';
+import { Paper } from '../tools/cli/command.ts';
 import { newRemains, TestNetwork } from '../support/nodes.ts';
 
 const marks = defineMarks({ line: (value: unknown) => String(value) });

@@ -1,8 +1,8 @@
 /** Shared by the tests of pals: peers, fixed random numbers, and records and effects in short form. */
-import type { PeerId } from '../../src/ids.ts';
+import type { PeerId } from '../../src/base/ids.ts';
 import { Pals } from '../../src/pals/core/core.ts';
 import type { PalRecord, PalsEffect } from '../../src/pals/core/types.ts';
-import type { Random } from '../../src/random.ts';
+import type { Random } from '../../src/base/random.ts';
 
 export const ANN = 'a'.repeat(64) as PeerId;
 export const BOB = 'b'.repeat(64) as PeerId;

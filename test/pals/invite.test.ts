@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { HearsayError } from '../../src/errors.ts';
+import { HearsayError } from '../../src/base/errors.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { createInvite, parseInvite } from '../../src/pals/invite.ts';
 import { refusalError } from '../../src/pals/invites.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { fact, poke, refuse, save, wait, watch } from '../../src/agent.ts';
-import type { Bowl, Effect } from '../../src/agent.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { nodeLimits } from '../../src/limits.ts';
+import { fact, poke, refuse, save, wait, watch } from '../../src/base/agent.ts';
+import type { Bowl, Effect } from '../../src/base/agent.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
 import { ANN, BOB, CAT, DAN, kept, leeche, life, NOW, steady, target } from './friends.ts';
 import { bowl as anyBowl } from './tiny-host.ts';

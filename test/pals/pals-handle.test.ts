@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { describe, expect, jest, test } from '@jest/globals';
-import { HearsayError } from '../../src/errors.ts';
-import type { PeerId } from '../../src/ids.ts';
+import { HearsayError } from '../../src/base/errors.ts';
+import type { PeerId } from '../../src/base/ids.ts';
 import type { PalsEvent } from '../../src/pals/core/types.ts';
 import { parseInvite } from '../../src/pals/invite.ts';
 import { DAY } from './friends.ts';

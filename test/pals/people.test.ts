@@ -1,8 +1,8 @@
 /** Friends with several devices are one entry. */
 import { beforeEach, expect, test } from '@jest/globals';
 import { NEVER } from 'rxjs';
-import type { PeerId } from '../../src/ids.ts';
-import { DEFAULT_NODE_LIMITS } from '../../src/limits.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import type { InvitePort } from '../../src/pals/invites.ts';
 import type { PalsPort } from '../../src/pals/pals-port.ts';

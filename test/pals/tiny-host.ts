@@ -3,16 +3,16 @@
  * through CBOR.
  */
 import { Observable } from 'rxjs';
-import type { Bowl, MarkedData, Effect } from '../../src/agent.ts';
-import { HearsayError } from '../../src/errors.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { nodeLimits } from '../../src/limits.ts';
-import type { NodeLimits } from '../../src/limits.ts';
+import type { Bowl, MarkedData, Effect } from '../../src/base/agent.ts';
+import { HearsayError } from '../../src/base/errors.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
+import type { NodeLimits } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
 import { PalsHandle } from '../../src/pals/pals-handle.ts';
-import { seededRandom } from '../../src/random.ts';
+import { seededRandom } from '../../src/base/random.ts';
 import { identityFromSeed } from '../../src/transport/identity.ts';
 import type { Identity } from '../../src/transport/identity.ts';
 import { life, NOW } from './friends.ts';

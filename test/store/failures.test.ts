@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { nodeLimits } from '../../src/limits.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import { spawnFixture } from '../support/child.ts';
 import { AGENT, idOf, stateAfter } from './fixtures/events.ts';

@@ -8,7 +8,7 @@ import { filter, firstValueFrom, toArray } from 'rxjs';
 import * as Y from 'yjs';
 import * as today from '../../src/index.ts';
 import type { Agent, AppOf, Attachment, Group, HearsayNode, NodeEvent, NodeOptions } from '../../src/index.ts';
-import { openDoc } from '../../src/yjs.ts';
+import { openDoc } from '../../src/integrations/yjs/index.ts';
 import { next } from '../support/nodes.ts';
 import { BEFORE_FIRST, FIRST, SECOND, versionOf } from '../support/version.ts';
 

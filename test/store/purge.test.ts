@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { Level } from 'level';
 import { MemoryLevel } from 'memory-level';
-import { nodeLimits } from '../../src/limits.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
 import type { StorePlace } from '../../src/store/database/open-database.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import { PURGE_DELAY_MS, PURGE_INTERVAL_MS } from '../../src/store/purge/purger.ts';

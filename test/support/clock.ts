@@ -1,5 +1,5 @@
 /** Clocks that tests control. */
-import type { Clock } from '../../src/clock.ts';
+import type { Clock } from '../../src/base/clock.ts';
 
 export class ManualClock implements Clock {
   #nowMs: number;

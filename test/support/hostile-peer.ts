@@ -1,11 +1,11 @@
 /** A peer that authenticates itself correctly, and then sends whatever a test wants. */
-import { topicOf } from '../../src/host/open-topics.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { nodeLimits } from '../../src/limits.ts';
+import { topicOf } from '../../src/runtime/host/open-topics.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
-import { decodeMessage, encodeMessage } from '../../src/peers/wire/messages.ts';
-import type { Message } from '../../src/peers/wire/messages.ts';
-import { nameOf } from '../../src/peers/wire/topic-names.ts';
+import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
+import type { Message } from '../../src/network/peers/wire/messages.ts';
+import { nameOf } from '../../src/network/peers/wire/topic-names.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { Links } from '../../src/transport/links/links.ts';
 import type { Transport } from '../../src/transport/transport.ts';

@@ -3,17 +3,17 @@
  * a test opens and cuts them, and delivers their messages one by one.
  */
 import { MemoryLevel } from 'memory-level';
-import type { Agent, Report } from '../../src/agent.ts';
-import { Host } from '../../src/host/host.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { nodeLimits } from '../../src/limits.ts';
+import type { Agent, Report } from '../../src/base/agent.ts';
+import { Host } from '../../src/runtime/host/host.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
-import { LinkNews } from '../../src/peers/overlays/link-news.ts';
-import { decodeMessage } from '../../src/peers/wire/messages.ts';
-import type { Message } from '../../src/peers/wire/messages.ts';
-import { Router } from '../../src/peers/wire/router.ts';
-import { TopicNames } from '../../src/peers/wire/topic-names.ts';
-import { seededRandom } from '../../src/random.ts';
+import { LinkNews } from '../../src/network/peers/overlays/link-news.ts';
+import { decodeMessage } from '../../src/network/peers/wire/messages.ts';
+import type { Message } from '../../src/network/peers/wire/messages.ts';
+import { Router } from '../../src/network/peers/wire/router.ts';
+import { TopicNames } from '../../src/network/peers/wire/topic-names.ts';
+import { seededRandom } from '../../src/base/random.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import type { Store } from '../../src/store/store.ts';
 import { ManualClock } from './clock.ts';

@@ -1,16 +1,16 @@
 /** A host without links, on a store in memory. It is closed after each test. */
 import { afterEach } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import type { AgentEvent, Report } from '../../src/agent.ts';
-import { Host } from '../../src/host/host.ts';
-import { topicOf } from '../../src/host/open-topics.ts';
-import { Subscriber } from '../../src/host/subscriptions/subscriber.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { nodeLimits } from '../../src/limits.ts';
-import type { NodeLimits } from '../../src/limits.ts';
+import type { AgentEvent, Report } from '../../src/base/agent.ts';
+import { Host } from '../../src/runtime/host/host.ts';
+import { topicOf } from '../../src/runtime/host/open-topics.ts';
+import { Subscriber } from '../../src/runtime/host/subscriptions/subscriber.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
+import type { NodeLimits } from '../../src/base/limits.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
-import { Router } from '../../src/peers/wire/router.ts';
-import { seededRandom } from '../../src/random.ts';
+import { Router } from '../../src/network/peers/wire/router.ts';
+import { seededRandom } from '../../src/base/random.ts';
 import type { AnyLevel } from '../../src/store/database/database.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import type { Store } from '../../src/store/store.ts';

@@ -1,9 +1,9 @@
 /** Two connected routers without hosts. A test answers for the agents, and can cut the link. */
-import type { Subscriber } from '../../src/host/subscriptions/subscriber.ts';
-import type { Watcher } from '../../src/topic/port.ts';
-import type { PeerId } from '../../src/ids.ts';
-import { nodeLimits } from '../../src/limits.ts';
-import { Router } from '../../src/peers/wire/router.ts';
+import type { Subscriber } from '../../src/runtime/host/subscriptions/subscriber.ts';
+import type { Watcher } from '../../src/runtime/broadcast/port.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { nodeLimits } from '../../src/base/limits.ts';
+import { Router } from '../../src/network/peers/wire/router.ts';
 import { ManualClock } from './clock.ts';
 
 export const ANN = 'a'.repeat(64) as PeerId;

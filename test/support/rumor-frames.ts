@@ -1,5 +1,5 @@
 /** Frames of rumors as peers send them, for an agent called `lines`. */
-import { FrameReader, FrameWriter, recordOf } from '../../src/exchange/wire.ts';
+import { FrameReader, FrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-bytes.ts';
 

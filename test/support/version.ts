@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import type * as index from '../../src/index.ts';
 import type * as node from '../../src/node/node.ts';
-import type * as yjs from '../../src/yjs.ts';
+import type * as yjs from '../../src/integrations/yjs/index.ts';
 import { once } from './once.ts';
 
 /** The commits whose nodes and directories today's nodes have to get on with. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
-import { transportCompliance } from '../../src/testing/index.ts';
-import type { TransportUnderTest } from '../../src/testing/index.ts';
+import { transportCompliance } from '../../src/tools/testing/index.ts';
+import type { TransportUnderTest } from '../../src/tools/testing/index.ts';
 import { MemoryNetwork } from '../../src/transport/memory.ts';
 import { rtcTransport } from '../../src/transport/rtc/rtc-transport.ts';
 import type { Connection, Listening, Transport } from '../../src/transport/transport.ts';

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { HearsayError } from '../../src/errors.ts';
-import type { ErrorCode } from '../../src/errors.ts';
-import type { PeerId } from '../../src/ids.ts';
+import { HearsayError } from '../../src/base/errors.ts';
+import type { ErrorCode } from '../../src/base/errors.ts';
+import type { PeerId } from '../../src/base/ids.ts';
 import { createIdentity, identityFromSeed, openIdentity, peerIdOf, verify } from '../../src/transport/identity.ts';
 import { fromHex, toHex } from '../vectors.ts';
 

@@ -7,14 +7,14 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { concat } from '../../src/concat.ts';
-import { primitives } from '../../src/crypto/index.ts';
-import { contextOf } from '../../src/groups/credentials.ts';
-import type { Credentials } from '../../src/groups/credentials.ts';
-import { authorOf, bodyOf, isGenuine, Keyring, signed } from '../../src/groups/seal.ts';
-import type { Use } from '../../src/groups/seal.ts';
+import { concat } from '../../src/base/util/concat.ts';
+import { primitives } from '../../src/base/crypto/index.ts';
+import { contextOf } from '../../src/groups/keys/credentials.ts';
+import type { Credentials } from '../../src/groups/keys/credentials.ts';
+import { authorOf, bodyOf, isGenuine, Keyring, signed } from '../../src/groups/keys/seal.ts';
+import type { Use } from '../../src/groups/keys/seal.ts';
 import { protocolOf } from '../../src/groups/protocol.ts';
-import { passingOf, syncMessagesOf } from '../../src/groups/wire.ts';
+import { passingOf, syncMessagesOf } from '../../src/groups/messages/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { issueCertificate } from '../../src/transport/channel/certificate.ts';
 import { Direction, REKEY_AFTER } from '../../src/transport/channel/channel.ts';

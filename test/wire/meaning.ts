@@ -2,13 +2,13 @@
  * What messages say, in a form that JSON can hold: bytes are text that begins with `0x`. Each `read…` has a `write…`
  * that makes the same bytes again.
  */
-import { FrameReader, FrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../src/exchange/wire.ts';
+import { FrameReader, FrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../src/runtime/exchange/wire.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { GESTURE, HELLO, readGesture, readHello, readRedeem, REDEEM } from '../../src/pals/messages.ts';
-import { makeAddressRecord, readAddressRecord } from '../../src/peers/addresses/address-record.ts';
-import { decodeOverlay } from '../../src/peers/overlays/messages.ts';
-import { decodeMessage, encodeMessage } from '../../src/peers/wire/messages.ts';
-import type { Message } from '../../src/peers/wire/messages.ts';
+import { makeAddressRecord, readAddressRecord } from '../../src/network/peers/addresses/address-record.ts';
+import { decodeOverlay } from '../../src/network/peers/overlays/messages.ts';
+import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
+import type { Message } from '../../src/network/peers/wire/messages.ts';
 import type { Identity } from '../../src/transport/identity.ts';
 import { encodeRumor, parseRumor } from '../../src/marks/rumor-bytes.ts';
 

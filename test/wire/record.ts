@@ -5,7 +5,7 @@
 import { jest } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
-import { primitives } from '../../src/crypto/index.ts';
+import { primitives } from '../../src/base/crypto/index.ts';
 import { defineMarks, identityFromSeed, withGossip } from '../../src/index.ts';
 import type { HearsayNode, PeerId, Transport } from '../../src/index.ts';
 import { startNode } from '../../src/node/node.ts';

@@ -6,7 +6,7 @@ import * as Y from 'yjs';
 import { filter, firstValueFrom, map, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
 import * as today from '../../src/index.ts';
-import * as todaysYjs from '../../src/yjs.ts';
+import * as todaysYjs from '../../src/integrations/yjs/index.ts';
 import type { Agent, Group, HearsayNode, PeerId } from '../../src/index.ts';
 import { message, rumor, TOPIC_BYTES, u32 } from '../hostile/client/messages.ts';
 import { decode, encode } from '../hostile/client/payload.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { HearsayError } from '../../src/errors.ts';
+import { HearsayError } from '../../src/base/errors.ts';
 import {
   configChange,
   configInEffect,

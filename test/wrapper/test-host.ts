@@ -2,14 +2,14 @@
  * A small host: plain maps, and one event after another. Saved values go through CBOR, as on a disk.
  */
 import { isObservable } from 'rxjs';
-import type { Agent, Bowl, Effect, Emission, Effects, ReadRumor, Report, Seen, Sign } from '../../src/agent.ts';
-import { HEAD_BYTES, ID_AT, recordOf } from '../../src/exchange/wire.ts';
-import { effectList } from '../../src/host/state/check-effects.ts';
-import type { PeerId, RumorId } from '../../src/ids.ts';
-import { DEFAULT_NODE_LIMITS } from '../../src/limits.ts';
+import type { Agent, Bowl, Effect, Emission, Effects, ReadRumor, Report, Seen, Sign } from '../../src/base/agent.ts';
+import { HEAD_BYTES, ID_AT, recordOf } from '../../src/runtime/exchange/wire.ts';
+import { effectList } from '../../src/runtime/host/state/check-effects.ts';
+import type { PeerId, RumorId } from '../../src/base/ids.ts';
+import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
-import { seededRandom } from '../../src/random.ts';
-import type { Random } from '../../src/random.ts';
+import { seededRandom } from '../../src/base/random.ts';
+import type { Random } from '../../src/base/random.ts';
 import { parseRumor, rumorId } from '../../src/marks/rumor-bytes.ts';
 import { ANN, NOW } from './core/names.ts';
 

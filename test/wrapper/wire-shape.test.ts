@@ -4,10 +4,10 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import type { Effect } from '../../src/agent.ts';
+import type { Effect } from '../../src/base/agent.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
-import { seededRandom } from '../../src/random.ts';
+import { seededRandom } from '../../src/base/random.ts';
 import { encodeRumor, passedRumor } from '../../src/marks/rumor-bytes.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import { BOB, CAT, DAN } from './core/names.ts';

@@ -1,7 +1,7 @@
 /** Rumors that arrive at an agent under the wrapper. The exchange has sorted out most copies before. */
 import { describe, expect, test } from '@jest/globals';
 import { of } from 'rxjs';
-import type { Effects } from '../../src/agent.ts';
+import type { Effects } from '../../src/base/agent.ts';
 import { BOB } from './core/names.ts';
 import type { TestHost } from './test-host.ts';
 import { Echo, events, idOf, marks, ofType, started, tells, wireOf } from './wrapped.ts';

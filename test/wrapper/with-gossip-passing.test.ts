@@ -1,9 +1,9 @@
 /** Passing through the wrapper: see test/rules.md#passing. The core's decisions are in core/passing.test.ts. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { poke, save, wait } from '../../src/agent.ts';
+import { poke, save, wait } from '../../src/base/agent.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
-import type { Random } from '../../src/random.ts';
+import type { Random } from '../../src/base/random.ts';
 import { configure, readConfig } from '../../src/wrapper/configure.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import { BOB, CAT, DAN, peerOf } from './core/names.ts';

@@ -3,9 +3,9 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import { of, Subject } from 'rxjs';
-import { fact, kick, leave, refuse, rest, save, wait, watch } from '../../src/agent.ts';
-import type { Effects, Emission, Sign } from '../../src/agent.ts';
-import type { PeerId } from '../../src/ids.ts';
+import { fact, kick, leave, refuse, rest, save, wait, watch } from '../../src/base/agent.ts';
+import type { Effects, Emission, Sign } from '../../src/base/agent.ts';
+import type { PeerId } from '../../src/base/ids.ts';
 import { configure, readConfig } from '../../src/wrapper/configure.ts';
 import { ANN, BOB } from './core/names.ts';
 import { answers, CONFIG, errorCode, GOSSIP, idOf, marks, ofType, started, wrap } from './wrapped.ts';

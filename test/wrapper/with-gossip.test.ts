@@ -4,8 +4,8 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import { of } from 'rxjs';
-import { save, watch } from '../../src/agent.ts';
-import type { Agent, Bowl, Effect, Effects, ReadRumor } from '../../src/agent.ts';
+import { save, watch } from '../../src/base/agent.ts';
+import type { Agent, Bowl, Effect, Effects, ReadRumor } from '../../src/base/agent.ts';
 import { gossipConfig } from '../../src/wrapper/config.ts';
 import { configure, readConfig } from '../../src/wrapper/configure.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';

@@ -1,8 +1,8 @@
 /** Agents under the wrapper, in a small host, and their messages. */
 import * as z from 'zod';
-import type { Agent, Bowl, Effect, Effects, MarkedData, PublishEffect, Report, Sign } from '../../src/agent.ts';
-import { HearsayError } from '../../src/errors.ts';
-import type { PeerId, RumorId } from '../../src/ids.ts';
+import type { Agent, Bowl, Effect, Effects, MarkedData, PublishEffect, Report, Sign } from '../../src/base/agent.ts';
+import { HearsayError } from '../../src/base/errors.ts';
+import type { PeerId, RumorId } from '../../src/base/ids.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import type { Marks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload.ts';

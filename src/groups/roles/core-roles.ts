@@ -2,10 +2,10 @@
  * The part of a group's core for roles. It reports changes of roles, and keeps readers from writing.
  * `role-changes.ts` builds this device's own changes on it.
  */
-import type { PeerId } from '../../ids.ts';
-import type { MessageLog, Said } from '../log.ts';
-import type { Membership, Roles } from '../membership.ts';
-import type { News } from '../news.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { MessageLog, Said } from '../messages/log.ts';
+import type { Membership, Roles } from '../membership/membership.ts';
+import type { News } from '../core/news.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
 import { VoidFilter } from './void-filter.ts';

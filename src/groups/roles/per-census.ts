@@ -1,5 +1,5 @@
 /** Memoises what follows from a membership log, until the log changes. */
-import type { Membership } from '../membership.ts';
+import type { Membership } from '../membership/membership.ts';
 
 export function perCensus<T>(compute: (members: Membership) => T): (members: Membership) => T {
   // The list of grants is another object after each merge.

@@ -1,8 +1,8 @@
 /** The open proposals of a group, by person. Pure. */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { Proposal } from '../group.ts';
-import type { Membership } from '../membership.ts';
-import { peopleIn } from '../people.ts';
+import type { Membership } from '../membership/membership.ts';
+import { peopleIn } from '../membership/people.ts';
 import { perCensus } from './per-census.ts';
 
 /** A succession that this device could follow. */

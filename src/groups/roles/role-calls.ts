@@ -1,8 +1,8 @@
 /** The calls by which an app changes roles: checks the arguments, hears the members who are online, and signs. */
-import { flagsOf } from '../../arguments.ts';
-import { expect, HearsayError } from '../../errors.ts';
-import { peerId } from '../../ids.ts';
-import type { PeerId } from '../../ids.ts';
+import { flagsOf } from '../../base/arguments.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { peerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { Group, GroupEvent, Inviters } from '../group.ts';
 import type { CoreRoles } from './core-roles.ts';
 import { RoleChanges } from './role-changes.ts';

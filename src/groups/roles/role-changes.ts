@@ -2,13 +2,13 @@
  * Signs this device's changes of roles within an event of the core, and checks that each took effect. A refusal undoes
  * the whole event, so no half of a change remains.
  */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { Inviters } from '../group.ts';
-import type { Role, Roles } from '../membership.ts';
-import type { KnownPerson } from '../news.ts';
-import { peopleIn } from '../people.ts';
-import type { Refusals } from '../refusals.ts';
-import { RoleStatements } from '../v3/role-statements.ts';
+import type { Role, Roles } from '../membership/membership.ts';
+import type { KnownPerson } from '../core/news.ts';
+import { peopleIn } from '../membership/people.ts';
+import type { Refusals } from '../api/refusals.ts';
+import { RoleStatements } from '../membership/v3/role-statements.ts';
 import type { CoreRoles } from './core-roles.ts';
 import { openProposalsOf } from './proposals.ts';
 import { voidsOf } from './voids.ts';

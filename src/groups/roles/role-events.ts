@@ -1,7 +1,7 @@
 /** Derives the events about roles from the differences between two states of a membership log. Pure. */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { GroupEvent } from '../group.ts';
-import type { Membership } from '../membership.ts';
+import type { Membership } from '../membership/membership.ts';
 import { openProposalsOf } from './proposals.ts';
 import type { OpenProposal } from './proposals.ts';
 

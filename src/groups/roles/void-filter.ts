@@ -2,11 +2,11 @@
  * Keeps what readers write out of a group's news, and so out of its history, unread messages, files and apps. When a
  * restriction arrives late, or stops counting, it revokes or delivers the stored entries that this concerns.
  */
-import type { PeerId } from '../../ids.ts';
-import { isOfApp } from '../app-log.ts';
-import type { Entry, MessageLog } from '../log.ts';
-import type { Membership } from '../membership.ts';
-import type { News } from '../news.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isOfApp } from '../messages/app-log.ts';
+import type { Entry, MessageLog } from '../messages/log.ts';
+import type { Membership } from '../membership/membership.ts';
+import type { News } from '../core/news.ts';
 import { voidsOf } from './voids.ts';
 import type { Voids } from './voids.ts';
 

@@ -2,12 +2,12 @@
  * Bounds the storage of void entries, so that a reader with a changed client displaces nobody's history and uses up no
  * app's quota. Some are stored, since a restriction can stop counting. Pure.
  */
-import type { PeerId } from '../../ids.ts';
-import { isOfApp } from '../app-log.ts';
-import type { Entry, MessageLog } from '../log.ts';
-import type { Membership } from '../membership.ts';
-import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
-import { groupBy } from '../v3/grant-tree.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isOfApp } from '../messages/app-log.ts';
+import type { Entry, MessageLog } from '../messages/log.ts';
+import type { Membership } from '../membership/membership.ts';
+import { MAX_TAKE_BACK_BYTES } from '../messages/retractions.ts';
+import { groupBy } from '../membership/v3/grant-tree.ts';
 import { voidsOf } from './voids.ts';
 import type { Voids } from './voids.ts';
 

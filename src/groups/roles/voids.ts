@@ -1,8 +1,8 @@
 /** The numbers of the entries that devices wrote as readers. Such entries are stored, and count nowhere. Pure. */
-import type { PeerId } from '../../ids.ts';
-import { isOfApp } from '../app-log.ts';
-import type { Entry } from '../log.ts';
-import type { Membership, Roles } from '../membership.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isOfApp } from '../messages/app-log.ts';
+import type { Entry } from '../messages/log.ts';
+import type { Membership, Roles } from '../membership/membership.ts';
 import { perCensus } from './per-census.ts';
 
 /** A snapshot, which later changes of the members leave as it is. */

@@ -3,7 +3,7 @@
  * and the answer comes back by the code that both devices show.
  */
 import { filter, firstValueFrom, Observable, Subject, takeUntil } from 'rxjs';
-import type { Me, Newcomer } from '../../me/me.ts';
+import type { Me, Newcomer } from '../../groups/devices/me.ts';
 
 /** First the link, then each device that has it and wants to be let in. */
 export type LinkNews = { readonly type: 'link'; readonly link: string } | ({ readonly type: 'newcomer' } & Newcomer);

@@ -1,9 +1,9 @@
 /** Looks for people on behalf of `hearsay pals nearby`, which asks who is there every second. */
 import { firstValueFrom } from 'rxjs';
 import type { Subscription } from 'rxjs';
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
-import type { Greeted, NearbyPerson } from '../../nearby/port.ts';
+import type { Greeted, NearbyPerson } from '../../network/nearby/port.ts';
 
 export class PeopleSearch {
   readonly #node: HearsayNode;

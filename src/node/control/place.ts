@@ -1,6 +1,6 @@
 /** Where the control socket of a node lies. */
 import { join, relative } from 'node:path';
-import { expect } from '../../errors.ts';
+import { expect } from '../../base/errors.ts';
 
 /** An invite, the longest thing in a request, has at most 6,000 characters. */
 export const MAX_REQUEST_BYTES = 16_384;

@@ -1,8 +1,8 @@
 /** What the control socket needs of its node. */
 import type { App } from '../app.ts';
-import type { SavedGroup } from '../../groups/directory-agent.ts';
-import type { Kept } from '../../keep/wire.ts';
-import type { Outlook } from '../../peers/people/outlook.ts';
+import type { SavedGroup } from '../../groups/invites/directory-agent.ts';
+import type { Kept } from '../../groups/keepers/server/wire.ts';
+import type { Outlook } from '../../network/peers/people/outlook.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-config.ts';
 

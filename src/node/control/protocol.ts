@@ -4,10 +4,10 @@
  * open the socket may send any request.
  */
 import * as z from 'zod';
-import { HearsayError } from '../../errors.ts';
-import type { ErrorCode } from '../../errors.ts';
-import { attachmentOf } from '../../files/attachment.ts';
-import type { Attachment } from '../../files/attachment.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import { attachmentOf } from '../../groups/files/attachment.ts';
+import type { Attachment } from '../../groups/files/attachment.ts';
 import type { LinkAnswer } from './linking.ts';
 import { roleChange } from './role-schema.ts';
 import type { RoomChange } from './room.ts';

@@ -1,10 +1,10 @@
 /** Reads and changes the config of an agent on another node that has us as an admin. */
-import type { Clock } from '../../clock.ts';
-import { HearsayError } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
-import type { Peers } from '../../peers/peers.ts';
-import { CONFIG_PATH } from '../../topics/shown-config.ts';
+import type { Peers } from '../../network/peers/peers.ts';
+import { CONFIG_PATH } from '../topics/shown-config.ts';
 
 /** The same as the default of `limits.pokeTimeoutMs`. */
 const ANSWER_TIMEOUT_MS = 30_000;

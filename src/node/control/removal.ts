@@ -1,7 +1,7 @@
 /** Removes a member for the page and the chat, which warn first if that may lose something. */
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import type { Group } from '../../groups/group.ts';
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 
 /** @returns the names of the members who are away, if that prevented it. Empty: the person is removed */
 export function removeMember(

@@ -1,8 +1,8 @@
 /** Changes roles for the page and the chat, and says in everyday words why a change was refused. */
-import { HearsayError } from '../../errors.ts';
-import { shownGroupOf } from '../../groups/group-internals.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { shownGroupOf } from '../../groups/api/group-internals.ts';
 import type { Group, Inviters } from '../../groups/group.ts';
-import { peerId } from '../../ids.ts';
+import { peerId } from '../../base/ids.ts';
 import { orAway } from './removal.ts';
 
 export type RoleChange =

@@ -4,11 +4,11 @@
  */
 import { combineLatest, concatMap, defer, firstValueFrom, map, merge, pairwise, skip, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
-import type { Attachment } from '../../files/attachment.ts';
-import { shownGroupOf } from '../../groups/group-internals.ts';
+import type { Attachment } from '../../groups/files/attachment.ts';
+import { shownGroupOf } from '../../groups/api/group-internals.ts';
 import type { Group, GroupEvent, Message, Person } from '../../groups/group.ts';
-import { MAX_TELLERS } from '../../groups/receipts.ts';
-import { peerId } from '../../ids.ts';
+import { MAX_TELLERS } from '../../groups/messages/receipts.ts';
+import { peerId } from '../../base/ids.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { isMeantAsLink } from './place.ts';
 import { removeMember } from './removal.ts';

@@ -3,11 +3,11 @@
  * a transactional outbox for the agent's messages, and a record of those that it has handled. Both change in the commit
  * of the agent's own changes.
  */
-import { refuse, save } from '../../agent.ts';
-import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../agent.ts';
-import type { Path, Sign, Wire } from '../../agent.ts';
-import type { Entry } from '../../groups/log.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import { refuse, save } from '../../base/agent.ts';
+import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../base/agent.ts';
+import type { Path, Sign, Wire } from '../../base/agent.ts';
+import type { Entry } from '../../groups/messages/log.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { RuledMark } from '../../marks/define-marks.ts';
 import { GOSSIP_REVOKED } from '../../marks/names.ts';
 import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, isReserved, RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';

@@ -1,15 +1,15 @@
 /** One app's view of its group's log: it reads the app's messages, and appends new ones. */
-import type { Bowl, Effects } from '../../agent.ts';
-import { HearsayError } from '../../errors.ts';
-import type { AppLog } from '../../groups/app-log.ts';
-import { waitingIn } from '../../groups/bring-along.ts';
-import type { GroupHandle } from '../../groups/group-handle.ts';
-import type { GroupShell } from '../../groups/group-shell.ts';
-import type { Entry } from '../../groups/log.ts';
+import type { Bowl, Effects } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { AppLog } from '../../groups/messages/app-log.ts';
+import { waitingIn } from '../../groups/lifecycle/bring-along.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
+import type { GroupShell } from '../../groups/core/group-shell.ts';
+import type { Entry } from '../../groups/messages/log.ts';
 import { protocolOf } from '../../groups/protocol.ts';
-import { refusalOf } from '../../groups/refusals.ts';
+import { refusalOf } from '../../groups/api/refusals.ts';
 import type { Voids } from '../../groups/roles/voids.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import { rumorId } from '../../marks/rumor-bytes.ts';
 import type { Run } from '../../wrapper/audiences.ts';
 import { AROUND_BYTES, messageIn, saidOf } from './message.ts';

@@ -1,7 +1,7 @@
 /** What the user holds of an app in a group: the members of any wrapped app, whose writes also wait for the group. */
 import type { Observable } from 'rxjs';
-import type { AgentEvent, WrappedObject } from '../../agent.ts';
-import type { GroupHandle } from '../../groups/group-handle.ts';
+import type { AgentEvent, WrappedObject } from '../../base/agent.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/paths.ts';
 import type { App, RunningApp } from '../app.ts';
 import { callsOf } from '../calls.ts';

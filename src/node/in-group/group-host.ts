@@ -1,9 +1,9 @@
 /** Hosts a wrapped app in a group: it turns the news of the group into events of the app's agent. Shell. */
-import type { Agent, Bowl, Effects } from '../../agent.ts';
-import type { GroupHandle } from '../../groups/group-handle.ts';
-import type { News } from '../../groups/news.ts';
-import type { Host } from '../../host/host.ts';
-import type { PeerId } from '../../ids.ts';
+import type { Agent, Bowl, Effects } from '../../base/agent.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
+import type { News } from '../../groups/core/news.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { ruleOf } from '../../marks/define-marks.ts';
 import { audiences } from '../../wrapper/audiences.ts';
 import type { Wrapped } from '../../wrapper/audiences.ts';

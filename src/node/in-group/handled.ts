@@ -1,7 +1,7 @@
 /** The messages of its group that an agent has handled or published, among its saved values. */
-import { forget, save } from '../../agent.ts';
-import type { Bowl, Effect } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
+import { forget, save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { LoggedMessage } from './channel.ts';
 import { adding, has, numbersIn, without } from './ranges.ts';
 import type { Ranges } from './ranges.ts';

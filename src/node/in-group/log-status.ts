@@ -1,6 +1,6 @@
 /** Whether the log of an app's group is complete and has room, as values and as events. */
-import type { AgentEvent } from '../../agent.ts';
-import type { GroupHandle } from '../../groups/group-handle.ts';
+import type { AgentEvent } from '../../base/agent.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { InGroup } from '../run-options.ts';
 
 /** The share of the limit from which apps are warned (our choice). */

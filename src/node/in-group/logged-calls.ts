@@ -2,11 +2,11 @@
  * The calls of a wrapped object in a group. The group's log is their only copy, so the object is a function of that
  * log. A snapshot lies among the agent's saved values, and names the part of the log that it stands for.
  */
-import { save } from '../../agent.ts';
-import type { Bowl, Effect } from '../../agent.ts';
-import type { Entry } from '../../groups/log.ts';
+import { save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import type { Entry } from '../../groups/messages/log.ts';
 import type { Voids } from '../../groups/roles/voids.ts';
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from '../../wrapper/object/call.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
 import type { Calls, Ordered } from '../../wrapper/object/replica.ts';

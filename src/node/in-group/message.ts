@@ -3,14 +3,14 @@
  * edit the message `~<session>/<number>/<app>`. No message has that id, so release 9ff840f stores and relays the entry,
  * and shows nothing.
  */
-import { HearsayError } from '../../errors.ts';
-import { APP_ENTRY } from '../../groups/app-log.ts';
-import type { Said } from '../../groups/log.ts';
-import { HARD_MAX_PAYLOAD_BYTES } from '../../limits.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { APP_ENTRY } from '../../groups/messages/app-log.ts';
+import type { Said } from '../../groups/messages/log.ts';
+import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
 import { checkToSend } from '../../marks/check-to-send.ts';
 import { encodePayload, kindOf } from '../../marks/payload-encode.ts';
 import type { Schema } from '../../marks/schema.ts';
-import type { Random } from '../../random.ts';
+import type { Random } from '../../base/random.ts';
 
 /**
  * The author's person, `session` and `number` name a message. Its place in the log does not, because a message can be

@@ -1,7 +1,7 @@
 /** One run of a wrapped object in a group. A call is applied here and appended to the group's log, in one event. */
-import { refuse } from '../../agent.ts';
-import type { Bowl, Effect, Effects, MarkedData } from '../../agent.ts';
-import type { Entry } from '../../groups/log.ts';
+import { refuse } from '../../base/agent.ts';
+import type { Bowl, Effect, Effects, MarkedData } from '../../base/agent.ts';
+import type { Entry } from '../../groups/messages/log.ts';
 import { GOSSIP_CONFIG_MARK } from '../../marks/paths.ts';
 import { copyData, dataIn } from '../../marks/payload.ts';
 import { checked } from '../../wrapper/object/call.ts';

@@ -2,8 +2,8 @@
  * A transactional outbox: an agent's message is saved with the agent's other changes, and is forgotten once the group
  * has it. A crash in between repeats it at most, and readers skip the repetition.
  */
-import { forget, save } from '../../agent.ts';
-import type { Bowl, Effect } from '../../agent.ts';
+import { forget, save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
 import { TASK_WIRE } from './channel.ts';
 import type { Channel, LoggedMessage, Task } from './channel.ts';
 import { AROUND_BYTES, nameOf } from './message.ts';

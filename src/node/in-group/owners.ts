@@ -3,10 +3,10 @@
  * arrive before that statement. An app would get their copies twice, so here the owner's grant is enough. That gives
  * the owner no new power: a device whose only grants are such ones agrees by itself. Pure.
  */
-import { claimantOf, isUnanswered } from '../../groups/grants.ts';
-import type { Grant } from '../../groups/grants.ts';
-import type { Membership } from '../../groups/membership.ts';
-import type { PeerId } from '../../ids.ts';
+import { claimantOf, isUnanswered } from '../../groups/membership/grants.ts';
+import type { Grant } from '../../groups/membership/grants.ts';
+import type { Membership } from '../../groups/membership/membership.ts';
+import type { PeerId } from '../../base/ids.ts';
 
 /** For each list of grants: the owners of the devices that have yet to agree. */
 const found = new WeakMap<readonly Grant[], ReadonlyMap<PeerId, PeerId>>();

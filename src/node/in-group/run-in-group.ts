@@ -1,17 +1,17 @@
 /** `node.run(name, app, { in: group })`: checks the arguments, starts the app, and ties its life to the group's. */
 import { concat, defer, filter, from, Subject } from 'rxjs';
 import { nextTurn } from '#platform';
-import type { Agent, AgentEvent } from '../../agent.ts';
-import { expect, HearsayError } from '../../errors.ts';
-import { insideOf } from '../../face.ts';
-import { GroupHandle } from '../../groups/group-handle.ts';
-import { APP_AGENTS } from '../../groups/group-shell.ts';
-import { closedError, refusalOf } from '../../groups/refusals.ts';
-import { notRunning } from '../../host/agent/errors.ts';
-import type { Host } from '../../host/host.ts';
-import type { PeerId } from '../../ids.ts';
+import type { Agent, AgentEvent } from '../../base/agent.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { insideOf } from '../../base/util/facade.ts';
+import { GroupHandle } from '../../groups/api/group-handle.ts';
+import { APP_AGENTS } from '../../groups/core/group-shell.ts';
+import { closedError, refusalOf } from '../../groups/api/refusals.ts';
+import { notRunning } from '../../runtime/host/agent/errors.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { isName } from '../../marks/names.ts';
-import type { Random } from '../../random.ts';
+import type { Random } from '../../base/random.ts';
 import { MAX_START_EVENTS } from '../app.ts';
 import type { App, RunningApp } from '../app.ts';
 import type { InGroup } from '../run-options.ts';

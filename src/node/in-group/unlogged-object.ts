@@ -1,7 +1,7 @@
 /** An object with `replay: false` in a group. It has a database of its own, so it gets each call once, as an agent. */
-import { fact } from '../../agent.ts';
-import type { Agent, Bowl } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
+import { fact } from '../../base/agent.ts';
+import type { Agent, Bowl } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
 import { dataIn } from '../../marks/payload.ts';
 import type { Code } from '../../wrapper/effects/orders.ts';

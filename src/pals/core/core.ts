@@ -5,8 +5,8 @@
  * The shell must call `step` for one input at a time and perform every effect, in order. Each `SetTimer` comes back as
  * `TimerFired`. The records of all `Save` effects go to the constructor at the next start.
  */
-import { assertNever } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import { assertNever } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { Greetings } from './greetings.ts';
 import { badList, MAX_LISTS_PER_PAL, mergeLists } from './lists.ts';
 import { isGivenUp, hasAddedUs } from './record.ts';

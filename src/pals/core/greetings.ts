@@ -1,6 +1,6 @@
 /** Tracks on which links we have said hello. Pure. */
-import type { PeerId } from '../../ids.ts';
-import { keepNewest } from '../../keep-newest.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
 
 export class Greetings {
   readonly #maxLinks: number;

@@ -1,5 +1,5 @@
 /** Functions on the record of a peer. Pure. */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { RETRY_FOR_MS } from './register.ts';
 import type { Gesture } from './register.ts';
 import type { PalRecord } from './types.ts';

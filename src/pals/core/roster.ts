@@ -1,5 +1,5 @@
 /** The records of all peers, and queries on them. Pure. */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { hasAddedUs, oldestDone, STRANGER } from './record.ts';
 import type { PalRecord } from './types.ts';
 

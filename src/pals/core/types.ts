@@ -1,6 +1,6 @@
 /** The inputs, effects and records of the friend graph. Pure. */
-import type { PeerId } from '../../ids.ts';
-import type { Random } from '../../random.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Random } from '../../base/random.ts';
 import type { Gesture, GestureRefusal, Hello, SentGesture } from './register.ts';
 
 /** All that we know about one peer. Immutable: a change makes a new record. */

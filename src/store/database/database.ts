@@ -3,7 +3,7 @@
  */
 import type { Buffer } from '#platform';
 import type { AbstractLevel } from 'abstract-level';
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { withChecksum, writeChecksum, withoutChecksum } from './checksum.ts';
 
 /**

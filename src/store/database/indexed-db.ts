@@ -2,9 +2,9 @@
  * The database of a node in a browser: `dir` names a place in the IndexedDB of the page's origin. The same names as in
  * level-folder.ts.
  */
-import { HearsayError } from '../../errors.ts';
-import { restoreSeed } from '../../platform/browser.ts';
-import { PageLevel } from '../../platform/page-level.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { restoreSeed } from '../../base/platform/browser.ts';
+import { PageLevel } from '../../base/platform/page-level.ts';
 import { JournalLevel } from '../journal/journal-level.ts';
 import { rootCause, VIEW } from './database.ts';
 import type { Database } from './database.ts';

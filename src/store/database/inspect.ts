@@ -4,7 +4,7 @@
 import { copyFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { JOURNAL_PREFIX } from '../journal/journal-file.ts';
 import { ID_RECORD_BYTES } from '../seen/packing.ts';
 import { DATABASE_FOLDER, damage, isDamage, storeError, VIEW } from './database.ts';

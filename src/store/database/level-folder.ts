@@ -5,8 +5,8 @@
 import { chmod, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { makeDirectory } from '../../directory.ts';
-import { HearsayError } from '../../errors.ts';
+import { makeDirectory } from '../../base/util/mkdir.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { JournalFile } from '../journal/journal-file.ts';
 import { damage, DATABASE_FOLDER, rootCause, storeError } from './database.ts';
 import type { Database } from './database.ts';

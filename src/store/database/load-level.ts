@@ -1,6 +1,6 @@
 import type * as level from 'level';
-import { HearsayError } from '../../errors.ts';
-import { lazily } from '../../lazily.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { lazily } from '../../base/util/lazily.ts';
 
 /** LevelDB, for Node. A database that the caller opened needs none. */
 export const loadLevel: () => Promise<typeof level> = lazily(async () => {

@@ -3,7 +3,7 @@
  * Each batch notes how far it came, so a step can be interrupted. The new schema number is written first, so older code
  * refuses a half-migrated database.
  */
-import { ID_BYTES } from '../../ids.ts';
+import { ID_BYTES } from '../../base/ids.ts';
 import { ID_RECORD_BYTES } from '../seen/packing.ts';
 import { damage, VIEW } from './database.ts';
 import type { Database, Operation } from './database.ts';
@@ -86,8 +86,8 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
 /**
  * For what moves when it is opened. An older version would not see it, and refuses the directory.
  *
- * 3 to 4: documents are chains (src/groups/chain.ts). 4 to 5: older messages of a group lie in blocks
- * (src/groups/blocks.ts).
+ * 3 to 4: documents are chains (src/groups/keepers/client/chain.ts). 4 to 5: older messages of a group lie in blocks
+ * (src/groups/messages/blocks.ts).
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;

@@ -2,9 +2,9 @@
  * Opens the database. Refuses one that is damaged, newer than this code or not ours, and leaves it as it is.
  */
 import { openDir, renewerOf } from '#database';
-import { expect, HearsayError } from '../../errors.ts';
-import { readHex, writeHex } from '../../ids.ts';
-import { lazily } from '../../lazily.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { readHex, writeHex } from '../../base/ids.ts';
+import { lazily } from '../../base/util/lazily.ts';
 import { JournalLevel } from '../journal/journal-level.ts';
 import { SOURCES_SECRET_BYTES } from '../seen/sources.ts';
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './database.ts';

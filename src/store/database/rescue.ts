@@ -1,5 +1,5 @@
 /** The report of a damaged database that was repaired or set aside. */
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 
 /** How a damaged database was rescued. */
 export interface Rescue {

@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { concat } from '../../concat.ts';
+import { concat } from '../../base/util/concat.ts';
 import { journalKey, journalPosition } from '../database/layout.ts';
 import { partsOf } from './journal.ts';
 import type { Journal, Parts, Rewritten, Written } from './journal.ts';

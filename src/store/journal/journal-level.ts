@@ -1,7 +1,7 @@
 /**
  * The journal in a database that the caller opened: each record is one value.
  */
-import { concat } from '../../concat.ts';
+import { concat } from '../../base/util/concat.ts';
 import { VIEW } from '../database/database.ts';
 import type { Database } from '../database/database.ts';
 import type { Recover } from '../database/handle.ts';

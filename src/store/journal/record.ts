@@ -11,7 +11,7 @@
  * Numbers are big-endian. A record is written in pieces, so that large values are never copied.
  */
 import { Buffer, crc32 } from '#platform';
-import { Slab } from '../../slab.ts';
+import { Slab } from '../../base/util/slab.ts';
 import { writeUint32 } from '../database/layout.ts';
 import type { Operation } from '../database/database.ts';
 

@@ -3,8 +3,8 @@
  * gains wait for more.
  */
 import { unref } from '#platform';
-import { lazily } from '../../lazily.ts';
-import type { NodeLimits } from '../../limits.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import type { NodeLimits } from '../../base/limits.ts';
 import { readChecked } from '../database/database.ts';
 import type { Database } from '../database/database.ts';
 import { BUCKET_MS, bucketOf, isBefore, LOG_START, valueKey } from '../database/layout.ts';

@@ -4,7 +4,7 @@
  *
  * A merged batch takes the place of the last of its parts. So a position from which the log is needed stays valid.
  */
-import { ID_BYTES } from '../../ids.ts';
+import { ID_BYTES } from '../../base/ids.ts';
 import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/database.ts';
 import type { Database, Operation } from '../database/database.ts';
 import { logKey, logPosition } from '../database/layout.ts';

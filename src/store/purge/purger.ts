@@ -4,7 +4,7 @@
  * disk only delays it.
  */
 import { unref } from '#platform';
-import { TokenBucket } from '../../token-bucket.ts';
+import { TokenBucket } from '../../base/util/token-bucket.ts';
 import { compactAgents } from './compact-agents.ts';
 import type { CompactionPort } from './compact-agents.ts';
 import { scrubJournal } from './scrub-journal.ts';

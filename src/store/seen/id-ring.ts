@@ -6,9 +6,9 @@
  *
  * In a full ring an id takes 16 bytes, 8 to 16 in the table, and its columns. Just after growing it is twice that.
  */
-import { assert } from '../../errors.ts';
-import { hexDigit } from '../../ids.ts';
-import type { RumorId } from '../../ids.ts';
+import { assert } from '../../base/errors.ts';
+import { hexDigit } from '../../base/ids.ts';
+import type { RumorId } from '../../base/ids.ts';
 
 /** Values kept with the ids, one for each slot. */
 export type Column = Uint8Array | Uint16Array | Uint32Array | Float64Array;

@@ -4,10 +4,10 @@
  *     id (32 bytes), hops (4 bits), 0, 0, relayed, delivered (1 bit each), tag of the source (2 bytes), number of the
  *     agent (1 byte)
  */
-import type { Seen } from '../../agent.ts';
-import { assert } from '../../errors.ts';
-import { ID_BYTES, readHex, writeHex } from '../../ids.ts';
-import type { RumorId } from '../../ids.ts';
+import type { Seen } from '../../base/agent.ts';
+import { assert } from '../../base/errors.ts';
+import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
+import type { RumorId } from '../../base/ids.ts';
 
 export const ID_RECORD_BYTES: number = ID_BYTES + 4;
 

@@ -4,9 +4,9 @@
  *
  * An id takes 19 bytes, and 8 to 16 in the table: 27 in all at a million ids.
  */
-import type { Seen } from '../../agent.ts';
-import { ID_BYTES } from '../../ids.ts';
-import type { RumorId } from '../../ids.ts';
+import type { Seen } from '../../base/agent.ts';
+import { ID_BYTES } from '../../base/ids.ts';
+import type { RumorId } from '../../base/ids.ts';
 import { BUCKET_MS } from '../database/layout.ts';
 import type { Remembered } from '../store.ts';
 import { IdRing } from './id-ring.ts';

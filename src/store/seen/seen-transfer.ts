@@ -3,10 +3,10 @@
  * Exported ids are lines of JSON: `{"id":"…","hops":2,"delivered":true,"relayed":true,"sinceMs":…}`.
  */
 import * as z from 'zod/mini';
-import { HearsayError } from '../../errors.ts';
-import { isRumorId } from '../../ids.ts';
-import type { RumorId } from '../../ids.ts';
-import { nodeLimits } from '../../limits.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { isRumorId } from '../../base/ids.ts';
+import type { RumorId } from '../../base/ids.ts';
+import { nodeLimits } from '../../base/limits.ts';
 import { openStore } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 

@@ -3,7 +3,7 @@
  * happens to two peers with a chance of at most 1 in 2^15. Tags depend on a secret of this database, so a flooder
  * cannot choose to share somebody's tag.
  */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { placeOf } from './id-ring.ts';
 import type { HashKey } from './id-ring.ts';
 

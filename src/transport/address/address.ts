@@ -4,9 +4,9 @@
  * not resolved here. Users may also write multiaddrs, which start with a slash. {@link readAddress} turns them into
  * URLs.
  */
-import { assert, HearsayError } from '../../errors.ts';
-import { isPeerId } from '../../ids.ts';
-import type { PeerId } from '../../ids.ts';
+import { assert, HearsayError } from '../../base/errors.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { isInRange, parseIp } from './ip.ts';
 import type { Ip } from './ip.ts';
 import { fromMultiaddr } from './multiaddr.ts';

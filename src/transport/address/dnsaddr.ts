@@ -3,7 +3,7 @@
  * `dnsaddr=<multiaddr>` (multiformats/multiaddr, protocols/DNSADDR.md). Shell: it asks the name server.
  */
 import { resolveTxt } from '#platform';
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { formatAddress, parseAddress, readAddress } from './address.ts';
 import type { Address } from './address.ts';
 

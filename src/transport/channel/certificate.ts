@@ -5,10 +5,10 @@
  * Layout, in bytes: identity key 32 · X25519 key 32 · not before 8 · not after 8 · signature 64.
  * Times are milliseconds since 1970, big-endian. The signature is over the domain tag and the first 80 bytes.
  */
-import { concat } from '../../concat.ts';
-import { primitives } from '../../crypto/index.ts';
-import { assert } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { assert } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { peerIdOf, verify } from '../identity.ts';
 import type { Identity } from '../identity.ts';
 

@@ -3,10 +3,10 @@
  * It has no timers. Its owner limits the time for the handshake and for closing, and sends pings.
  * Messages of one turn of the event loop share frames, which leave when the turn ends.
  */
-import { assert } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
-import { isBytes } from '../../is-bytes.ts';
-import { atTurnEnd } from '../../turn-end.ts';
+import { assert } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { atTurnEnd } from '../../base/util/turn-end.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 import type { ChannelFault } from './fault.ts';

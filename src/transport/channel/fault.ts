@@ -1,5 +1,5 @@
 /** Why a channel failed or ended. The side that was dialled counts the reason, and the dialler gets an error. */
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 
 export interface ChannelFault {
   /**

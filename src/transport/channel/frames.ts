@@ -14,7 +14,7 @@
  * have to copy it. The chunks of a message follow each other, with only controls between them. No sockets, no clock, no
  * cipher.
  */
-import { giveBack, LEAST_BYTES, lend } from '../../lent-bytes.ts';
+import { giveBack, LEAST_BYTES, lend } from '../../base/util/buffer-pool.ts';
 import { MAX_MESSAGE_BYTES as MAX_SEALED_BYTES } from '../transport.ts';
 import { NONE, TAG_BYTES } from './noise-state.ts';
 

@@ -10,8 +10,8 @@
  * the dialler does not know yet whether it was let in: the first sealed frame says so. No sockets or clocks here, and
  * no message from a peer makes this throw.
  */
-import { concat } from '../../concat.ts';
-import type { PeerId } from '../../ids.ts';
+import { concat } from '../../base/util/concat.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { CERTIFICATE_BYTES, verifyCertificate } from './certificate.ts';
 import type { ChannelFault } from './fault.ts';
 import {

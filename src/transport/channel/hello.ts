@@ -9,8 +9,8 @@
  * but not the password itself, or an eavesdropper could try passwords on it. A refusal is shorter than any sealed
  * message (16 bytes). The dialler believes one only until the first sealed frame arrives.
  */
-import { concat } from '../../concat.ts';
-import { primitives } from '../../crypto/index.ts';
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
 import type { ChannelFault } from './fault.ts';
 import { TAG_BYTES } from './noise-state.ts';
 

@@ -2,9 +2,9 @@
  * CipherState and SymmetricState of the Noise framework, for the suite 25519_ChaChaPoly_SHA256.
  * Source: noiseprotocol.org, revision 34, sections 4 and 5. Functions have the names of the spec.
  */
-import { concat } from '../../concat.ts';
-import { primitives } from '../../crypto/index.ts';
-import { assert } from '../../errors.ts';
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { assert } from '../../base/errors.ts';
 
 /** The longest Noise message, during the handshake and after it (spec, section 3). */
 export const MAX_NOISE_MESSAGE_BYTES = 65_535;

@@ -3,11 +3,11 @@
  * Source: noiseprotocol.org, revision 34. Functions have the names of the spec. Fallback patterns (`e` in a
  * pre-message) are missing. A bad message from a peer never throws: it is refused, and ends the handshake.
  */
-import { concat } from '../../concat.ts';
-import { primitives } from '../../crypto/index.ts';
-import { isWeakX25519Key } from '../../crypto/weak-keys.ts';
-import { assert } from '../../errors.ts';
-import { isBytes } from '../../is-bytes.ts';
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { isWeakX25519Key } from '../../base/crypto/weak-keys.ts';
+import { assert } from '../../base/errors.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
 import { KEY_BYTES, MAX_NOISE_MESSAGE_BYTES, NONE, SymmetricState, TAG_BYTES } from './noise-state.ts';
 import type { CipherState } from './noise-state.ts';
 

@@ -1,5 +1,5 @@
 /** All connections that the link core knows, by stage. Pure. */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionId, LinkLimits } from './events.ts';
 
 /**

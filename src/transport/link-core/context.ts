@@ -1,5 +1,5 @@
 /** State that the parts of the link core share. Pure. */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { Connections } from './connections.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkEffect, LinkLimits, LinkNeed } from './events.ts';

@@ -1,6 +1,6 @@
 /** Inputs and effects of the link core. Pure. */
-import type { PeerId } from '../../ids.ts';
-import type { NodeLimits } from '../../limits.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { NodeLimits } from '../../base/limits.ts';
 
 /** Names a connection from its dial or its acceptance to its end. The core counts them up and never reuses one. */
 export type ConnectionId = number;

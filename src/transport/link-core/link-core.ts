@@ -9,9 +9,9 @@
  *   - A peer that says goaway has sent everything, and keeps reading. Once both have said it the connection closes, so
  *     nothing is lost. After 2 s it is cut, or after 30 s if the link goes on over another one.
  */
-import { busiestRange } from '../../busiest-range.ts';
-import { assertNever } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import { busiestRange } from '../../base/util/busiest-range.ts';
+import { assertNever } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
 import { LinkContext } from './context.ts';
 import { CROWDED, LOST } from './events.ts';

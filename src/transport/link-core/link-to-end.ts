@@ -1,6 +1,6 @@
 /** Which link gives way when all places are taken. Pure. */
-import { busiestRange } from '../../busiest-range.ts';
-import type { PeerId } from '../../ids.ts';
+import { busiestRange } from '../../base/util/busiest-range.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkNeed } from './events.ts';
 

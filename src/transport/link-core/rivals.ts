@@ -1,5 +1,5 @@
 /** Decides between two connections to the same peer, by the rule in link-core.ts. Pure. */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkContext } from './context.ts';
 

@@ -1,5 +1,5 @@
 /** Our static key and its certificate for handshakes, renewed every day. Shell: it draws keys. */
-import { primitives } from '../../crypto/index.ts';
+import { primitives } from '../../base/crypto/index.ts';
 import { issueCertificate } from '../channel/certificate.ts';
 import type { Party } from '../channel/handshake.ts';
 import type { NetworkKey } from '../channel/hello.ts';

@@ -1,6 +1,6 @@
 /** Performs the effects of the link core. Shell. */
-import { assert, assertNever } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import { assert, assertNever } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { SecureChannel } from '../channel/channel.ts';
 import type { ConnectionId, LinkEffect, Reading } from '../link-core/events.ts';
 import { MessageOrder } from '../link-core/message-order.ts';

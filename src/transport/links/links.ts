@@ -3,11 +3,11 @@
  * performs the core's effects.
  */
 import { onWake } from '#platform';
-import { expect, HearsayError } from '../../errors.ts';
-import { isPeerId } from '../../ids.ts';
-import type { PeerId } from '../../ids.ts';
-import { lazily } from '../../lazily.ts';
-import type { Link } from '../../metrics.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import type { Link } from '../../base/metrics.ts';
 import { hostPrefix, parseAddress } from '../address/address.ts';
 import { withoutQuestion } from '../address/by-chance.ts';
 import { keyIn } from '../address/door.ts';

@@ -1,6 +1,6 @@
 /** The links in figures, for people. */
-import type { PeerId } from '../../ids.ts';
-import type { Link } from '../../metrics.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Link } from '../../base/metrics.ts';
 import { parseAddress } from '../address/address.ts';
 import { doorPathIn } from '../address/door.ts';
 import type { OpenLink } from './link-performer.ts';

@@ -2,8 +2,8 @@
  * Opens connections, holds their channels, and reports the ones that fail. Shell. The link core decides which
  * connections live.
  */
-import { HearsayError } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
 import { isDoor } from '../address/door.ts';
 import { SecureChannel } from '../channel/channel.ts';

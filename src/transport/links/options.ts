@@ -1,7 +1,7 @@
 /** Options and events of the links. */
-import type { HearsayError } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
-import type { NodeLimits } from '../../limits.ts';
+import type { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { NodeLimits } from '../../base/limits.ts';
 import type { Identity } from '../identity.ts';
 import type { LinkNeed } from '../link-core/events.ts';
 import type { Transport, Visitor } from '../transport.ts';

@@ -1,5 +1,5 @@
 /** Addresses of the form `rtc://<IP address>:<port>/<fingerprint>`, perhaps with a door behind it. Pure. */
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../address/address.ts';
 import { doorPathIn } from '../address/door.ts';
 import { parseIp } from '../address/ip.ts';

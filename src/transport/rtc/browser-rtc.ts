@@ -1,5 +1,5 @@
 /** WebRTC for browsers, which dial and cannot listen. See rtc-transport.ts. */
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import type { Transport } from '../transport.ts';
 import { cannotListen } from '../ws/browser-ws.ts';
 import { rtcAddress } from './address.ts';

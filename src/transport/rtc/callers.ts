@@ -4,8 +4,8 @@
  * sees a byte of it.
  */
 import { randomBytes } from 'node:crypto';
-import { busiestRange } from '../../busiest-range.ts';
-import { keepNewest } from '../../keep-newest.ts';
+import { busiestRange } from '../../base/util/busiest-range.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
 import { hostPrefix } from '../address/address.ts';
 import { ICE_TEXT } from './description.ts';
 import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stun.ts';

@@ -4,7 +4,7 @@
  * number of bytes read, or {@link BYE}.
  */
 import { nextTurn, unref } from '#platform';
-import { assert } from '../../errors.ts';
+import { assert } from '../../base/errors.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 

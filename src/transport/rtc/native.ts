@@ -1,8 +1,8 @@
 /** One end of a data channel with `node-datachannel`, which has no other part in hearsay. */
 import type nodeDatachannel from 'node-datachannel';
 import type { PeerConnection, RtcConfig } from 'node-datachannel';
-import { HearsayError } from '../../errors.ts';
-import { lazily } from '../../lazily.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { lazily } from '../../base/util/lazily.ts';
 import { DataConnection } from './data-connection.ts';
 import { withoutNames } from './description.ts';
 import type { End } from './description.ts';

@@ -2,7 +2,7 @@
  * Session descriptions (SDP), with which WebRTC libraries are told about the other end. We write them ourselves, from
  * values that we have checked: no text of a peer reaches a native parser. Pure.
  */
-import { assert } from '../../errors.ts';
+import { assert } from '../../base/errors.ts';
 import { parseIp } from '../address/ip.ts';
 import { ICE_TEXT, isHomeName, MAX_OWN, MAX_SEEN } from './description.ts';
 import type { Candidate, End } from './description.ts';

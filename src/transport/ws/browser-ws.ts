@@ -1,6 +1,6 @@
 /** The WebSocket transport of browsers. It dials, and cannot listen. */
 import { nextTurn } from '#platform';
-import { assert, HearsayError } from '../../errors.ts';
+import { assert, HearsayError } from '../../base/errors.ts';
 import { MAX_MESSAGE_BYTES, unreachable } from '../transport.ts';
 import type { Connection, ConnectionListener, Transport } from '../transport.ts';
 import { MAX_WS_FRAME_BYTES, SUBPROTOCOL, wsAddress } from './options.ts';

@@ -1,5 +1,5 @@
 /** Options and addresses, which the WebSocket transports of Node and of browsers share. */
-import { HearsayError } from '../../errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../address/address.ts';
 import type { Address } from '../address/address.ts';
 

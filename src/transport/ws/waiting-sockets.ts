@@ -2,7 +2,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { busiestRange } from '../../busiest-range.ts';
+import { busiestRange } from '../../base/util/busiest-range.ts';
 import { hostPrefix } from '../address/address.ts';
 
 interface Waiting {

@@ -4,8 +4,8 @@
  */
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { assert } from '../../errors.ts';
-import { giveBack } from '../../lent-bytes.ts';
+import { assert } from '../../base/errors.ts';
+import { giveBack } from '../../base/util/buffer-pool.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 import { MAX_WS_FRAME_BYTES } from './options.ts';

@@ -3,8 +3,8 @@
  * name that starts with `#`.
  */
 import { wsTransport as ofPlatform } from '#ws';
-import { expectFunction, expectObject } from '../../arguments.ts';
-import { expect } from '../../errors.ts';
+import { expectFunction, expectObject } from '../../base/arguments.ts';
+import { expect } from '../../base/errors.ts';
 import type { Transport } from '../transport.ts';
 import type { WsTransportOptions } from './options.ts';
 

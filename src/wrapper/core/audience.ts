@@ -2,7 +2,7 @@
  * Our subscriptions to peers and theirs to us, which follow the policy. Pure. Rules: `test/rules.md#w9`, `#w15`,
  * `#w16`, `#w25` and `#refusals`.
  */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Context } from './context.ts';
 

@@ -1,8 +1,8 @@
 /**
  * The peers we know, and which of them the policy lets us hear and tell. Pure.
  */
-import type { Trust } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
+import type { Trust } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { Whos } from '../config.ts';
 import type { NeighborChange, PalChange, PalsList } from './messages.ts';
 

@@ -1,9 +1,9 @@
 /**
  * The state that the parts of the gossip core share. Pure.
  */
-import type { AgentEvent, Trust } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
-import type { Random } from '../../random.ts';
+import type { AgentEvent, Trust } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Random } from '../../base/random.ts';
 import type { GossipConfig } from '../config.ts';
 import { Circle } from './circle.ts';
 import { Hearing } from './hearing.ts';

@@ -8,10 +8,10 @@
  * Duties of the caller: perform all effects in order; check what an agent gave (`configChange`, the marks) before it
  * becomes an input, since a step cannot be taken back.
  */
-import type { AgentLimits, Trust } from '../../agent.ts';
-import { assertNever } from '../../errors.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
-import type { Random } from '../../random.ts';
+import type { AgentLimits, Trust } from '../../base/agent.ts';
+import { assertNever } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { Random } from '../../base/random.ts';
 import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameConfig, toSaved } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import { Audience } from './audience.ts';

@@ -1,7 +1,7 @@
 /**
  * Random waits for passing. Pure. See test/rules.md#exponential-waits.
  */
-import type { Random } from '../../random.ts';
+import type { Random } from '../../base/random.ts';
 
 /**
  * The embargo: 5 s, plus 15 s on average, at most 110 s (our choice: it has to end before the exchange forgets who told

@@ -2,7 +2,7 @@
  * Our subscriptions to the peers that we want to hear. A lost link or a refusal does not end one: the host asks again,
  * or the peer says yes later. Pure.
  */
-import type { PeerId } from '../../ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 
 /** One state per peer we want to hear, so never more than there are pals and neighbours. */
 export class Hearing {

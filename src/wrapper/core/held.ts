@@ -1,7 +1,7 @@
 /**
  * Rumors that a proxy has, or is to get. Pure. Our own and those that others passed to us look the same.
  */
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 
 export interface HeldRumor<Body> {
   readonly id: RumorId;

@@ -2,8 +2,8 @@
  * The inputs and effects of the gossip core. Pure.
  * `Body` is a rumor's content. The core passes it along and never looks inside.
  */
-import type { AgentEvent, Seen } from '../../agent.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { AgentEvent, Seen } from '../../base/agent.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
 
 /** Peers that we added, and peers that added us. */

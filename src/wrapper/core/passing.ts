@@ -6,7 +6,7 @@
  * proxy little if it has few hops left. When the embargo ends, every node that still holds the rumor publishes it, so
  * no rumor is lost. Until then we answer as if we had never seen it.
  */
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Context } from './context.ts';
 import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './delays.ts';
 import { Held } from './held.ts';

@@ -2,9 +2,9 @@
  * Chooses proxies for rumors, and avoids those that failed. Pure. See test/rules.md#publishing-and-passing and
  * test/rules.md#stem. No peer ever learns about another's failures.
  */
-import type { PeerId } from '../../ids.ts';
-import { keepNewest } from '../../keep-newest.ts';
-import type { Random } from '../../random.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import type { Random } from '../../base/random.ts';
 import type { Context } from './context.ts';
 import type { HeldRumor } from './held.ts';
 

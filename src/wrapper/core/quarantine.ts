@@ -2,7 +2,7 @@
  * Decides which rumors of unknown kind or mark to keep when there are too many. Pure.
  * Has only their ids and sizes; the rumors are among the agent's saved values.
  */
-import type { RumorId } from '../../ids.ts';
+import type { RumorId } from '../../base/ids.ts';
 
 export interface QuarantineEntry {
   readonly id: RumorId;

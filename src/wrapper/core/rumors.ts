@@ -2,7 +2,7 @@
  * Decides what to do with a rumor: publish, relay, deliver, pass on or quarantine it. Pure. Rules: `test/rules.md#w6`,
  * `#w10`, `#w12` and `#w18` to `#w21`. The exchange knows which peers have it.
  */
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../config.ts';
 import type { Context } from './context.ts';
 import { leaveMs } from './delays.ts';

@@ -2,10 +2,10 @@
  * The answers that one event gives a subscriber. An answer whose data cannot be sent is dropped and reported.
  * Failing the event would refuse the subscription at every reconnection, so the peer would get no new messages either.
  */
-import type { Bowl, Effect } from '../../agent.ts';
-import { HearsayError } from '../../errors.ts';
-import type { ErrorCode } from '../../errors.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Input } from '../core/messages.ts';
 import type { Body } from '../rumor/body.ts';
 

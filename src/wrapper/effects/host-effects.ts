@@ -1,8 +1,8 @@
 /**
  * Translates the core's effects into the host's.
  */
-import { forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../agent.ts';
-import type { Bowl, CountReport, Effect } from '../../agent.ts';
+import { forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../base/agent.ts';
+import type { Bowl, CountReport, Effect } from '../../base/agent.ts';
 import { RUMORS_PATH } from '../../marks/paths.ts';
 import { FORBIDDEN } from '../core/audience.ts';
 import type { GossipEffect } from '../core/messages.ts';

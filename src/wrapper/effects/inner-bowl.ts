@@ -1,7 +1,7 @@
 /**
  * The context as the wrapped agent sees it: the host's, without what the wrapper saved.
  */
-import type { Bowl } from '../../agent.ts';
+import type { Bowl } from '../../base/agent.ts';
 import { isReserved } from '../../marks/paths.ts';
 
 export function innerBowl(bowl: Bowl): Bowl {

@@ -2,8 +2,8 @@
  * Transforms the effects that a handler returned, in whatever form, when their event's turn comes.
  */
 import { map, Observable, startWith } from 'rxjs';
-import type { Bowl, Deferred, Effect, Effects, Emission } from '../../agent.ts';
-import { isPromise, isStream, listOf } from '../../effects.ts';
+import type { Bowl, Deferred, Effect, Effects, Emission } from '../../base/agent.ts';
+import { isPromise, isStream, listOf } from '../../base/effects.ts';
 import { innerBowl } from './inner-bowl.ts';
 
 /**

@@ -3,9 +3,9 @@
  * test/rules.md#what-the-inner-agent-returns. Throws for mistakes before the core takes a step, because a step cannot
  * be undone.
  */
-import type { Bowl, Effect, Effects, FactEffect, Path } from '../../agent.ts';
-import { HearsayError } from '../../errors.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { EncodeBehind, MarkCodec } from '../../marks/define-marks.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/paths.ts';
 import { encodeRumor, rumorAround, rumorId } from '../../marks/rumor-bytes.ts';

@@ -5,8 +5,8 @@
  * a few large values and decodes none of them. Packed calls stay: new subscribers need them, and so does the replay
  * after a call that sorts before the snapshot.
  */
-import { forget, save } from '../../agent.ts';
-import type { Bowl, Effect } from '../../agent.ts';
+import { forget, save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
 import { CALLS_PATH as CALLS, SEGMENTS_PATH as SEGMENTS } from '../../marks/paths.ts';
 import { byOrder } from './call.ts';
 import type { Call, Place } from './call.ts';

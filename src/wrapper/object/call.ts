@@ -4,10 +4,10 @@
  * The mark is the method's name. The payload is the map `{ count, nonce, data }`, signed like that of a `signed` mark
  * unless the caller hides with `pass`. `count` is a Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
  */
-import type { Bowl, Mark } from '../../agent.ts';
-import { expect } from '../../errors.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
-import { isBytes } from '../../is-bytes.ts';
+import type { Bowl, Mark } from '../../base/agent.ts';
+import { expect } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
 import { claimedAuthor, defineMarks, signedBody } from '../../marks/define-marks.ts';
 import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
 import { decodePayload } from '../../marks/payload.ts';

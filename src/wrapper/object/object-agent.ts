@@ -2,9 +2,9 @@
  * Makes an agent of any object. A poke is a call of a shared method: the agent applies it, logs it and publishes it.
  * The agent knows nothing of its audience. It publishes and hears as every agent under `withGossip` does.
  */
-import { fact, wait } from '../../agent.ts';
-import type { Agent, Bowl, Effect, MarkedData, Sign, WrappedObject } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
+import { fact, wait } from '../../base/agent.ts';
+import type { Agent, Bowl, Effect, MarkedData, Sign, WrappedObject } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
 import { rumorId } from '../../marks/rumor-bytes.ts';

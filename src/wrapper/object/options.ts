@@ -1,7 +1,7 @@
 /** The options of `withGossip` for an object that is no agent: their types, and their checks. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { expect } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import { expect } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { Argument } from '../../marks/define-agent.ts';
 import { isMark } from '../../marks/names.ts';
 import { isSchema } from '../../marks/schema.ts';

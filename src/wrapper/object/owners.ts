@@ -1,6 +1,6 @@
 /** The run that each wrapped object belongs to. An object in two apps would mix their calls. */
-import type { Bowl } from '../../agent.ts';
-import { HearsayError } from '../../errors.ts';
+import type { Bowl } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
 
 export const owners: WeakMap<object, object> = new WeakMap();
 

@@ -5,8 +5,8 @@
  * The state is a function of the set of calls in the log. {@link Replica.replay} computes it from any state, so it
  * repairs every other difference, too: a method that threw halfway, or a call that did not reach the disk.
  */
-import type { AgentEvent, Bowl, Effect } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
+import type { AgentEvent, Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from './call.ts';
 import type { Place } from './call.ts';
 import type { Snapshot, Tip } from './call-log.ts';

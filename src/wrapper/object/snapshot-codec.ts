@@ -3,8 +3,8 @@
  * keys, drops `undefined`, and copies an object that is referenced twice. A method can tell all of that, so a node that
  * loaded such a state would diverge from those that replay the calls.
  */
-import { assert, HearsayError } from '../../errors.ts';
-import { isBytes } from '../../is-bytes.ts';
+import { assert, HearsayError } from '../../base/errors.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
 import { decodePayload, encodePayload } from '../../marks/payload.ts';
 
 /** The first item of each encoded list. Objects are numbered in the order in which they begin. */

@@ -1,9 +1,9 @@
 /**
  * The content of a rumor: its data for the agent, and its bytes. The core passes it along and never looks inside.
  */
-import type { MarkedData, Mark } from '../../agent.ts';
-import { assert } from '../../errors.ts';
-import type { PeerId } from '../../ids.ts';
+import type { MarkedData, Mark } from '../../base/agent.ts';
+import { assert } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
 import { GOSSIP_UNKNOWN } from '../../marks/names.ts';
 import type { Verdict } from '../core/messages.ts';

@@ -2,9 +2,9 @@
  * The one way in (test/rules.md#one-way-in): reads whatever peers sent, whether it came over a link, as a poke, or out
  * of quarantine.
  */
-import type { Bowl, RawRumor, ReadRumor, Report } from '../../agent.ts';
-import { isHalfOf } from '../../ids.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { Bowl, RawRumor, ReadRumor, Report } from '../../base/agent.ts';
+import { isHalfOf } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import { claimedAuthor } from '../../marks/define-marks.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipCore } from '../core/core.ts';

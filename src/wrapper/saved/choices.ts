@@ -1,10 +1,10 @@
 /** The fields of the config that the user chose, with the versions by which all devices of the user agree on them. */
-import { save } from '../../agent.ts';
-import type { Effect } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
+import { save } from '../../base/agent.ts';
+import type { Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { choicesIn, isField, opennessOfConfig, VERSIONS_KEY, versionsOf } from '../../marks/choices.ts';
-import { mergeRegisters, nextVersion } from '../../registers.ts';
-import type { Registers } from '../../registers.ts';
+import { mergeRegisters, nextVersion } from '../../base/registers.ts';
+import type { Registers } from '../../base/registers.ts';
 
 /** The choices of one run. The core saves their values, in the same event in which {@link save} saves the versions. */
 export class Choices {

@@ -1,8 +1,8 @@
 /**
  * Rumors held for proxies, as saved on disk. An entry does not tell whether the rumor is ours or was passed to us.
  */
-import type { Bowl } from '../../agent.ts';
-import { isPeerId } from '../../ids.ts';
+import type { Bowl } from '../../base/agent.ts';
+import { isPeerId } from '../../base/ids.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipEffect } from '../core/messages.ts';
 import type { RestoredRumor } from '../core/passing.ts';

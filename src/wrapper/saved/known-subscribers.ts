@@ -1,7 +1,7 @@
 /** Remembers on disk who has subscribed before, so that `onWatch` can tell a new subscriber from one who is back. */
-import { forget, save } from '../../agent.ts';
-import type { Bowl, Effect } from '../../agent.ts';
-import type { PeerId } from '../../ids.ts';
+import { forget, save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { SUBSCRIBER_KEYS } from './wires.ts';
 
 /** Our choice: the default of `limits.maxPals`. */

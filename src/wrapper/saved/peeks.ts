@@ -1,7 +1,7 @@
 /** The paths at which the node reads gossip's state. They are apart from wires.ts, because every page loads them. */
-import type { Path } from '../../agent.ts';
-import { isPeerId, isRumorId } from '../../ids.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { Path } from '../../base/agent.ts';
+import { isPeerId, isRumorId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH } from '../../marks/paths.ts';
 import { Names } from './names.ts';
 

@@ -1,10 +1,10 @@
 /**
  * Quarantined rumors, as saved on disk.
  */
-import type { Bowl } from '../../agent.ts';
-import { isPeerId } from '../../ids.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
-import { isBytes } from '../../is-bytes.ts';
+import type { Bowl } from '../../base/agent.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
 import { parseRumor } from '../../marks/rumor-bytes.ts';
 import type { WireRumor } from '../../marks/rumor-bytes.ts';
 import { QUARANTINE_KEYS } from './wires.ts';

@@ -2,9 +2,9 @@
  * Gossip's own wires and keys. All of them start with `/~/gossip/`, which keeps them apart from those of the wrapped
  * agent.
  */
-import type { Wire } from '../../agent.ts';
-import { isPeerId, isRumorId } from '../../ids.ts';
-import type { PeerId, RumorId } from '../../ids.ts';
+import type { Wire } from '../../base/agent.ts';
+import { isPeerId, isRumorId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/paths.ts';
 import type { PalsList, Timer } from '../core/messages.ts';
 import { Names } from './names.ts';

@@ -1,5 +1,5 @@
 /** Groups of protocol v3 among whole nodes on a virtual clock. */
-import type { Device, Timed } from '../timed.ts';
+import type { Device, Timed } from '../support/timed.ts';
 
 /** The first one makes the group "trip", and lets the others in. */
 export async function rankedGroup<Names extends readonly string[]>(

@@ -1,16 +1,16 @@
 /** What readers can do, and that nothing else of theirs counts, also if their client is changed or uninformed. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { insideOf } from '../../../src/face.ts';
-import { MessageFiles } from '../../../src/groups/group-files.ts';
-import { GroupHandle } from '../../../src/groups/group-handle.ts';
-import { MessageLog } from '../../../src/groups/log.ts';
+import { insideOf } from '../../../src/base/util/facade.ts';
+import { MessageFiles } from '../../../src/groups/attachments/group-files.ts';
+import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import { MessageLog } from '../../../src/groups/messages/log.ts';
 import { CoreRoles } from '../../../src/groups/roles/core-roles.ts';
 import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-quota.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
-import { HearsayProvider, whenSaved } from '../../../src/yjs.ts';
-import { Timed } from '../timed.ts';
-import type { Device } from '../timed.ts';
+import { HearsayProvider, whenSaved } from '../../../src/integrations/yjs/index.ts';
+import { Timed } from '../support/timed.ts';
+import type { Device } from '../support/timed.ts';
 import { done, keeperOf, rankedGroup, startAll, stopAll } from './ranked.ts';
 
 const REFUSED = { code: 'HEARSAY_REFUSED', value: 'reader', message: expect.stringContaining('only read') };

@@ -1,8 +1,8 @@
 /** Admins, the right to invite, handing over and taking over, on whole nodes. */
 import { expect, jest, test } from '@jest/globals';
-import { RoleStatements } from '../../../src/groups/v3/role-statements.ts';
-import { Timed } from '../timed.ts';
-import type { Device } from '../timed.ts';
+import { RoleStatements } from '../../../src/groups/membership/v3/role-statements.ts';
+import { Timed } from '../support/timed.ts';
+import type { Device } from '../support/timed.ts';
 import { done, keeperOf, rankedGroup, rolesAt, startAll, stopAll } from './ranked.ts';
 
 const refusal = (value: string): object => ({

@@ -4,7 +4,7 @@
  */
 import { connect } from 'node:net';
 import { WebSocket } from 'ws';
-import type { NodeLimits } from '../../../src/limits.ts';
+import type { NodeLimits } from '../../../src/base/limits.ts';
 import type { Peer } from '../client/peer.ts';
 import { decode } from '../client/payload.ts';
 import { attack, dialAll, hangUp, times } from './attack.ts';

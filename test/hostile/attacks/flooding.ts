@@ -1,6 +1,6 @@
 /** Strangers that flood an app which hears anybody. */
 import { randomBytes } from 'node:crypto';
-import type { NodeLimits } from '../../../src/limits.ts';
+import type { NodeLimits } from '../../../src/base/limits.ts';
 import { message, rumor, u32 } from '../client/messages.ts';
 import { encode } from '../client/payload.ts';
 import { Peer } from '../client/peer.ts';

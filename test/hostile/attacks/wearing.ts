@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { sign } from 'node:crypto';
-import type { NodeLimits } from '../../../src/limits.ts';
+import type { NodeLimits } from '../../../src/base/limits.ts';
 import { message, rumor } from '../client/messages.ts';
 import type { Keys } from '../client/noise.ts';
 import { encode } from '../client/payload.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import type { PeerId } from '../../../src/ids.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
 import { Pals } from '../../../src/pals/core/core.ts';
 import type { PalRecord, PalsEffect, PalsInput } from '../../../src/pals/core/types.ts';
-import { seededRandom } from '../../../src/random.ts';
+import { seededRandom } from '../../../src/base/random.ts';
 import { ANN, BOB, CAT, DAN, DAY, HOUR, life, NOW } from '../friends.ts';
 
 /** A core with its saved records and a clock that may be wrong. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { PeerId } from '../../../src/ids.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
 import type { Hello } from '../../../src/pals/core/register.ts';
 import type { PalRecord, PalsEffect, PalsInput } from '../../../src/pals/core/types.ts';
 import {

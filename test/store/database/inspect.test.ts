@@ -3,13 +3,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { nodeLimits } from '../../../src/limits.ts';
+import { nodeLimits } from '../../../src/base/limits.ts';
 import { inspectStore } from '../../../src/store/database/inspect.ts';
 import { BUCKET_MS } from '../../../src/store/database/layout.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { importSeen } from '../../../src/store/seen/seen-transfer.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { run as command } from '../../cli/command.ts';
+import { run as command } from '../../tools/cli/command.ts';
 import { AGENT, commit, event, idOf, replayed } from '../fixtures/events.ts';
 
 const NOW = BUCKET_MS * 80_000;

@@ -1,7 +1,7 @@
 /** Migrates a database as schema 1 wrote it. The writer below spells out keys and values, and must never change. */
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { nodeLimits } from '../../../src/limits.ts';
+import { nodeLimits } from '../../../src/base/limits.ts';
 import { MIGRATING_KEY, SCHEMA_KEY } from '../../../src/store/database/layout.ts';
 import { withChecksum } from '../../../src/store/database/checksum.ts';
 import { openStore } from '../../../src/store/open-store.ts';

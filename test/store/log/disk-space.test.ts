@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { Level } from 'level';
-import { nodeLimits } from '../../../src/limits.ts';
+import { nodeLimits } from '../../../src/base/limits.ts';
 import type { Database } from '../../../src/store/database/database.ts';
 import { LOG_START, logKey, logPosition } from '../../../src/store/database/layout.ts';
 import { DiskSpace, WORTHWHILE_BYTES } from '../../../src/store/log/disk-space.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import type { Seen } from '../../../src/agent.ts';
-import type { RumorId } from '../../../src/ids.ts';
+import type { Seen } from '../../../src/base/agent.ts';
+import type { RumorId } from '../../../src/base/ids.ts';
 import { randomHashKey } from '../../../src/store/seen/hash-key.ts';
 import { IdRing, MAX_IDS, placeOf } from '../../../src/store/seen/id-ring.ts';
 import type { HashKey } from '../../../src/store/seen/id-ring.ts';

@@ -1,7 +1,7 @@
 import { nextTurn } from '#platform';
 import { expect, test } from '@jest/globals';
-import { HearsayError } from '../../../src/errors.ts';
-import type { RumorId } from '../../../src/ids.ts';
+import { HearsayError } from '../../../src/base/errors.ts';
+import type { RumorId } from '../../../src/base/ids.ts';
 import { restoreSeen } from '../../../src/store/seen/seen-transfer.ts';
 import type { SeenEntry, Store } from '../../../src/store/store.ts';
 

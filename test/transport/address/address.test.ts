@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { HearsayError } from '../../../src/errors.ts';
-import type { PeerId } from '../../../src/ids.ts';
+import { HearsayError } from '../../../src/base/errors.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
 import {
   formatAddress,
   hostPrefix,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { primitives } from '../../../src/crypto/index.ts';
+import { primitives } from '../../../src/base/crypto/index.ts';
 import {
   CERTIFICATE_BYTES,
   CERTIFICATE_VALIDITY_MS,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { primitives } from '../../../src/crypto/index.ts';
-import type { PeerId } from '../../../src/ids.ts';
+import { primitives } from '../../../src/base/crypto/index.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
 import { issueCertificate } from '../../../src/transport/channel/certificate.ts';
 import { Direction, REKEY_AFTER, SecureChannel } from '../../../src/transport/channel/channel.ts';
 import type { ChannelOptions } from '../../../src/transport/channel/channel.ts';

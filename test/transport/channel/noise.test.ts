@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { primitives } from '../../../src/crypto/index.ts';
+import { primitives } from '../../../src/base/crypto/index.ts';
 import { CipherState, Handshake, MAX_NOISE_MESSAGE_BYTES, XX, XXpsk3 } from '../../../src/transport/channel/noise.ts';
 import type { NoisePattern, Token } from '../../../src/transport/channel/noise.ts';
 import { fromHex, testVectors, toHex } from '../../vectors.ts';

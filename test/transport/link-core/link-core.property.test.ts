@@ -1,10 +1,10 @@
 /** Properties of the link core: for any inputs, and for two cores that talk to each other. */
 import { describe, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import type { PeerId } from '../../../src/ids.ts';
-import { DEFAULT_NODE_LIMITS } from '../../../src/limits.ts';
-import { seededRandom } from '../../../src/random.ts';
-import type { Random } from '../../../src/random.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
+import { seededRandom } from '../../../src/base/random.ts';
+import type { Random } from '../../../src/base/random.ts';
 import type { ConnectionId, LinkEffect, LinkInput, LinkLimits } from '../../../src/transport/link-core/events.ts';
 import { LinkCore } from '../../../src/transport/link-core/link-core.ts';
 import { MessageOrder } from '../../../src/transport/link-core/message-order.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { PeerId } from '../../../src/ids.ts';
-import { DEFAULT_NODE_LIMITS } from '../../../src/limits.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import type { LinkEffect, LinkInput, LinkLimits, LinkNeed } from '../../../src/transport/link-core/events.ts';
 import { LinkCore } from '../../../src/transport/link-core/link-core.ts';
 

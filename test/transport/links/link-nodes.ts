@@ -1,9 +1,9 @@
 /** Nodes with links and nothing else, on a memory network, for tests. */
 import { jest } from '@jest/globals';
-import type { HearsayError } from '../../../src/errors.ts';
-import type { PeerId } from '../../../src/ids.ts';
-import { nodeLimits } from '../../../src/limits.ts';
-import type { NodeLimits } from '../../../src/limits.ts';
+import type { HearsayError } from '../../../src/base/errors.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { nodeLimits } from '../../../src/base/limits.ts';
+import type { NodeLimits } from '../../../src/base/limits.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';
 import { Links } from '../../../src/transport/links/links.ts';

@@ -1,6 +1,6 @@
 /** Searches at all addresses of a peer, and simultaneous dials. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { seededRandom } from '../../../src/random.ts';
+import { seededRandom } from '../../../src/base/random.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../../src/transport/memory.ts';
 import { bytes, closeLinks, Node, pair, settle, Time, until } from './link-nodes.ts';

@@ -1,6 +1,6 @@
 /** Addresses that our user did not name are dialled only if we may. */
 import { afterEach, expect, test } from '@jest/globals';
-import type { PeerId } from '../../../src/ids.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
 import { MemoryNetwork } from '../../../src/transport/memory.ts';
 import { closeLinks, Node } from './link-nodes.ts';
 import type { Plan } from './link-nodes.ts';

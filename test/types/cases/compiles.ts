@@ -1,5 +1,5 @@
 /** Claim: everything in this file compiles. */
-import type { Agent, Effect, Sign } from '../../../src/agent.ts';
+import type { Agent, Effect, Sign } from '../../../src/base/agent.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import type {
   Heard,

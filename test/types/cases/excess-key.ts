@@ -1,5 +1,5 @@
 /** Claim: a literal with a key that the schema does not have does not compile. */
-import type { Effect } from '../../../src/agent.ts';
+import type { Effect } from '../../../src/base/agent.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import type { MarkInput, MarkOf, Marks, MarkSchemas } from '../../../src/marks/define-marks.ts';
 import { marks } from './marks.fixture.ts';

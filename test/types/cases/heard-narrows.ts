@@ -1,5 +1,5 @@
 /** Claim: `heard` may be undefined, is read-only, and has typed data only after a check of its mark. */
-import type { Sign } from '../../../src/agent.ts';
+import type { Sign } from '../../../src/base/agent.ts';
 import { marks } from './marks.fixture.ts';
 
 export function hear(sign: Sign): unknown {

@@ -3,8 +3,8 @@
  */
 import { describe, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import type { Seen } from '../../../src/agent.ts';
-import type { PeerId, RumorId } from '../../../src/ids.ts';
+import type { Seen } from '../../../src/base/agent.ts';
+import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig, Whos } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';

@@ -1,7 +1,7 @@
 /** The rules of the gossip core, as tables of exact effects: see test/rules.md#gossip. */
 import { describe, expect, test } from '@jest/globals';
-import type { Seen } from '../../../src/agent.ts';
-import type { PeerId } from '../../../src/ids.ts';
+import type { Seen } from '../../../src/base/agent.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';

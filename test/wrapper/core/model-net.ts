@@ -3,14 +3,14 @@
  * with links of random latency; some are black holes, and any may restart. Counts the rumors that each agent gets, and
  * records everything that leaves a node.
  */
-import type { Seen } from '../../../src/agent.ts';
-import { Exchange } from '../../../src/exchange/exchange.ts';
-import type { Port, Readable } from '../../../src/exchange/exchange.ts';
-import type { Peer } from '../../../src/exchange/peer.ts';
-import { FrameReader, FrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../../src/exchange/wire.ts';
-import type { PeerId, RumorId } from '../../../src/ids.ts';
-import type { Random } from '../../../src/random.ts';
-import { Agenda } from '../../../src/sim/agenda.ts';
+import type { Seen } from '../../../src/base/agent.ts';
+import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
+import type { Port, Readable } from '../../../src/runtime/exchange/exchange.ts';
+import type { Peer } from '../../../src/runtime/exchange/peer.ts';
+import { FrameReader, FrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../../src/runtime/exchange/wire.ts';
+import type { PeerId, RumorId } from '../../../src/base/ids.ts';
+import type { Random } from '../../../src/base/random.ts';
+import { Agenda } from '../../../src/tools/sim/agenda.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';

@@ -1,7 +1,7 @@
 /** Peers and rumors for tests. */
-import type { PeerId, RumorId } from '../../../src/ids.ts';
-import { DEFAULT_NODE_LIMITS } from '../../../src/limits.ts';
-import { seededRandom } from '../../../src/random.ts';
+import type { PeerId, RumorId } from '../../../src/base/ids.ts';
+import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
+import { seededRandom } from '../../../src/base/random.ts';
 import type { CoreSetup } from '../../../src/wrapper/core/core.ts';
 
 const hex = (n: number): string => n.toString(16).padStart(64, '0');

@@ -2,9 +2,9 @@
  * Passing in whole networks (model-net.ts): no rumor is lost, and nothing shows who wrote it.
  */
 import { describe, expect, test } from '@jest/globals';
-import type { RumorId } from '../../../src/ids.ts';
-import { seededRandom } from '../../../src/random.ts';
-import type { Random } from '../../../src/random.ts';
+import type { RumorId } from '../../../src/base/ids.ts';
+import { seededRandom } from '../../../src/base/random.ts';
+import type { Random } from '../../../src/base/random.ts';
 import { DIFFUSERS_ONE_IN } from '../../../src/wrapper/core/proxies.ts';
 import { distance } from '../distance.ts';
 import { ModelNet } from './model-net.ts';

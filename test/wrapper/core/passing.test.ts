@@ -3,10 +3,10 @@
  * networks are in passing-net.test.ts.
  */
 import { describe, expect, test } from '@jest/globals';
-import type { Seen } from '../../../src/agent.ts';
-import type { PeerId } from '../../../src/ids.ts';
-import { seededRandom } from '../../../src/random.ts';
-import type { Random } from '../../../src/random.ts';
+import type { Seen } from '../../../src/base/agent.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { seededRandom } from '../../../src/base/random.ts';
+import type { Random } from '../../../src/base/random.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';

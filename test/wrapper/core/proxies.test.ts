@@ -1,7 +1,7 @@
 /** The memory for proxies is bounded, because under `anybody` strangers can be proxies and pass us rumors. */
 import { describe, expect, test } from '@jest/globals';
-import type { PeerId } from '../../../src/ids.ts';
-import { seededRandom } from '../../../src/random.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { seededRandom } from '../../../src/base/random.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import { Context } from '../../../src/wrapper/core/context.ts';
 import type { HeldRumor } from '../../../src/wrapper/core/held.ts';

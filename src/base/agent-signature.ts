@@ -1,0 +1,41 @@
+/**
+ * Signatures by agents. The name of the agent is part of what it signs, so no agent can sign for another one, or for
+ * the node itself.
+ */
+import { concat } from './util/concat.ts';
+import { primitives } from './crypto/index.ts';
+import { ID_BYTES, isPeerId, writeHex } from './ids.ts';
+import type { PeerId } from './ids.ts';
+import { isBytes } from './util/is-bytes.ts';
+
+const encoder = new TextEncoder();
+const DOMAIN = encoder.encode('hearsay/1 agent');
+
+export function signAs(
+  identity: { sign(message: Uint8Array): Uint8Array },
+  agent: string,
+  message: Uint8Array,
+): Uint8Array {
+  return identity.sign(signedBytes(agent, message));
+}
+
+/**
+ * Whether an agent of that peer signed the message, with `bowl.sign(message)`. Never throws, whatever it gets.
+ * @example verifyAgent(author, 'notes', bytes, signature)
+ */
+export function verifyAgent(peer: PeerId, agent: string, message: Uint8Array, signature: Uint8Array): boolean {
+  if (!isPeerId(peer) || typeof agent !== 'string' || !isBytes(message) || !isBytes(signature)) return false;
+  const key = new Uint8Array(ID_BYTES);
+  writeHex(peer, key, 0);
+  return primitives().ed25519Verify(key, signedBytes(agent, message), signature);
+}
+
+/** What stands before each message that the agent signs. */
+export function beforeSigned(agent: string): Uint8Array {
+  const name = encoder.encode(agent);
+  return concat([DOMAIN, Uint8Array.of(name.length), name]);
+}
+
+function signedBytes(agent: string, message: Uint8Array): Uint8Array {
+  return concat([beforeSigned(agent), message]);
+}

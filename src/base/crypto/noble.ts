@@ -1,0 +1,92 @@
+/** The primitives from the noble packages, for browsers: plain JavaScript, without Node modules or WebAssembly. */
+import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
+import { pow } from '@noble/curves/abstract/modular.js';
+import { montgomery } from '@noble/curves/abstract/montgomery.js';
+import * as ed25519 from '@noble/ed25519';
+import { hmac } from '@noble/hashes/hmac.js';
+import { sha256, sha512 } from '@noble/hashes/sha2.js';
+import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
+import { assert } from '../errors.ts';
+import { lazily } from '../util/lazily.ts';
+import { Preverifier } from './preverifier.ts';
+import type { Primitives } from './primitives.ts';
+import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
+
+/** Only backups and networks with a password need scrypt. */
+const loadScrypt = /* @__PURE__ */ lazily(() => import('./scrypt.ts'));
+
+const P: bigint = 2n ** 255n - 19n;
+/** X25519 (RFC 7748, section 5). The `x25519` of @noble/curves would add a second Ed25519 to the bundle. */
+const x25519 = /* @__PURE__ */ montgomery({
+  P,
+  type: 'x25519',
+  powPminus2: (x) => pow(x, P - 2n, P),
+  adjustScalarBytes: (scalar: Uint8Array) => {
+    scalar[0]! &= 0xf8;
+    scalar[31] = (scalar[31]! & 0x7f) | 0x40;
+    return scalar;
+  },
+});
+
+/** Also gives @noble/ed25519 its SHA-512, which that package expects from its user. */
+export function makePrimitives(): Primitives {
+  ed25519.hashes.sha512 = sha512;
+  const preverifier = new Preverifier();
+  return {
+    isSame: (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]),
+    sha256: (data) => sha256(data),
+    sha256Hex: (data) => bytesToHex(sha256(data)),
+    sha256HexOf: (head, rest) => bytesToHex(sha256.create().update(head).update(rest).digest()),
+    hmacSha256: (key, data) => hmac(sha256, key, data),
+    randomBytes: (length) => randomBytes(length),
+    scrypt: async (password, salt, log2Cost) => {
+      const { scryptAsync } = await loadScrypt();
+      return scryptAsync(password, salt, { N: 2 ** log2Cost, r: 8, p: 1, dkLen: 32 });
+    },
+    ed25519PublicKey: (seed) => ed25519.getPublicKey(seed),
+    ed25519Sign: (seed, message) => ed25519.sign(message, seed),
+    ed25519Verify: (...signed) => preverifier.take(...signed) || verify(...signed),
+    ed25519Preverify: (...signed) => preverifier.verify(...signed),
+    x25519PublicKey: (secret) => x25519.getPublicKey(secret),
+    x25519(secret, publicKey) {
+      assert(publicKey.length === 32, 'an X25519 public key has 32 bytes');
+      return isWeakX25519Key(publicKey) ? undefined : x25519.getSharedSecret(secret, publicKey);
+    },
+    seal: (key, nonce, plaintext, associated) => chacha20poly1305(key, nonce, associated).encrypt(plaintext),
+    open(key, nonce, sealed, associated) {
+      assert(key.length === 32, 'a cipher key has 32 bytes'); // Otherwise it would throw below, like a wrong tag.
+      const cipher = chacha20poly1305(key, nonce, associated);
+      try {
+        return cipher.decrypt(sealed);
+      } catch {
+        return undefined;
+      }
+    },
+  };
+}
+
+/**
+ * Verifies as OpenSSL does (RFC 8032, section 5.1.7): computes R from S and k, and compares it as bytes with the R in
+ * the signature. noble's own `verify` multiplies by the cofactor first. So it accepts some forged edge cases, with a
+ * key or an R of mixed order, that node:crypto refuses. All peers must agree on what is valid, wherever they run.
+ */
+function verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
+  if (publicKey.length !== 32 || signature.length !== 64 || isWeakEd25519Key(publicKey)) return false;
+  const r = signature.subarray(0, 32);
+  const s = littleEndian(signature.subarray(32));
+  const order = ed25519.Point.CURVE().n;
+  if (s >= order) return false;
+  const a = pointOf(publicKey);
+  if (a === undefined) return false;
+  const k = littleEndian(sha512(ed25519.etc.concatBytes(r, publicKey, message))) % order;
+  const expected = ed25519.Point.BASE.multiply(s, false).subtract(a.multiply(k, false)).toBytes();
+  return expected.every((byte, index) => byte === r[index]);
+}
+
+function pointOf(publicKey: Uint8Array): ed25519.Point | undefined {
+  try {
+    return ed25519.Point.fromBytes(publicKey, false);
+  } catch {
+    return undefined;
+  }
+}

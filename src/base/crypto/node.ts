@@ -1,0 +1,198 @@
+/** The primitives from node:crypto. Timings in comments were measured with Node 20. */
+import crypto, {
+  createCipheriv,
+  createDecipheriv,
+  createHash,
+  createHmac,
+  createPrivateKey,
+  createPublicKey,
+  diffieHellman,
+  randomBytes,
+  randomFillSync,
+  scrypt,
+  sign,
+  verify,
+} from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
+import { assert } from '../errors.ts';
+import { keepNewest } from '../util/keep-newest.ts';
+import { LEAST_BYTES, lend } from '../util/buffer-pool.ts';
+import type { Primitives } from './primitives.ts';
+import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
+
+type Curve = 'Ed25519' | 'X25519';
+
+// Not imported by name: an old Node lacks it, and has to get as far as the error in base/platform/node.ts.
+const { hash } = crypto;
+
+/** Ed25519 public keys cached as `KeyObject`s: as many as a group has devices. */
+const MAX_AUTHORS = 256;
+/** Up to this size, copying two parts together is faster than a `Hash` object. At 16 KiB both take 12 µs. */
+const MAX_JOINED_BYTES: number = 16 * 1024;
+/** Nonces and salts come from a batch of random bytes. Keys are longer, and are drawn one by one. */
+const MAX_BATCHED_BYTES = 16;
+const BATCH_BYTES = 2_048;
+const AEAD = 'chacha20-poly1305';
+const TAG_BYTES = 16;
+const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
+
+/** These return the same bytes as those of noble.ts. */
+export function makePrimitives(): Primitives {
+  return { isSame, ...digests(), ...signatures(), ...agreement(), ...aead() };
+}
+
+function isSame(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && Buffer.compare(a, b) === 0;
+}
+
+function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'hmacSha256' | 'randomBytes' | 'scrypt'> {
+  return {
+    sha256: (data) => hash('sha256', data, 'buffer'),
+    sha256Hex: (data) => hash('sha256', data, 'hex'),
+    sha256HexOf: joinedHashes(),
+    hmacSha256: (key, data) => createHmac('sha256', key).update(data).digest(),
+    randomBytes: batchedRandomBytes(),
+    scrypt: (password, salt, log2Cost) => {
+      // It needs a little more than 2^10 N bytes. Node's default limit is 2^25.
+      const options = { N: 2 ** log2Cost, r: 8, p: 1, maxmem: 2 ** (log2Cost + 11) };
+      return new Promise((resolve, reject) =>
+        scrypt(password, salt, 32, options, (error, key) => (error === null ? resolve(key) : reject(error))),
+      );
+    },
+  };
+}
+
+function joinedHashes(): Primitives['sha256HexOf'] {
+  const scratch = new ArrayBuffer(MAX_JOINED_BYTES);
+  return (head, rest) => {
+    const length = head.length + rest.length;
+    if (length > MAX_JOINED_BYTES) return createHash('sha256').update(head).update(rest).digest('hex');
+    const joined = new Uint8Array(scratch, 0, length);
+    joined.set(head);
+    joined.set(rest, head.length);
+    const digest = hash('sha256', joined, 'hex');
+    joined.fill(0); // A part may be a secret.
+    return digest;
+  };
+}
+
+/** A call to OpenSSL costs about the same for 16 bytes as for a batch. Node's `randomUUID` draws batches, too. */
+function batchedRandomBytes(): Primitives['randomBytes'] {
+  const batch = new Uint8Array(BATCH_BYTES);
+  let used = BATCH_BYTES;
+  return (length) => {
+    if (length > MAX_BATCHED_BYTES) return randomBytes(length);
+    if (used + length > BATCH_BYTES) {
+      randomFillSync(batch);
+      used = 0;
+    }
+    const bytes = batch.slice(used, used + length);
+    batch.fill(0, used, used + length);
+    used += length;
+    return bytes;
+  };
+}
+
+function signatures(): Pick<Primitives, 'ed25519PublicKey' | 'ed25519Sign' | 'ed25519Verify'> {
+  const secretKey = secretKeys('Ed25519');
+  const authors = new Map<string, KeyObject>();
+  return {
+    ed25519PublicKey: (seed) => publicBytes(secretKey(seed)),
+    ed25519Sign: (seed, message) => sign(null, message, secretKey(seed)),
+    ed25519Verify(publicKey, message, signature) {
+      if (publicKey.length !== 32 || signature.length !== 64) return false;
+      const name = base64Url(publicKey);
+      if (!authors.has(name)) {
+        if (isWeakEd25519Key(publicKey)) return false;
+        authors.set(name, importPublic('Ed25519', publicKey));
+        keepNewest(authors, MAX_AUTHORS);
+      }
+      // OpenSSL refuses S >= L, and compares R as bytes, so only its canonical form passes.
+      return verify(null, message, authors.get(name)!, signature);
+    },
+  };
+}
+
+function agreement(): Pick<Primitives, 'x25519PublicKey' | 'x25519'> {
+  const secretKey = secretKeys('X25519');
+  return {
+    x25519PublicKey: (secret) => publicBytes(secretKey(secret)),
+    x25519(secret, publicKey) {
+      assert(publicKey.length === 32, 'an X25519 public key has 32 bytes');
+      if (isWeakX25519Key(publicKey)) return undefined;
+      return diffieHellman({ privateKey: secretKey(secret), publicKey: importPublic('X25519', publicKey) });
+    },
+  };
+}
+
+function aead(): Pick<Primitives, 'seal' | 'open'> {
+  return {
+    seal(key, nonce, plaintext, associated, scratch) {
+      const sealed = roomFor(plaintext.length + TAG_BYTES, scratch);
+      const cipher = createCipheriv(AEAD, key, nonce, AEAD_OPTIONS);
+      if (associated.length > 0) cipher.setAAD(associated, { plaintextLength: plaintext.length });
+      sealed.set(cipher.update(plaintext));
+      cipher.final(); // Returns nothing, because a stream cipher holds nothing back.
+      sealed.set(cipher.getAuthTag(), plaintext.length);
+      return sealed;
+    },
+    open(key, nonce, sealed, associated) {
+      const length = sealed.length - TAG_BYTES;
+      if (length < 0) return undefined;
+      const decipher = createDecipheriv(AEAD, key, nonce, AEAD_OPTIONS);
+      decipher.setAuthTag(sealed.subarray(length));
+      if (associated.length > 0) decipher.setAAD(associated, { plaintextLength: length });
+      const plaintext = decipher.update(sealed.subarray(0, length));
+      try {
+        decipher.final();
+      } catch {
+        return undefined;
+      }
+      return plaintext;
+    },
+  };
+}
+
+function roomFor(length: number, scratch: Uint8Array | undefined): Uint8Array {
+  if (scratch !== undefined && length <= scratch.length) return scratch.subarray(0, length);
+  return length > LEAST_BYTES ? Buffer.from(lend(length), 0, length) : Buffer.allocUnsafeSlow(length);
+}
+
+/** Imports a public key as JWK, in 7 µs. DER would take OpenSSL 3 about 90 µs. */
+function importPublic(crv: Curve, bytes: Uint8Array): KeyObject {
+  return createPublicKey({ key: { kty: 'OKP', crv, x: base64Url(bytes) }, format: 'jwk' });
+}
+
+/** The bytes before the 32 of a secret key in PKCS #8 (RFC 8410, section 7). */
+const PKCS8_HEADS: Readonly<Record<Curve, Uint8Array>> = {
+  Ed25519: Buffer.from('302e020100300506032b657004220420', 'hex'),
+  X25519: Buffer.from('302e020100300506032b656e04220420', 'hex'),
+};
+
+/**
+ * Caches imported secret keys. Importing one takes up to ten times as long as using it (OpenSSL 3.0).
+ * The cache holds a key only as long as the caller holds the array, or an ephemeral key would outlive its handshake.
+ */
+function secretKeys(crv: Curve): (secret: Uint8Array) => KeyObject {
+  const kept = new WeakMap<Uint8Array, { readonly digest: string; readonly key: KeyObject }>();
+  return (secret) => {
+    assert(secret.length === 32, 'a secret key has 32 bytes');
+    const digest = hash('sha256', secret, 'hex');
+    const known = kept.get(secret);
+    if (known?.digest === digest) return known.key; // The digest differs if the array was overwritten.
+    // Not as JWK, which has to name the public key, too. We do not know it yet.
+    const der = Buffer.concat([PKCS8_HEADS[crv], secret]);
+    const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
+    der.fill(0);
+    kept.set(secret, { digest, key });
+    return key;
+  };
+}
+
+function publicBytes(secretKey: KeyObject): Uint8Array {
+  return Buffer.from(secretKey.export({ format: 'jwk' }).x ?? '', 'base64url');
+}
+
+function base64Url(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64url');
+}

@@ -1,0 +1,120 @@
+/**
+ * The one error class, with a closed union of codes. Pure.
+ * Codes are stable API; messages are not. A message never contains a payload or a key.
+ */
+import { isBytes } from './util/is-bytes.ts';
+
+/** Every code a {@link HearsayError} can carry. Each has a line in docs/errors.md. */
+export type ErrorCode =
+  | 'HEARSAY_AGENT_FAILED'
+  | 'HEARSAY_ALREADY_RUNNING'
+  | 'HEARSAY_ASYNC_VALIDATOR'
+  | 'HEARSAY_BAD_ADDRESS'
+  | 'HEARSAY_BAD_BACKUP'
+  | 'HEARSAY_BAD_CONFIG'
+  | 'HEARSAY_BAD_DATA'
+  | 'HEARSAY_BAD_EFFECT'
+  | 'HEARSAY_BAD_IDENTITY'
+  | 'HEARSAY_BAD_INVITE'
+  | 'HEARSAY_BAD_PEER_ID'
+  | 'HEARSAY_CLOCK_SKEW'
+  | 'HEARSAY_CLOSED'
+  | 'HEARSAY_GROUP_EXISTS'
+  | 'HEARSAY_HANDSHAKE_FAILED'
+  | 'HEARSAY_INVARIANT'
+  | 'HEARSAY_INVITE_EXPIRED'
+  | 'HEARSAY_INVITE_USED'
+  | 'HEARSAY_LISTEN_FAILED'
+  | 'HEARSAY_LOCKED'
+  | 'HEARSAY_NEWER_SCHEMA'
+  | 'HEARSAY_NOT_SUPPORTED'
+  | 'HEARSAY_NOT_A_MEMBER'
+  | 'HEARSAY_NO_ADDRESS'
+  | 'HEARSAY_OVERLOADED'
+  | 'HEARSAY_PORT_IN_USE'
+  | 'HEARSAY_REFUSED'
+  | 'HEARSAY_STORE_DAMAGED'
+  | 'HEARSAY_STORE_FAILED'
+  | 'HEARSAY_TIMEOUT'
+  | 'HEARSAY_TOO_LARGE'
+  | 'HEARSAY_UNKNOWN_MARK'
+  | 'HEARSAY_UNREACHABLE';
+
+/** An argument that breaks a rule, or a sentence about anything else. */
+export type ErrorDetails = {
+  /** The option, argument, agent or part of the node that this is about. */
+  readonly field: string;
+  /** Printed in at most 80 characters. */
+  readonly value?: unknown;
+  readonly cause?: unknown;
+} & (
+  | {
+      /** For arguments, the end of "Expected `field` …, got `value`": "to be an integer from 0 to 15". */
+      readonly rule: string;
+    }
+  | {
+      /** For everything else: what happened, and what to do about it. "The node is closed." */
+      readonly message: string;
+    }
+);
+
+/** The only error this package throws on purpose, and the only one it puts on a stream. */
+export class HearsayError extends Error {
+  override readonly name = 'HearsayError';
+  readonly code: ErrorCode;
+  readonly field: string;
+  /** The rule that an argument broke. */
+  readonly rule: string | undefined;
+  readonly value: unknown;
+
+  constructor(code: ErrorCode, details: ErrorDetails) {
+    const { field, value, cause } = details;
+    const rule = 'rule' in details ? details.rule : undefined;
+    super(
+      'message' in details ? details.message : `Expected \`${field}\` ${rule}, got ${show(value)}`,
+      cause === undefined ? undefined : { cause },
+    );
+    this.code = code;
+    this.field = field;
+    this.rule = rule;
+    this.value = value;
+  }
+}
+
+/** Checks what a user gave. @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function expect(holds: boolean, field: string, rule: string, value: unknown): asserts holds {
+  if (!holds) throw new HearsayError('HEARSAY_BAD_CONFIG', { field, rule, value });
+}
+
+/** Throws `HEARSAY_INVARIANT` if the condition does not hold, which is a bug in hearsay. */
+export function assert(condition: boolean, invariant: string): asserts condition {
+  if (!condition)
+    throw new HearsayError('HEARSAY_INVARIANT', {
+      field: 'invariant',
+      message: `A bug in hearsay, please report it. This does not hold: ${invariant}`,
+    });
+}
+
+/** Makes a `switch` over a union complete at compile time. */
+export function assertNever(value: never): never {
+  throw new HearsayError('HEARSAY_INVARIANT', { field: 'case', rule: 'to be one of the union', value });
+}
+
+const SHOWN_CHARACTERS = 80;
+
+function show(value: unknown): string {
+  if (value === undefined) return 'nothing';
+  if (isBytes(value)) return `${value.length} bytes`;
+  if (value instanceof Error) return clip(value.message);
+  if (typeof value === 'function') return 'a function';
+  if (typeof value === 'bigint' || typeof value === 'symbol') return clip(String(value));
+  try {
+    return clip(JSON.stringify(value) ?? String(value));
+  } catch {
+    return `something of type ${typeof value}`;
+  }
+}
+
+function clip(text: string): string {
+  return text.length > SHOWN_CHARACTERS ? `\`${text.slice(0, SHOWN_CHARACTERS)}…\`` : `\`${text}\``;
+}

@@ -1,0 +1,111 @@
+/** The order in which a group's handle shuts down, on `close` and on `leave`. `departures.ts` signs the goodbye. */
+import { flagsOf } from '../../base/arguments.ts';
+import { peerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Departures } from '../membership/departures.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { MessageFiles } from '../attachments/group-files.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Group } from '../group.ts';
+import type { HandlePort } from './handle-port.ts';
+import { refusalOf } from './refusals.ts';
+import { APP_VALUES } from '../core/saved-group.ts';
+
+/** The part of a group's handle that closing needs. */
+export interface ClosingHost {
+  readonly name: string;
+  readonly isClosed: boolean;
+  readonly shell: GroupShell | undefined;
+  readonly people: Group['people'];
+  readonly files: Pick<MessageFiles, 'remove'>;
+  departures(): Promise<Pick<Departures, 'sayGoodbye'>>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  finish(): Promise<unknown> | undefined;
+  end(): Promise<void>;
+}
+
+export class Closing {
+  readonly #group: ClosingHost;
+  readonly #port: Pick<HandlePort, 'our' | 'closes' | 'left'>;
+  #closing: Promise<void> | undefined;
+  #leaving: Promise<void> | undefined;
+  /** Whether the latest `leave` was for all devices of our user. */
+  #isEverywhere = false;
+
+  constructor(group: ClosingHost, port: Pick<HandlePort, 'our' | 'closes' | 'left'>) {
+    this.#group = group;
+    this.#port = port;
+  }
+
+  /** Whether `close` was called. */
+  get isClosing(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  /** Whether `leave` was called, and has not failed. */
+  get isLeaving(): boolean {
+    return this.#leaving !== undefined;
+  }
+
+  /** Each call resolves once the group has closed. */
+  close(): Promise<void> {
+    if (this.#closing === undefined) {
+      // Half a farewell would keep a group that we are no longer in.
+      this.#closing = Promise.resolve(this.#leaving)
+        .catch(() => undefined)
+        .then(() => this.#stop());
+      this.#port.closes(this.#closing);
+    }
+    return this.#closing;
+  }
+
+  async leave(options?: Parameters<Group['leave']>[0]): Promise<void> {
+    const { everywhere, now } = flagsOf(options, { everywhere: false, now: true });
+    const given = options?.successor;
+    const successor = given === undefined || given === null ? undefined : peerId(given);
+    this.#expectToLeave(everywhere);
+    if (this.#leaving === undefined) {
+      this.#leaving = this.#leave(everywhere, now, successor);
+      this.#port.closes(this.#leaving);
+      this.#leaving.catch(() => (this.#leaving = undefined));
+    }
+    return this.#leaving;
+  }
+
+  /**
+   * A device that is out, or on its way out, can no longer remove the others of its person.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if one of those would stay despite `isEverywhere`
+   */
+  #expectToLeave(isEverywhere: boolean): void {
+    const { isLeaving } = this;
+    if (!isLeaving) this.#isEverywhere = isEverywhere;
+    const { members } = this.#group.shell!.members;
+    const our = members.get(this.#port.our);
+    if (!isEverywhere || (isLeaving ? this.#isEverywhere : this.#group.people.some(({ me }) => me))) return;
+    if ([...members.values()].some((one) => one !== our && one.isIn && one.person === our?.person))
+      throw refusalOf('not-a-member', this.#group.name);
+  }
+
+  async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<void> {
+    const group = this.#group;
+    await this.#closing;
+    const isHeard = await (await group.departures()).sayGoodbye(isEverywhere, isUrgent, successor);
+    // Otherwise a document would be saved after the wipe.
+    await group.finish();
+    await group.shell!.eraseApps();
+    await group.files.remove();
+    await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
+    // Members who have not heard of an upgrade can only learn of it, and so of the goodbye, in the earlier topic.
+    await group.shell!.commandEarlier((core) => core.wipe(isHeard ? '' : APP_VALUES));
+    await this.#stop();
+    await this.#port.left(group.name, isHeard);
+  }
+
+  async #stop(): Promise<void> {
+    const group = this.#group;
+    if (group.isClosed) return;
+    await group.finish()?.catch(() => undefined);
+    await group.end();
+    await group.shell!.close();
+  }
+}

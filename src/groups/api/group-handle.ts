@@ -1,0 +1,357 @@
+/**
+ * The group that an app holds. It connects the parts that serve the app's calls and streams, and is their way to the
+ * core. `group-internals.ts` declares what other folders may use beyond the public `Group`.
+ */
+import {
+  BehaviorSubject,
+  concat,
+  defer,
+  endWith,
+  filter,
+  firstValueFrom,
+  from,
+  ignoreElements,
+  merge,
+  Subject,
+} from 'rxjs';
+import type { Observable } from 'rxjs';
+import { flagsOf } from '../../base/arguments.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { peerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { after } from './after.ts';
+import { hasBytes } from '../lifecycle/bring-along.ts';
+import { changeCode, loadChangeCode } from './change-loader.ts';
+import { Closing } from './closing.ts';
+import type { Departures } from '../membership/departures.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import { MessageFiles } from '../attachments/group-files.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group.ts';
+import type { Companion, HandlePort } from './handle-port.ts';
+import { Heartbeats } from '../presence/heartbeats.ts';
+import { HistoryView } from '../history/history-view.ts';
+import { History } from '../history/history.ts';
+import { Joining } from './joining.ts';
+import type { MembershipCalls } from './membership-calls.ts';
+import { NewsFeed } from './news-feed.ts';
+import type { News } from '../core/news.ts';
+import { Personal } from '../history/personal.ts';
+import { protocolOf } from '../protocol.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import { closedError, refusalOf } from './refusals.ts';
+import type { RoleCalls } from '../roles/role-calls.ts';
+import { Sending } from './sending.ts';
+import { Sharing } from './sharing.ts';
+import { Standing } from './standing.ts';
+import type { Passing } from '../messages/wire.ts';
+
+/** Events for an app that does not listen yet (our choice). */
+const MAX_UNHEARD = 16;
+const NO_PROPOSALS: readonly Proposal[] = [];
+
+export class GroupHandle<T = unknown> implements Group<T> {
+  readonly name: string;
+  readonly #port: HandlePort;
+  readonly #standing: Standing;
+  readonly #view: HistoryView<T>;
+  readonly #heartbeats: Heartbeats;
+  readonly #joining: Joining<T>;
+  readonly #sending: Sending<T>;
+  readonly #closing: Closing;
+  readonly #feed: NewsFeed<T>;
+  readonly #sharing = new Sharing((run) => this.command(run));
+  readonly #keepers$ = new BehaviorSubject<readonly Keeper[]>([]);
+  readonly #events = new Subject<GroupEvent>();
+  /** Events that nobody has heard. */
+  readonly #unheard: GroupEvent[] = [];
+  #departures: Departures | undefined;
+  #isClosed = false;
+
+  /** @internal */
+  readonly personal: Personal<T>;
+  /** @internal */
+  readonly files: MessageFiles;
+  /** By name. @internal */
+  readonly companions: Map<string, Companion> = new Map<string, Companion>();
+
+  readonly messages$: Observable<Message<T>>;
+  readonly history$: Observable<readonly Message<T>[]>;
+  readonly people$: Observable<readonly Person[]>;
+  readonly keepers$: Observable<readonly Keeper[]> = this.#keepers$.asObservable();
+  readonly events$: Observable<GroupEvent> = defer(() => concat(from(this.#unheard.splice(0)), this.#events));
+  /** @internal */
+  readonly passing$: Observable<Passing>;
+  /** @internal */
+  readonly online$: Observable<ReadonlySet<PeerId>>;
+  /** The news of whichever shell it follows, for apps in the group. @internal */
+  readonly news$: Subject<News> = new Subject<News>();
+
+  readonly send: Group<T>['send'] = (data, options) => this.sendAs(undefined, data, options);
+  readonly edit: Group<T>['edit'] = (id, data) => this.editAs(undefined, id, data);
+  readonly takeBack: Group['takeBack'] = (id) => this.#sending.takeBack(id);
+  readonly showOlder: Group['showOlder'] = (count) => this.#view.showOlder(count);
+  readonly markRead: Group['markRead'] = () => this.personal.markRead();
+  readonly show: Group['show'] = (status) => this.#heartbeats.status.show(status, this.#shell.limits.maxPayloadBytes);
+  readonly attach: Group['attach'] = (...given) =>
+    this.isReader ? Promise.reject(this.refusal('reader')) : this.files.attach(...given);
+  readonly file: Group['file'] = (attachment) => this.files.file(attachment);
+  readonly share: Group['share'] = (name, replica) => this.#sharing.share(name, replica);
+  readonly invite: Group['invite'] = (options) => this.#call((calls) => calls.invite(options));
+  readonly placesLeft: Group['placesLeft'] = (link) => this.#port.invites.placesLeft(link);
+  readonly uninvite: Group['uninvite'] = (link) => this.#call((calls) => calls.uninvite(link));
+  readonly remove: Group['remove'] = (id, options) => this.#call((calls) => calls.remove(id, options));
+  readonly setRole: Group['setRole'] = async (...given) => (await this.#roles()).setRole(...given);
+  readonly setInviters: Group['setInviters'] = async (who) => (await this.#roles()).setInviters(who);
+  readonly handOver: Group['handOver'] = async (id) => (await this.#roles()).handOver(id);
+  readonly takeOver: Group['takeOver'] = async () => (await this.#roles()).takeOver();
+  readonly follow: Group['follow'] = async (id) => (await this.#roles()).follow(id);
+  readonly renew: Group['renew'] = () => this.#call((calls) => calls.renew());
+  readonly upgrade: Group['upgrade'] = () => this.#call((calls) => calls.upgrade());
+  readonly leave: Group['leave'] = (options) => this.#closing.leave(options);
+  readonly close: Group['close'] = () => this.#closing.close();
+  /** @internal */
+  readonly sendAs: Sending<T>['send'] = (...given) => this.#sending.send(...given);
+  /** @internal */
+  readonly editAs: Sending<T>['edit'] = (...given) => this.#sending.edit(...given);
+  /** @internal */
+  readonly say: Sending<T>['say'] = (...given) => this.#sending.say(...given);
+
+  constructor(name: string, port: HandlePort) {
+    this.name = name;
+    this.#port = port;
+    const history = new History<T>(port.our, port.name, (event) => this.warn(event));
+    const standing = (this.#standing = new Standing(port.our));
+    const view = (this.#view = new HistoryView(history));
+    const heartbeats = (this.#heartbeats = new Heartbeats(this, port, standing));
+    const joining = (this.#joining = new Joining(this, standing, view, heartbeats));
+    const calls = { move: () => port.moves(this.protocol.successor) };
+    const sharing = this.#sharing;
+    this.#sending = new Sending(this, port, view);
+    this.#closing = new Closing(this, port);
+    this.#feed = new NewsFeed(this, { clock: port.clock, standing, view, heartbeats, joining, sharing, calls });
+    this.messages$ = view.messages$;
+    this.history$ = view.history$;
+    this.people$ = heartbeats.attendance.people$.asObservable();
+    this.online$ = heartbeats.attendance.online$.asObservable();
+    this.passing$ = this.#feed.passing$.asObservable();
+    this.personal = new Personal({
+      history,
+      command: (run) => this.command(run),
+      changed: (shown) => {
+        history.touch();
+        view.show(shown);
+        heartbeats.listPeople();
+      },
+    });
+    // It subscribes to the streams above.
+    this.files = new MessageFiles(this, port, (keepers) => this.#keepers$.next(keepers));
+  }
+
+  get history(): readonly Message<T>[] {
+    return this.#view.history.messages;
+  }
+
+  get hasOlder(): boolean {
+    return this.#view.history.hasOlder;
+  }
+
+  get unread(): readonly Message<T>[] {
+    return this.personal.unread;
+  }
+
+  get people(): readonly Person[] {
+    return this.#heartbeats.attendance.people$.value;
+  }
+
+  get keepers(): readonly Keeper[] {
+    return this.#keepers$.value;
+  }
+
+  get protocolVersion(): number {
+    return this.protocol.version;
+  }
+
+  get inviters(): Inviters {
+    return this.#shell.members.roles?.inviters ?? 'members';
+  }
+
+  get proposals(): readonly Proposal[] {
+    return this.protocol.roles?.proposalsOf(this.#shell.members) ?? NO_PROPOSALS;
+  }
+
+  /** @internal */
+  get isReader(): boolean {
+    return this.#shell.members.roles?.roleOf(this.#port.our) === 'reader';
+  }
+
+  /** @internal */
+  async departures(): Promise<Departures> {
+    const code = changeCode ?? (await loadChangeCode());
+    return (this.#departures ??= new code.Departures(this, this.#port));
+  }
+
+  /** Begins at once if the code is there, so that the call keeps its place among the app's other calls. */
+  async #call<R>(run: (calls: MembershipCalls) => Promise<R>): Promise<R> {
+    const code = changeCode ?? (await loadChangeCode());
+    return run(new code.MembershipCalls(this, this.#port, this.#standing));
+  }
+
+  async #roles(): Promise<RoleCalls> {
+    await this.admitted();
+    if (this.protocol.roles === undefined) throw this.refusal('no-roles');
+    return new (await loadChangeCode()).RoleCalls(this);
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  async mute(person: PeerId, on: boolean = true, options?: Parameters<Group['mute']>[2]): Promise<void> {
+    expect(typeof on !== 'string', 'on', 'to be true or false', on);
+    return this.personal.mute(peerId(person), on, flagsOf(options, { everywhere: false }).everywhere);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  // The way to the core.
+
+  /** The shell that it follows. */
+  get shell(): GroupShell | undefined {
+    return this.#shell;
+  }
+
+  get #shell(): GroupShell {
+    return this.#feed.shell;
+  }
+
+  get protocol(): GroupProtocol {
+    return protocolOf(this.#shell);
+  }
+
+  /** @internal */
+  async command(run: (core: GroupCore) => void, isBatched?: boolean): Promise<void> {
+    if (this.#joining.isSwitching) await this.#joining.reached('joining', 'ready');
+    try {
+      await this.#shell.command(run, isBatched);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      if (error.code === 'HEARSAY_REFUSED') throw this.refusal(String(error.value));
+      throw error.code === 'HEARSAY_CLOSED' && this.#closing.isClosing ? closedError(this.name, error) : error;
+    }
+  }
+
+  /** The error for a reason, in the words of the group's protocol version. @internal */
+  refusal(reason: string): HearsayError {
+    return refusalOf(reason, this.name, { ...changeCode?.CHANGE_REFUSALS, ...this.protocol.roles?.REFUSALS });
+  }
+
+  /** @internal */
+  saved(prefix: string): Readonly<Record<string, unknown>> {
+    return this.#shell.saved(prefix);
+  }
+
+  /** @internal */
+  warn(event: GroupEvent): void {
+    if (this.#events.observed) this.#events.next(event);
+    else if (this.#unheard.push(event) > MAX_UNHEARD) this.#unheard.shift();
+  }
+
+  /** Emits after this time, or when the group closes: the timer would keep the process running. @internal */
+  after(delayMs: number): Observable<void> {
+    return merge(after(this.#port.clock, delayMs), this.#joining.stage$.pipe(ignoreElements(), endWith(undefined)));
+  }
+
+  /** @internal */
+  whenShared(): Promise<void> {
+    return this.#sharing.whenShared();
+  }
+
+  /** @internal */
+  async caughtUp(withinMs: number): Promise<void> {
+    const { people, sync$ } = this.#standing;
+    if (people.flatMap(({ inside }) => inside).length === 1) return;
+    await firstValueFrom(merge(sync$.pipe(filter(({ isCaughtUp }) => isCaughtUp)), this.after(withinMs)));
+  }
+
+  /** @internal */
+  get isForgetful(): boolean {
+    return this.#heartbeats.presence.hasFirst(this.#port.clock.now());
+  }
+
+  isOnlyOf(ours: readonly PeerId[]): boolean {
+    return this.#standing.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
+  }
+
+  /** Whether it has messages, app entries or shared data. */
+  get isWritten(): boolean {
+    const { hasMessages } = this.#view.history;
+    return hasMessages || this.#shell.apps.log.lines.size > 0 || Object.values(this.saved('')).some(hasBytes);
+  }
+
+  // Opening and joining: see `joining.ts`.
+
+  /** Applies the options with which the app opens the group, perhaps not for the first time. */
+  use(options: Pick<GroupOptions<T>, 'schema' | 'latest' | 'files'>): void {
+    const { files = {} } = options;
+    this.files.use(files);
+    this.#view.use(options);
+  }
+
+  /** Commands wait until {@link followShell}, and messages until {@link joined}, or both until {@link release}. */
+  hold(): void {
+    this.#joining.stage$.next('switching');
+  }
+
+  release(): void {
+    this.#joining.stage$.next('ready');
+  }
+
+  followShell(shell: GroupShell): Promise<void> {
+    return this.#feed.follow(shell);
+  }
+
+  joined(withinMs: number, isRead: () => boolean = () => false): Promise<void> {
+    return this.#joining.joined(withinMs, isRead);
+  }
+
+  /** Whether a write has to wait for {@link admitted}. @internal */
+  get isJoining(): boolean {
+    return this.#joining.isPending;
+  }
+
+  /** @internal */
+  admitted(): Promise<void> {
+    return this.#joining.admitted();
+  }
+
+  // Ending: see `closing.ts`.
+
+  /** Whether it is closed, or is being closed or left. @internal */
+  get isEnding(): boolean {
+    return this.#isClosed || this.#closing.isClosing || this.#closing.isLeaving;
+  }
+
+  /** Before {@link end}: documents save what changed. @returns `undefined` if there are none */
+  finish(): Promise<unknown> | undefined {
+    if (this.companions.size === 0) return undefined;
+    return Promise.all([...this.companions.values()].map((companion) => companion.finish()));
+  }
+
+  /** Tells the members that this device goes offline, and ends all streams. The shell runs on. */
+  async end(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.release();
+    this.#feed.stopTicking();
+    this.shell?.sendReceipts();
+    this.personal.save();
+    await this.command((core) => core.pass('gone', null)).catch(() => undefined);
+    this.#feed.unfollow();
+    const [[messages, lists], { people$, online$ }] = [this.#view.subjects, this.#heartbeats.attendance];
+    const forApps = [messages, this.#events, this.#feed.passing$, lists, people$, this.#keepers$];
+    for (const stream of [...forApps, online$, this.#standing.sync$, this.#joining.stage$]) stream.complete();
+  }
+}

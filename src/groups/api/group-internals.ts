@@ -1,0 +1,76 @@
+/** The interfaces of an open group that other folders may use beyond the public `Group`, one for each kind of user. */
+import type { Observable } from 'rxjs';
+import { insideOf } from '../../base/util/facade.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Departures } from '../membership/departures.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { GroupHandle } from './group-handle.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Group, GroupEvent } from '../group.ts';
+import type { Companion } from './handle-port.ts';
+import type { Personal } from '../history/personal.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import type { Passing } from '../messages/wire.ts';
+
+/** Access to these members of the group's core. */
+interface Commands<Members extends keyof GroupCore> {
+  /** Runs one event. Resolves once its changes are on disk. @throws HearsayError if the core refuses it */
+  command(run: (core: Pick<GroupCore, Members>) => void): Promise<void>;
+}
+
+/** The services that documents and devices both use. */
+interface Services {
+  /** The devices that are online. Ours is one of them if we have a link to somebody. */
+  readonly online$: Observable<ReadonlySet<PeerId>>;
+  /** The values that `core.save` has saved under keys with this prefix. */
+  saved(prefix: string): Readonly<Record<string, unknown>>;
+  /** Emits an event on the app's `events$`. */
+  warn(event: GroupEvent): void;
+}
+
+/** A group, for the documents and cursors of `hearsay/yjs`. */
+export interface DocumentGroup
+  extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'pass'> {
+  /** The ephemeral values that members send with `core.pass`. Completes when the group closes. */
+  readonly passing$: Observable<Passing>;
+  /** The open documents, by name. The group waits for them before it closes. */
+  readonly companions: Map<string, Companion>;
+  /** Whether our user may only read. */
+  readonly isReader: boolean;
+  /** The error for one of the group's reasons to refuse a call. */
+  refusal(reason: string): Error;
+  /** Whether a member is online who forgets what we do not repeat every 15 s. */
+  readonly isForgetful: boolean;
+  /** Resolves once the core knows every replica that `share` has got. */
+  whenShared(): Promise<void>;
+  /** Resolves when everything that the members who are online have is here, too, or after this time. */
+  caughtUp(withinMs: number): Promise<void>;
+}
+
+/** A group, for the page and the command, which ask what it allows before they offer it. */
+export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'> {
+  readonly protocol: GroupProtocol;
+}
+
+/** A group, for `node.me`, which keeps all devices of one person in it. */
+export interface DeviceGroup
+  extends
+    Pick<Group, 'name' | 'people' | 'people$' | 'renew' | 'leave' | 'close'>,
+    Services,
+    Commands<'members' | 'membership' | 'map' | 'save' | 'wipe' | 'bring' | 'letIn' | 'remove' | 'mayRemove'> {
+  readonly protocol: GroupProtocol;
+  readonly isClosed: boolean;
+  readonly shell: GroupShell | undefined;
+  departures(): Promise<Departures>;
+  readonly personal: Personal<unknown>;
+  /** Whether none but these devices was ever in the group. */
+  isOnlyOf(ours: readonly PeerId[]): boolean;
+  /** For a newcomer: resolves once this device is a member and has the history, or after this time. */
+  joined(withinMs: number): Promise<void>;
+}
+
+/** @param group from `node.group` or `node.accept` */
+const handleOf = (group: Pick<Group, 'share'>): GroupHandle => insideOf(group) as GroupHandle;
+
+export const documentGroupOf: (group: Pick<Group, 'share'>) => DocumentGroup = handleOf;
+export const shownGroupOf: (group: Group) => ShownGroup = handleOf;

@@ -1,0 +1,60 @@
+/** Checks what an app says about a group: its name, its schema, and how much to store. */
+import { expectObject, optionsOf } from '../../base/arguments.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { isName, MAX_NAME_BYTES } from '../../marks/names.ts';
+import { isSchema } from '../../marks/schema.ts';
+import type { Keep } from '../messages/kept-messages.ts';
+import type { GroupOptions } from '../group.ts';
+
+/** Our choice: a chat of a year, and photos. Phones can afford it. */
+export const DEFAULT_KEEP: Keep = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function expectName(field: string, name: unknown): void {
+  if (typeof name !== 'string' || !isName(name))
+    throw bad(field, `to be the name of a group, 1 to ${MAX_NAME_BYTES} bytes`, name);
+}
+
+/**
+ * Reads the options of `node.group` and `node.accept`. Unknown ones are ignored, but a schema in another place than
+ * `schema` would leave the group without its guard.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
+export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
+  const options = optionsOf(given);
+  if (options.schema === undefined)
+    for (const [field, value] of [['options', options] as const, ...Object.entries(options)])
+      if (isSchema(value) && ('~standard' in value || /^s[chk]+[aeh]*m|^valid/i.test(field)))
+        throw bad(field, 'to be written as `{ schema }`', 'a schema');
+  return options;
+}
+
+/**
+ * @param maxBytes the most that a group may store
+ * @returns how much it stores
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
+export function keepOf<T>({ schema, keep = {}, latest, files = {} }: GroupOptions<T>, maxBytes: number): Keep {
+  if (schema !== undefined && !isSchema(schema))
+    throw bad('schema', 'to be a Standard Schema, such as one of zod', schema);
+  expectObject('keep', keep);
+  expectObject('files', files);
+  if (latest !== undefined) expectCount('latest', latest);
+  for (const [field, value] of Object.entries(files))
+    if (!Number.isSafeInteger(value) || value < 0) throw bad(`files.${field}`, 'to be a number of bytes', value);
+  for (const [field, value] of Object.entries(keep)) {
+    const max = field === 'bytes' ? maxBytes : Number.MAX_SAFE_INTEGER;
+    if (!Number.isSafeInteger(value) || value < 1 || value > max)
+      throw bad(`keep.${field}`, `to be a whole number from 1 to ${max}`, value);
+  }
+  return { ...DEFAULT_KEEP, ...keep };
+}
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function expectCount(field: string, value: number): void {
+  if (!Number.isSafeInteger(value) || value < 1) throw bad(field, 'to be a whole number from 1', value);
+}
+
+function bad(field: string, rule: string, value: unknown): HearsayError {
+  return new HearsayError('HEARSAY_BAD_CONFIG', { field, rule, value });
+}

@@ -1,0 +1,107 @@
+/**
+ * The stages in which a group's handle enters a group, and the calls that wait for them. While another shell takes the
+ * place of its own (`switching`), every command waits. Until this device is a member (`joining`), writes wait.
+ */
+import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { waitingIn } from '../lifecycle/bring-along.ts';
+import { changeCode, loadChangeCode } from './change-loader.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Heartbeats } from '../presence/heartbeats.ts';
+import type { HistoryView } from '../history/history-view.ts';
+import { refusalOf } from './refusals.ts';
+import type { Standing } from './standing.ts';
+
+/** How long a message waits for our admission, in ms: as long as a newcomer for the history. */
+const ADMISSION_MS = 5_000;
+
+type Stage = 'switching' | 'joining' | 'ready';
+
+/** The part of a group's handle that joining needs. */
+export interface JoiningHost {
+  readonly name: string;
+  readonly shell: GroupShell | undefined;
+  readonly isReader: boolean;
+  readonly people$: Observable<unknown>;
+  readonly personal: { setBaseline(): Promise<void> };
+  readonly files: { erase(): void };
+  after(delayMs: number): Observable<void>;
+}
+
+export class Joining<T> {
+  /** Completes when the group closes. */
+  readonly stage$: BehaviorSubject<Stage> = new BehaviorSubject<Stage>('ready');
+  /** True if a message that arrives now is new to the user: not a stored one, nor history that a newcomer gets. */
+  isLive = false;
+  readonly #group: JoiningHost;
+  readonly #standing: Standing;
+  readonly #view: HistoryView<T>;
+  readonly #heartbeats: Pick<Heartbeats, 'beat'>;
+  #saying: Promise<void> | undefined;
+
+  constructor(group: JoiningHost, standing: Standing, view: HistoryView<T>, heartbeats: Pick<Heartbeats, 'beat'>) {
+    this.#group = group;
+    this.#standing = standing;
+    this.#view = view;
+    this.#heartbeats = heartbeats;
+  }
+
+  get isSwitching(): boolean {
+    return this.stage$.value === 'switching';
+  }
+
+  /** Whether a write has to wait for {@link admitted}. */
+  get isPending(): boolean {
+    return this.stage$.value !== 'ready' || !this.#standing.isKnown;
+  }
+
+  /** Resolves in one of these stages, or when the group closes. */
+  async reached(...stages: readonly Stage[]): Promise<void> {
+    if (!stages.includes(this.stage$.value))
+      await firstValueFrom(this.stage$.pipe(filter((stage) => stages.includes(stage))), { defaultValue: undefined });
+  }
+
+  /** Somebody has let us in, but we learn of it from a member who is online. So the first words wait a moment. */
+  async admitted(): Promise<void> {
+    const [group, standing] = [this.#group, this.#standing];
+    await this.reached('ready');
+    if (standing.isKnown) return;
+    await firstValueFrom(merge(group.people$.pipe(filter(() => standing.isKnown)), group.after(ADMISSION_MS)));
+    if (!standing.isKnown) throw refusalOf('not-yet', group.name);
+  }
+
+  /**
+   * For a newcomer: resolves once we are a member and have the history, or after this time.
+   * @param isRead whether that history counts as read
+   */
+  async joined(withinMs: number, isRead: () => boolean): Promise<void> {
+    const [group, standing] = [this.#group, this.#standing];
+    this.isLive = false;
+    const upToDate$ = merge(standing.sync$, group.people$).pipe(filter(() => standing.isUpToDate));
+    await firstValueFrom(merge(upToDate$, group.after(withinMs)));
+    // Joining has worked, whatever becomes of the marks.
+    if (isRead()) await group.personal.setBaseline().catch(() => undefined);
+    // In order: what we wrote before comes first.
+    await this.sayWaiting();
+    this.stage$.next('ready');
+    this.isLive = true;
+    // Nobody has noticed us before.
+    this.#heartbeats.beat(true);
+  }
+
+  /** Says what we wrote before we joined, once somebody can take it. If that fails, the next tick tries again. */
+  async sayWaiting(): Promise<void> {
+    const [group, view] = [this.#group, this.#view];
+    if (!view.history.isWaiting || !this.#standing.isUpToDate || group.isReader) return;
+    const over = (): void => {
+      this.#saying = undefined;
+      // Another device of ours may have said some of them.
+      view.history.wait(waitingIn(group.shell!));
+      view.listSoon();
+      group.files.erase();
+    };
+    const say = async (): Promise<void> =>
+      (changeCode ?? (await loadChangeCode())).sayWaiting(group.shell!, group.shell!.our);
+    await (this.#saying ??= say().then(over, over));
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * The calls by which an app changes the members of a group, or its protocol version: `invite`, `uninvite`, `remove`,
+ * `renew` and `upgrade`. `departures.ts` carries out a removal.
+ */
+import { flagsOf, optionsOf } from '../../base/arguments.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { CATCH_UP_MS } from '../membership/departures.ts';
+import type { Departures } from '../membership/departures.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import { INVITED } from '../sync/group-map.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Group } from '../group.ts';
+import type { HandlePort } from './handle-port.ts';
+import { MOVED } from '../lifecycle/moved.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import { closedError, refusalOf } from './refusals.ts';
+import type { Standing } from './standing.ts';
+
+/** The part of a group's handle that these calls need. */
+export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
+  readonly protocol: GroupProtocol;
+  readonly shell: GroupShell | undefined;
+  departures(): Promise<Pick<Departures, 'remove'>>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  caughtUp(withinMs: number): Promise<void>;
+  admitted(): Promise<void>;
+  refusal(reason: string): Error;
+}
+
+type Port = Pick<HandlePort, 'our' | 'invites' | 'linkForAnyMember' | 'moves'>;
+
+export class MembershipCalls {
+  readonly #group: MembershipCallsHost;
+  readonly #port: Port;
+  readonly #standing: Standing;
+
+  constructor(group: MembershipCallsHost, port: Port, standing: Standing) {
+    this.#group = group;
+    this.#port = port;
+    this.#standing = standing;
+  }
+
+  async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
+    const group = this.#group;
+    const { people, device, befriend = true, anyMember = false } = optionsOf(options);
+    expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
+    await group.admitted();
+    if (!this.#standing.isIn) throw refusalOf('not-a-member', group.name);
+    expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
+    expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
+    if (!device && group.shell!.members.roles?.mayInvite === false) throw group.refusal('may-not-invite');
+    const purpose = befriend ? group.protocol.invitePurpose : 'guest';
+    const link = await (anyMember
+      ? this.#port.linkForAnyMember!({ people, device, befriend })
+      : this.#port.invites.make({ group: group.name, isOwn: device, people, for: purpose }));
+    if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
+    return link;
+  }
+
+  async uninvite(link?: string): Promise<void> {
+    const group = this.#group;
+    const hasSiblings = group.people.some(({ me, devices }) => me && devices.length > 1);
+    // Our other devices may have made links of which this one has not heard yet.
+    if (link === undefined && hasSiblings) await group.caughtUp(CATCH_UP_MS);
+    await this.#port.invites.takeBack(link, { group: group.name });
+  }
+
+  /** @param id of a person, or of one of our user's devices */
+  async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
+    const [group, { our, invites }] = [this.#group, this.#port];
+    const { now, unfriend } = flagsOf(options, { now: true, unfriend: false });
+    const isOurs = group.people.some(({ me, devices }) => me && devices.includes(id));
+    const person = group.people.find((one) => one.id === id);
+    expect(typeof unfriend === 'boolean', 'unfriend', 'to be true or false', unfriend);
+    expect(!unfriend || !(isOurs || person?.me === true), 'unfriend', 'to be left out for yourself', unfriend);
+    if (id === our) return group.leave();
+    if (!isOurs && person?.me === true) return group.leave({ everywhere: true, now });
+    if (!isOurs && person === undefined) throw nobodyError(id, group.name);
+    const devices = isOurs ? [id] : person!.devices;
+    await (await group.departures()).remove(devices, !isOurs, now);
+    if (unfriend) await invites.command({ type: 'unfriend', devices });
+  }
+
+  async renew(): Promise<void> {
+    const group = this.#group;
+    await group.admitted();
+    const { protocol } = group;
+    if (!protocol.isSuperseded) return;
+    await group.command((core) => core.protocol.isSuperseded && core.say({ data: MOVED }));
+    await this.#port.moves(protocol.successor);
+  }
+
+  /** A group of protocol v1 goes by way of v2, where release 9ff840f looks for it. */
+  async upgrade(): Promise<void> {
+    const group = this.#group;
+    if (group.protocol.isNewest) return;
+    await this.renew();
+    await group.command((core) => core.announceUpgrade());
+    await this.#port.moves(group.protocol.successor);
+    if (!group.protocol.isNewest) throw closedError(group.name);
+  }
+}
+
+function nobodyError(id: string, name: string): HearsayError {
+  return new HearsayError('HEARSAY_NOT_A_MEMBER', {
+    field: 'id',
+    message: `Nobody in "${name}" has this id.`,
+    value: id,
+  });
+}

@@ -1,0 +1,94 @@
+/** The calls by which an app sends, edits and takes back messages: checks each one, and hands it to the core. */
+import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
+import { optionsOf } from '../../base/arguments.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { copyData, encodePayload } from '../../marks/payload.ts';
+import { changeCode, loadChangeCode } from './change-loader.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { MessageFiles } from '../attachments/group-files.ts';
+import type { HandlePort } from './handle-port.ts';
+import type { HistoryView } from '../history/history-view.ts';
+import type { Change, Said } from '../messages/log.ts';
+import { notOursError } from './refusals.ts';
+
+/** The part of a group's handle that sending needs. */
+export interface SendingHost {
+  readonly name: string;
+  readonly files: Pick<MessageFiles, 'expectSendable' | 'secure' | 'erased'>;
+  /** See `GroupShell.command`. */
+  command(run: (core: GroupCore) => void, isBatched?: boolean): Promise<void>;
+  admitted(): Promise<void>;
+  saved(prefix: string): Readonly<Record<string, unknown>>;
+}
+
+export class Sending<T> {
+  readonly #group: SendingHost;
+  readonly #port: Pick<HandlePort, 'our' | 'clock'>;
+  readonly #view: HistoryView<T>;
+
+  constructor(group: SendingHost, port: Pick<HandlePort, 'our' | 'clock'>, view: HistoryView<T>) {
+    this.#group = group;
+    this.#port = port;
+    this.#view = view;
+  }
+
+  /** @param schema that of the caller. By default, the one that the history reads with */
+  async send(schema: Schema | undefined, given: unknown, options?: { readonly keep?: boolean }): Promise<void> {
+    const [group, { our, clock }] = [this.#group, this.#port];
+    const { keep = true } = optionsOf(options);
+    expect(typeof keep !== 'string' && (keep as unknown) !== null, 'keep', 'to be true or false', keep);
+    const data = this.#checked(schema, given);
+    await group.files.secure(data, async () => {
+      await group.admitted();
+      if (keep) return group.command((core) => core.say({ data }), true);
+      let number = 0;
+      await group.command((core) => void (number = core.pass('message', data) ?? 0));
+      this.#view.showEphemeral({ author: our, kind: 'message', number, data }, clock.now());
+    });
+  }
+
+  async edit(schema: Schema | undefined, id: string, given: unknown): Promise<void> {
+    return this.#change(id, this.#checked(schema, given), false);
+  }
+
+  async takeBack(id: string): Promise<void> {
+    await this.#change(id, null, true);
+    await this.#group.files.erased();
+  }
+
+  /** Resolves once the entry is on disk, and so are the files that it brings from other groups. */
+  say(said: Said, isBatched?: boolean): Promise<void> {
+    return this.#group.files.secure(said.data, () => this.#group.command((core) => core.say(said), isBatched));
+  }
+
+  async #change(id: string, data: unknown, isTakenBack: boolean): Promise<void> {
+    const group = this.#group;
+    const target = this.#view.history.targetOf(id);
+    let changes: Change | undefined = target && { ...target, isTakenBack };
+    if (target !== undefined && (!isTakenBack || target.hash !== undefined)) return this.say({ data, changes });
+    const code = changeCode ?? (await loadChangeCode());
+    const change = (core: GroupCore): void => {
+      changes ??= code.unlistedChange(core, this.#port.our, id, isTakenBack);
+      if (changes !== undefined) core.say({ data, changes });
+      if (target !== undefined) code.dropWaiting(core, group, target.id);
+    };
+    await group.files.secure(data, async () => {
+      await group.command(change);
+      if (changes === undefined) throw notOursError(id);
+    });
+  }
+
+  /** @returns what to send: a copy, since the app may go on with its object before the message leaves */
+  #checked(schema: Schema | undefined, given: unknown): unknown {
+    const { name, files } = this.#group;
+    const checked = this.#view.history.checkToSend(given, schema);
+    if (!checked.ok)
+      throw new HearsayError('HEARSAY_BAD_DATA', {
+        field: 'data',
+        message: `Expected data to fit the schema of "${name}": ${checked.reason}`,
+      });
+    encodePayload(checked.toSend);
+    files.expectSendable(checked.toSend);
+    return copyData(checked.toSend);
+  }
+}

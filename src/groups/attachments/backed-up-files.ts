@@ -1,0 +1,156 @@
+/** Takes the user's own files from the disk into a backup, and back. No group has to run for that, and any may. */
+import { openFileStore } from '#file-store';
+import { HearsayError } from '../../base/errors.ts';
+import { sizeOf } from '../files/attachment.ts';
+import { US } from '../files/storage/fair-room.ts';
+import type { FileStore } from '../files/storage/file-store.ts';
+import { placeOf } from '../files/group-files.ts';
+import { chunksIn, HashList } from '../files/reading.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { SavedView } from '../../runtime/broadcast/saved-view.ts';
+import { Blocks } from '../messages/blocks.ts';
+import type { Credentials } from '../keys/credentials.ts';
+import { FileIndex } from './file-index.ts';
+import { MessageLog } from '../messages/log.ts';
+import type { Membership } from '../membership/membership.ts';
+import { protocolOf } from '../protocol.ts';
+import { APP_VALUES, ERASED_FILES, restore } from '../core/saved-group.ts';
+import { Keyring } from '../keys/seal.ts';
+import { TakenBackFiles } from './taken-back-files.ts';
+
+/** All files of one backup. It is sealed in one piece, in RAM, also in a phone's browser (our choice). */
+const MAX_BACKUP_BYTES: number = 64 * 2 ** 20;
+
+/** A file of yours that a backup does not hold. */
+export interface LeftOutFile {
+  /** The name of its group. */
+  readonly group: string;
+  /** As in its `Attachment`. */
+  readonly file: string;
+  /** In bytes. */
+  readonly size: number;
+  /** Absent if no message has the file: it is in a document, or was not sent. */
+  readonly name?: string;
+  /** `no-room`: a backup holds 64 MiB of files. `not-here`: this device has no complete, intact copy. */
+  readonly reason: 'no-room' | 'not-here';
+}
+
+/** The content of files, by the name of their group. */
+export type BackedUpFiles = readonly (readonly [group: string, content: Uint8Array])[];
+
+/** A group as it is saved. */
+export interface GroupOnDisk {
+  readonly name: string;
+  readonly credentials: Credentials;
+  /** By key, in CBOR. */
+  readonly values: Readonly<Record<string, Uint8Array>>;
+  /** Knows no statement yet. */
+  readonly members: Membership;
+}
+
+interface Candidate {
+  readonly about: Omit<LeftOutFile, 'reason'>;
+  readonly store: FileStore;
+  readonly atMs: number;
+  /** Nobody else is in its group, so no friend has a copy. */
+  readonly isPrivate: boolean;
+}
+
+/**
+ * The files of the user's messages, and all others that this device attached. Those of private groups get room first,
+ * and then the newest.
+ * @throws HearsayError `HEARSAY_STORE_FAILED`
+ */
+export async function readOwnFiles(
+  dir: string,
+  our: PeerId,
+  groups: readonly GroupOnDisk[],
+  maxBytes: number = MAX_BACKUP_BYTES,
+): Promise<{ readonly files: BackedUpFiles; readonly leftOut: readonly LeftOutFile[] }> {
+  const stores: FileStore[] = [];
+  const [files, leftOut]: [BackedUpFiles[number][], LeftOutFile[]] = [[], []];
+  try {
+    for (const { name } of groups) stores.push(await openFileStore(dir, placeOf(name), true).catch(failed('read')));
+    const all = groups.flatMap((group, i) => candidatesIn(group, stores[i]!, our));
+    let room = maxBytes;
+    for (const { about, store } of all.sort((a, b) => Number(b.isPrivate) - Number(a.isPrivate) || b.atMs - a.atMs)) {
+      const isHere = store.files.get(about.file)?.isWhole === true;
+      const content = isHere && about.size <= room ? await intact(store, about.file) : undefined;
+      if (content === undefined)
+        leftOut.push({ ...about, reason: isHere && about.size > room ? 'no-room' : 'not-here' });
+      else files.push([about.group, content]);
+      room -= content?.length ?? 0;
+    }
+    return { files, leftOut };
+  } finally {
+    for (const store of stores) await store.close();
+  }
+}
+
+/** They stay like files that this device attached. @throws HearsayError `HEARSAY_STORE_FAILED` */
+export async function writeOwnFiles(dir: string, files: BackedUpFiles): Promise<void> {
+  for (const name of new Set(files.map(([group]) => group))) {
+    const store = await openFileStore(dir, placeOf(name)).catch(failed('restored'));
+    try {
+      for (const [group, content] of files) if (group === name) await store.add(content).catch(failed('restored'));
+    } finally {
+      await store.close();
+    }
+  }
+}
+
+function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store: FileStore, our: PeerId): Candidate[] {
+  const protocol = protocolOf(credentials);
+  const saved = new SavedView(new Map(Object.entries(values)), Infinity);
+  const log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0);
+  restore(
+    saved,
+    protocol.messages,
+    members,
+    new Keyring(credentials.secret, protocol.version),
+    log,
+    new Blocks({ get: () => undefined, save: () => undefined }),
+  );
+  const devices = [...members.members.values()];
+  const index = new FileIndex((id) => saved.get(APP_VALUES + ERASED_FILES + id));
+  index.setPeople(devices.map(({ person, device }) => ({ id: person, devices: [device] })));
+  index.restore(log.entries.concat(log.apps.entries));
+  const isPrivate = devices.every(({ person, isIn }) => !isIn || person === index.personOf(our));
+  const found = new Map<string, Candidate>();
+  const note = (file: string, atMs: number, named?: { readonly name: string }): void =>
+    void found.set(file, { about: { group: name, file, size: sizeOf(file), ...named }, store, atMs, isPrivate });
+  for (const [file, { by, atMs }] of store.files) if (by === US) note(file, atMs);
+  for (const { attachment, entry } of index.sentBy(our)) note(attachment.file, entry.at, { name: attachment.name });
+  const appValues = (prefix: string): Readonly<Record<string, unknown>> => {
+    const keys = [...saved.keys()].filter((key) => key.startsWith(APP_VALUES + prefix));
+    return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
+  };
+  // They are still on the disk if the take-back has just come, or the group has not run since.
+  const { files } = new TakenBackFiles(index, {
+    our,
+    hasFolder: true,
+    saved: appValues,
+    save: () => undefined,
+  }).erasures();
+  for (const { file, isOurs } of files) if (isOurs) found.delete(file);
+  return [...found.values()];
+}
+
+/** @returns `undefined` if the file was changed or has gone */
+async function intact(store: FileStore, file: string): Promise<Uint8Array | undefined> {
+  try {
+    const content = new Uint8Array(await (await store.blob(file, '')).arrayBuffer());
+    const list = new HashList();
+    for await (const chunk of chunksIn(content)) await list.add(chunk);
+    return (await list.end()).file === file ? content : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function failed(how: string): (cause: unknown) => never {
+  return (cause) => {
+    const message = `The files of a group cannot be ${how}: ${(cause as Error).message}`;
+    throw new HearsayError('HEARSAY_STORE_FAILED', { field: 'backup', message, cause });
+  };
+}

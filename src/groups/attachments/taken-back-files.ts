@@ -1,0 +1,202 @@
+/**
+ * Decides which files go with a message that was taken back: those that no other message and no document names. It
+ * follows from the stored messages, so it survives a crash. A saved note for each message says that its files are gone
+ * from this device, and from which keepers. Without it, each start would delete what our user has attached again.
+ *
+ * An erased message no longer names its files. The core saves their hashes and keys apart, and `forgetSettled` deletes
+ * those once nothing needs them. The files that `discarded-files.ts` lists go in the same way.
+ */
+import type { Attachment } from '../files/attachment.ts';
+import type { Erasure } from '../files/group-files.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import type { FileIndex, FileUse } from './file-index.ts';
+import { DISCARDED_FILES, ERASED_FILES } from '../core/saved-group.ts';
+
+/** The keys of the notes begin like this, and go on with the id of the message. */
+const ERASED = 'erased/';
+/** In a note, beside the ids of keepers. */
+const HERE = 'here';
+/** Places in one note: this device, and all keepers that a group can ask. */
+const MAX_PLACES = 32;
+/** The key of the starts of the keys of attachments that were taken back. They outlast their messages. */
+const SPENT = 'spent';
+/** How many of them we keep, and how many characters of each (our choice). */
+const MAX_SPENT = 256;
+const SPENT_CHARACTERS = 8;
+/** The key of the keepers to which this device may have uploaded files. */
+const KEEPERS = 'file-keepers';
+
+export interface TakenBackPort {
+  readonly our: PeerId;
+  /** False if the node has no place for files. */
+  readonly hasFolder: boolean;
+  /** The values of the app and of its documents. */
+  saved(prefix: string): Readonly<Record<string, unknown>>;
+  /** @param isErasure the deleted values have to leave the store's files, too */
+  save(values: Readonly<Record<string, unknown>>, isErasure?: boolean): void;
+}
+
+export class TakenBackFiles {
+  readonly #index: FileIndex;
+  readonly #port: TakenBackPort;
+  /** By message: the places where its files are gone. Read at the first use. */
+  #notes: Map<string, readonly string[]> | undefined;
+  #spentKeys: readonly string[] | undefined;
+  #keeperIds: readonly PeerId[] | undefined;
+  #messages: FileIndex['takenBack'] | undefined;
+
+  constructor(index: FileIndex, port: TakenBackPort) {
+    this.#index = index;
+    this.#port = port;
+  }
+
+  /** The index has changed. */
+  changed(): void {
+    this.#messages = undefined;
+  }
+
+  /**
+   * Whether the attachment was in a message that was taken back, and nothing else names its file. Once that message is
+   * erased or no longer stored, this holds only for the latest ones.
+   */
+  had({ file, key }: Attachment): boolean {
+    if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
+      return true;
+    return this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) && !this.#isNamed(file);
+  }
+
+  /** Whether a message or a document names the file. */
+  #isNamed(file: string): boolean {
+    if (this.#index.usesOf(file).length > 0) return true;
+    return filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
+  }
+
+  /** The files that are still to be deleted on this device. Call `done` once they are. */
+  erasures(): { readonly files: readonly Erasure[]; done(): void } {
+    const messages = this.#lacking(HERE);
+    const files = new Map<string, Erasure>();
+    const add = ({ file, key }: Attachment, isOurUse: boolean): void => {
+      const { keys = [], isOurs = false } = files.get(file) ?? {};
+      files.set(file, { file, keys: [...keys, key], isOurs: isOurs || isOurUse });
+    };
+    for (const use of this.#lostUsesOf(messages.flatMap(([, named]) => named))) add(use.attachment, this.#isOurs(use));
+    const discarded = this.#port.saved(DISCARDED_FILES) as Readonly<Record<string, Attachment>>;
+    for (const one of Object.values(discarded)) if (!this.#isNamed(one.file)) add(one, true);
+    const ids = messages.map(([id]) => id);
+    const spent = [...files.values()].flatMap(({ keys }) => keys.map((key) => key.slice(0, SPENT_CHARACTERS)));
+    const done = (): void => {
+      if (spent.length > 0) this.#spentKeys = [...new Set([...this.#spent, ...spent])].slice(-MAX_SPENT);
+      const more = spent.length > 0 ? { [SPENT]: this.#spent } : {};
+      this.#note(ids, HERE, more);
+      this.#delete(Object.keys(discarded), more);
+    };
+    return { files: [...files.values()], done };
+  }
+
+  /** The next files of our user to delete at a keeper. Call `done` once they are. */
+  nextAt(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined {
+    const messages = this.#lacking(keeper);
+    if (messages.length === 0) return undefined;
+    const ours = this.#lostUsesOf(messages.flatMap(([, named]) => named)).filter((use) => this.#isOurs(use));
+    const ids = messages.map(([id]) => id);
+    return { attachments: ours.map(({ attachment }) => attachment), done: () => this.#note(ids, keeper) };
+  }
+
+  /** These friends keep for the group now, so they may get our files. */
+  keptAt(keepers: readonly PeerId[]): void {
+    if (!this.#port.hasFolder || keepers.every((keeper) => this.#keepers.includes(keeper))) return;
+    this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_PLACES);
+    this.#port.save({ [KEEPERS]: this.#keeperIds });
+  }
+
+  /** Deletes the saved hashes and keys of erased entries whose files are gone wherever this device has put them. */
+  forgetSettled(): void {
+    const { our, hasFolder } = this.#port;
+    const isSettled = (key: string): boolean => {
+      const entry = key.slice(ERASED_FILES.length);
+      const isOurs = this.#index.personOf(entry.split('/')[0] as PeerId) === this.#index.personOf(our);
+      const done = this.#noted.get(this.#index.messageOf(entry) ?? '') ?? [];
+      return [HERE, ...(isOurs ? this.#keepers : [])].every((place) => done.includes(place));
+    };
+    this.#delete(Object.keys(this.#port.saved(ERASED_FILES)).filter((key) => !hasFolder || isSettled(key)));
+    if (!hasFolder) this.#delete(Object.keys(this.#port.saved(DISCARDED_FILES)));
+  }
+
+  /** Deletes saved values, also from the store's files. @param more to save in the same commit */
+  #delete(keys: readonly string[], more: object = {}): void {
+    if (keys.length > 0) this.#port.save({ ...more, ...Object.fromEntries(keys.map((key) => [key, undefined])) }, true);
+  }
+
+  get #keepers(): readonly PeerId[] {
+    return (this.#keeperIds ??= (this.#port.saved(KEEPERS)[KEEPERS] as readonly PeerId[] | undefined) ?? []);
+  }
+
+  get #takenBack(): FileIndex['takenBack'] {
+    return (this.#messages ??= this.#index.takenBack);
+  }
+
+  get #spent(): readonly string[] {
+    return (this.#spentKeys ??= (this.#port.saved(SPENT)[SPENT] as readonly string[] | undefined) ?? []);
+  }
+
+  get #noted(): Map<string, readonly string[]> {
+    return (this.#notes ??= new Map(
+      Object.entries(this.#port.saved(ERASED)).map(([key, places]) => [key.slice(ERASED.length), places as string[]]),
+    ));
+  }
+
+  /** The messages whose files may still be at that place. */
+  #lacking(place: string): readonly (readonly [id: string, files: readonly string[]])[] {
+    return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(place) !== true);
+  }
+
+  /** Also drops the notes of messages that are no longer stored. */
+  #note(ids: readonly string[], place: string, more: object = {}): void {
+    if (ids.length === 0) return;
+    const noted = this.#noted;
+    const gone = [...noted.keys()].filter((id) => !this.#takenBack.has(id));
+    for (const id of ids) {
+      const places = [...new Set(noted.get(id)).add(place)];
+      noted.set(
+        id,
+        places.length > MAX_PLACES ? [...new Set([...places.filter((one) => one === HERE), place])] : places,
+      );
+    }
+    for (const id of gone) noted.delete(id);
+    this.#port.save({ ...more, ...Object.fromEntries([...ids, ...gone].map((id) => [ERASED + id, noted.get(id)])) });
+    this.forgetSettled();
+  }
+
+  #lostUsesOf(files: readonly string[]): readonly FileUse[] {
+    const uses = [...new Set(files)].flatMap((file) => this.#index.lostUsesOf(file));
+    if (uses.length === 0) return uses;
+    const inDocuments = filesIn(Object.values(this.#port.saved('')));
+    return uses.filter(({ attachment }) => !inDocuments.has(attachment.file.slice(0, HASH_DIGITS)));
+  }
+
+  #isOurs({ entry }: FileUse): boolean {
+    return this.#index.personOf(entry.author) === this.#index.personOf(this.#port.our);
+  }
+}
+
+const HASH_DIGITS = 64;
+const DASH = '-'.charCodeAt(0);
+
+/**
+ * The hashes of the files that saved documents may name. Yjs writes the name of a file as it is, so a search for the
+ * dash between hash and size finds them all without opening a document. What it finds in excess does no harm.
+ */
+function filesIn(values: readonly unknown[]): ReadonlySet<string> {
+  const hashes = new Set<string>();
+  for (const bytes of values.filter(isBytes))
+    for (let at = bytes.indexOf(DASH, HASH_DIGITS); at >= 0; at = bytes.indexOf(DASH, at + 1)) {
+      const before = bytes.subarray(at - HASH_DIGITS, at);
+      if (before.every(isHexDigit)) hashes.add(String.fromCharCode(...before));
+    }
+  return hashes;
+}
+
+function isHexDigit(code: number): boolean {
+  return (code >= 0x30 && code <= 0x39) || (code >= 0x61 && code <= 0x66);
+}

@@ -1,0 +1,70 @@
+/** Decrypts and verifies what members broadcast to everybody who is online, for a group's core. */
+import type { PeerId } from '../../base/ids.ts';
+import type { Entry } from '../messages/log.ts';
+import type { Membership } from '../membership/membership.ts';
+import type { GossipMark } from './outcome.ts';
+import { authorOf, preverify } from '../keys/seal.ts';
+import type { Keyring } from '../keys/seal.ts';
+
+export interface BroadcastsPort {
+  /** The prefixes of signed messages, and of ephemeral ones. */
+  readonly contexts: readonly Uint8Array[];
+  readonly ephemeralContexts: readonly Uint8Array[];
+  readonly ring: Keyring;
+  readonly members: Membership;
+  /** The messages with valid signatures among these. */
+  read(list: readonly Uint8Array[]): readonly Entry[];
+  /** Stores a message with a valid signature. */
+  take(entry: Entry): void;
+  /** Reads a decrypted ephemeral message. @returns whether it may be relayed */
+  ephemeral(bytes: Uint8Array, from: PeerId | undefined): boolean;
+}
+
+export class Broadcasts {
+  readonly #port: BroadcastsPort;
+  /** True once a broadcast came with an unknown key or author. The core resets it when it asks the neighbours. */
+  isBehind = false;
+
+  constructor(port: BroadcastsPort) {
+    this.#port = port;
+  }
+
+  /** Pre-verifies the signature of a broadcast that {@link heard} gets next. Changes no state. */
+  async preverify(mark: GossipMark, sealed: Uint8Array, from: PeerId): Promise<void> {
+    const bytes = this.#port.ring.open(mark, sealed);
+    if (bytes === undefined || (mark === 'now' && authorOf(bytes) === from)) return;
+    const [context] = this.#port[mark === 'said' ? 'contexts' : 'ephemeralContexts'];
+    await preverify(context!, bytes);
+  }
+
+  /** @param from the neighbour whose link brought it @returns whether it may be relayed */
+  heard(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
+    const bytes = this.#open(mark, sealed);
+    if (bytes === undefined) return false;
+    return mark === 'said' ? this.#take(this.#port.read([bytes])[0]) : this.#port.ephemeral(bytes, from);
+  }
+
+  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */
+  heardRun(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
+    const opened = run.map((sealed) => sealed && this.#open('said', sealed));
+    const list = opened.filter((bytes) => bytes !== undefined);
+    const genuine = new Map(this.#port.read(list).map((entry) => [entry.signed, entry]));
+    return opened.map((bytes) => bytes !== undefined && this.#take(genuine.get(bytes)));
+  }
+
+  #open(mark: GossipMark, sealed: Uint8Array): Uint8Array | undefined {
+    const bytes = this.#port.ring.open(mark, sealed);
+    // Perhaps there is a new key, and we will get it soon.
+    this.isBehind ||= bytes === undefined;
+    return bytes;
+  }
+
+  #take(entry: Entry | undefined): boolean {
+    if (entry === undefined) return false;
+    const author = this.#port.members.members.get(entry.author);
+    // We know new members soon, and then a neighbour can give it.
+    if (author === undefined) return (this.isBehind = true);
+    this.#port.take(entry);
+    return entry.number <= author.upTo;
+  }
+}

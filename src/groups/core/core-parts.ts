@@ -1,0 +1,244 @@
+/**
+ * Builds the parts of a group's core from its saved values, and connects them. `Neighbours`, `Author` and `SharedData`
+ * get this object as their port, and each declares how little of it it uses.
+ */
+import { concat } from '../../base/util/concat.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { APP_HOLES } from '../messages/app-entries.ts';
+import { Author } from './author.ts';
+import { Broadcasts } from './broadcasts.ts';
+import { contextsOf } from '../keys/credentials.ts';
+import type { Credentials, SignedKind } from '../keys/credentials.ts';
+import { CurrentEvent } from './current-event.ts';
+import { FORK, Forks } from '../messages/forks.ts';
+import { GroupKeepers } from '../keepers/client/group-keepers.ts';
+import { GroupMap, MAP } from '../sync/group-map.ts';
+import type { GroupMapPort } from '../sync/group-map.ts';
+import { GroupMembers } from '../membership/group-members.ts';
+import { KeptMessages } from '../messages/kept-messages.ts';
+import type { Keep } from '../messages/kept-messages.ts';
+import { MessageLog } from '../messages/log.ts';
+import type { Entry } from '../messages/log.ts';
+import type { Membership, Profile } from '../membership/membership.ts';
+import { Neighbours } from '../sync/neighbours.ts';
+import { Now } from '../presence/now.ts';
+import type { NowPort } from '../presence/now.ts';
+import type { Outcome } from './outcome.ts';
+import type { OwnDevice } from './own-device.ts';
+import type { Packets } from '../sync/packets.ts';
+import { firstProtocolOf, protocolOf } from '../protocol.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import { logReplica, rollReplicas, secretsReplica } from '../sync/replicas.ts';
+import { RETRACTIONS } from '../messages/retractions.ts';
+import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
+import { isGenuine, Keyring, signed } from '../keys/seal.ts';
+import { SharedData } from '../sync/shared-data.ts';
+import type { Replica, Sync } from '../sync/sync.ts';
+import { TOLD, ToldKeepers } from '../keepers/client/told-keepers.ts';
+
+/** Room for everything around a sealed message in a rumor. */
+const AROUND_BYTES = 64;
+
+/** The members that the ports of several parts have in common. */
+interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
+  now(): number;
+  outcome(): Outcome;
+}
+
+/** Signs and verifies one kind of payload. */
+interface Signer {
+  /** The prefixes of what members sign: this version's, and that from before a move. */
+  readonly contexts: readonly Uint8Array[];
+  readonly sign: (body: unknown) => Uint8Array;
+  readonly isGenuine: (bytes: Uint8Array) => boolean;
+}
+
+export class CoreParts {
+  readonly our: PeerId;
+  readonly saved: OwnDevice['saved'];
+  readonly protocol: GroupProtocol;
+  readonly maxRumorBytes: number;
+  /** Signs a message with the key of the device, for this group. */
+  readonly sign: (body: unknown) => Uint8Array;
+  readonly event: CurrentEvent;
+  readonly members: Membership;
+  readonly log: MessageLog;
+  readonly ring: Keyring;
+  readonly kept: KeptMessages;
+  readonly shared: SharedData = new SharedData(this);
+  readonly neighbours: Neighbours;
+  readonly sync: Sync;
+  readonly packets: Packets;
+  readonly keepers: GroupKeepers;
+  /** The log as a replica. A device without room for messages offers it to nobody. */
+  readonly messages: Replica;
+  readonly forks: Forks;
+  readonly broadcasts: Broadcasts;
+  readonly map: GroupMap;
+  readonly author: Author;
+  readonly ephemeral: Now;
+  readonly membership: GroupMembers;
+  readonly #signer: (kind: SignedKind) => Signer;
+
+  constructor(
+    { our, saved, limits, sign }: OwnDevice,
+    nowMs: number,
+    credentials: Credentials,
+    profile: Profile,
+    keep: Keep,
+    newSecret: () => Uint8Array,
+  ) {
+    this.#signer = (kind) => {
+      const all = contextsOf(credentials, kind);
+      return {
+        contexts: all,
+        sign: (body) => signed(our, (message) => sign(concat([all[0]!, message])), body),
+        isGenuine: (bytes) => isGenuine(all, bytes),
+      };
+    };
+    const { contexts, sign: signMessage } = this.#signer('message');
+    const protocol = (this.protocol = protocolOf(credentials));
+    const { version } = protocol;
+    this.our = our;
+    this.saved = saved;
+    this.maxRumorBytes = limits.maxPayloadBytes - AROUND_BYTES;
+    this.sign = signMessage;
+    const event = (this.event = new CurrentEvent(nowMs));
+    const outcome = (): Outcome => event.outcome;
+    const members = (this.members = protocol.membership(our, credentials.creator));
+    const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));
+    const erased = (author: PeerId, number: number): void => this.keepers.erased(author, number);
+    const stored = { ...limits, saved, contexts, retracted: () => sync.changed([RETRACTIONS]), erased };
+    const kept = (this.kept = new KeptMessages(our, log, members, protocol, keep, outcome, stored));
+    const ring = (this.ring = new Keyring(credentials.secret, version));
+    this.neighbours = new Neighbours(this);
+    const sync: Sync = (this.sync = this.neighbours.sync);
+    this.packets = this.neighbours.packets;
+    const common: Common = { our, saved, members, log, ring, sync, outcome, now: () => event.nowMs };
+    const told = new ToldKeepers(() => (protocol.hasMap && credentials.purpose === undefined ? this.map : undefined));
+    const isErasing = protocol.eraser !== undefined;
+    this.keepers = new GroupKeepers({
+      ...common,
+      told,
+      isErasing,
+      shared: this.shared.names,
+      merged: () => sync.changed(),
+    });
+    const take = (entry: Entry): boolean => kept.take(entry, event.nowMs);
+    const read = (list: readonly Uint8Array[]): readonly Entry[] => protocol.messages.entriesIn(list, contexts);
+    this.messages = logReplica(log, read, (entry) => {
+      const isNew = take(entry);
+      if (isNew) this.forks.returned(entry);
+      return isNew;
+    });
+    this.forks = this.#makeForks(common, read);
+    const ephemeral = (bytes: Uint8Array, from?: PeerId): boolean => this.ephemeral.heard(bytes, event.nowMs, from);
+    this.broadcasts = new Broadcasts({
+      contexts,
+      ephemeralContexts: this.#signer('ephemeral').contexts,
+      read,
+      ring,
+      members,
+      take,
+      ephemeral,
+    });
+    const entries = restore(saved, protocol.messages, members, ring, log, kept.blocks);
+    this.map = this.#makeMap(common, credentials, entries);
+    this.#addReplicas(take);
+    this.author = new Author(this, firstProtocolOf(credentials).ordersByTime, profile.past);
+    this.ephemeral = this.#makeEphemeral(common);
+    // From now on, neighbours only have to learn of changes.
+    sync.changed();
+    this.membership = this.#makeMembership(common, profile, newSecret);
+  }
+
+  /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
+  #addReplicas(take: (entry: Entry) => boolean): void {
+    const { protocol, members, ring, kept, sync, keepers } = this;
+    const { roll, more } = rollReplicas(members, this.#signer('statement').contexts, (signed) =>
+      this.membership.merge(signed),
+    );
+    const secrets = secretsReplica(members, ring, () => this.membership.useSecrets());
+    const hasRoom = kept.keep.isFull !== true;
+    sync.add('roll', roll);
+    sync.add('secrets', secrets);
+    if (hasRoom) sync.add('log', this.messages);
+    sync.add('more', more);
+    if (protocol.detectsForks) sync.add(FORK, this.forks);
+    if (protocol.hasApps) sync.add(APP_HOLES, kept.apps.replica(take));
+    keepers.add('roll', roll);
+    keepers.add('more', more);
+    if (hasRoom) keepers.add('log', this.messages);
+    for (const each of [sync, keepers]) {
+      if (protocol.hasMap) each.add(MAP, this.map.replica);
+      if (protocol.hasEdits) each.add(RETRACTIONS, kept.retractions);
+    }
+  }
+
+  #makeForks(common: Common, read: (list: readonly Uint8Array[]) => readonly Entry[]): Forks {
+    return new Forks({
+      ...common,
+      codec: this.protocol.messages,
+      read: (list) => (this.membership.isIn ? read(list).filter((entry) => this.kept.accepts(entry)) : []),
+      forked: () => {
+        this.author.restored();
+        const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
+        this.event.tell({ type: 'event', event: { name: 'restored', reason } });
+      },
+      say: (said) => this.author.say(said),
+      ask: () => this.sync.missed([FORK], this.event.nowMs),
+    });
+  }
+
+  #makeMap(common: Common, credentials: Credentials, saved: readonly Uint8Array[]): GroupMap {
+    const port: GroupMapPort = {
+      ...common,
+      ...this.#signer('map'),
+      credentials,
+      protocol: this.protocol,
+      restored: () => this.saved.get(NEXT_NUMBER) as number | undefined,
+      wrote: () => {
+        this.membership.rotateIfStale();
+        this.sync.changed([MAP]);
+        this.keepers.run((keeping) => keeping.hurry(this.event.nowMs, MAP));
+      },
+      changed: (keys) => {
+        if (keys.some((key) => key.startsWith(TOLD))) this.keepers.reviewSoon('told');
+      },
+    };
+    return new GroupMap(port, saved);
+  }
+
+  #makeEphemeral(common: Common): Now {
+    const port: NowPort = {
+      ...common,
+      ...this.#signer('ephemeral'),
+      maxRumorBytes: this.maxRumorBytes,
+      give: (to, message) => this.packets.add(to, message, false),
+      learn: (statements) => {
+        // `Now` knows only the signatures of ephemeral messages, which differ from those of statements since v3.
+        if (this.membership.merge(statements.filter(this.#signer('statement').isGenuine))) this.sync.changed();
+      },
+    };
+    return new Now(port, this.saved.get(LAST_PASSING) as number | undefined, this.event.nowMs);
+  }
+
+  #makeMembership(common: Common, profile: Profile, newSecret: () => Uint8Array): GroupMembers {
+    return new GroupMembers({
+      ...common,
+      ...this.#signer('statement'),
+      profile,
+      keepers: this.keepers,
+      newSecret,
+      lastMessageOf: (device) => this.log.high(device),
+      changed: (inside) => {
+        this.neighbours.membersChanged(inside);
+        this.map.replica.recount();
+        const dropped = this.kept.recount();
+        this.author.dropped(dropped);
+        return dropped.filter(({ takeBack }) => takeBack === undefined);
+      },
+      introduced: () => this.ephemeral.signs.hasNews(),
+    });
+  }
+}

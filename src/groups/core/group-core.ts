@@ -1,0 +1,304 @@
+/**
+ * One member's copy of a group. It runs one event at a time, hands it to the part that it concerns (`core-parts.ts`),
+ * and returns what to save, to publish and to tell the app. Synchronous. All of it comes from the saved values, so an
+ * event that fails loses only itself.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { APP_HOLES } from '../messages/app-entries.ts';
+import type { AppEntries } from '../messages/app-entries.ts';
+import type { Broadcasts } from './broadcasts.ts';
+import { CoreParts } from './core-parts.ts';
+import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
+import type { GroupMap } from '../sync/group-map.ts';
+import type { GroupMembers } from '../membership/group-members.ts';
+import { directReceipt } from '../messages/group-receipts.ts';
+import type { Keep } from '../messages/kept-messages.ts';
+import type { Entry, MessageLog, Said } from '../messages/log.ts';
+import type { Membership, Past } from '../membership/membership.ts';
+import { MOVED, UPGRADE_NOTICE } from '../lifecycle/moved.ts';
+import type { Neighbours } from '../sync/neighbours.ts';
+import type { News } from './news.ts';
+import type { GossipMark, Outcome } from './outcome.ts';
+import { peopleIn } from '../membership/people.ts';
+import type { Plan } from '../presence/presence.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import type { CoreRoles } from '../roles/core-roles.ts';
+import { APP_VALUES } from './saved-group.ts';
+import { SHARED } from '../sync/shared-data.ts';
+import type { Replica } from '../sync/sync.ts';
+
+/** How often we look whether shared data have changed, in ms (our choice: a little less than between ticks). */
+const LOOK_EVERY_MS = 4_000;
+/** Where our places at keepers begin, which each group has anew. */
+const KEEPERS = 'keeper';
+
+export class GroupCore {
+  readonly protocol: GroupProtocol;
+  /** The membership log, for questions. Change it through {@link membership}. */
+  readonly members: Membership;
+  readonly membership: GroupMembers;
+  readonly keepers: GroupKeepers;
+  readonly log: Pick<MessageLog, 'get' | 'floor' | 'lineOf'>;
+  readonly map: GroupMap;
+  readonly apps: AppEntries;
+  readonly broadcasts: Broadcasts;
+  /** `undefined` if the group's protocol version has no roles. */
+  readonly roles: CoreRoles | undefined;
+  readonly #parts: CoreParts;
+  #lookedAtMs = 0;
+
+  constructor(...given: ConstructorParameters<typeof CoreParts>) {
+    const parts = (this.#parts = new CoreParts(...given));
+    this.protocol = parts.protocol;
+    this.members = parts.members;
+    this.membership = parts.membership;
+    this.keepers = parts.keepers;
+    this.log = parts.log;
+    this.map = parts.map;
+    this.apps = parts.kept.apps;
+    this.broadcasts = parts.broadcasts;
+    this.roles = parts.protocol.roles && new parts.protocol.roles.CoreRoles(parts);
+  }
+
+  /** Runs one event. Call every method that changes something from within `run`. */
+  during(nowMs: number, run: () => void): Outcome {
+    const { event, forks, neighbours, kept } = this.#parts;
+    event.begin(nowMs);
+    run();
+    this.roles?.review();
+    if (this.membership.isIn) forks.act();
+    neighbours.admit();
+    // Nothing of a refused event leaves.
+    if (event.outcome.refused === undefined) neighbours.report();
+    kept.tell();
+    this.roles?.voids.filter(event.outcome.news);
+    neighbours.flush();
+    return event.outcome;
+  }
+
+  /** Call it every few seconds. @param maySign `false` in a topic that this device has left by an upgrade */
+  tick(maySign: boolean = true): void {
+    const { event, ring, kept, shared, neighbours, sync, ephemeral } = this.#parts;
+    const { nowMs } = event;
+    // Ahead of the keepers' tick, which encrypts.
+    if (maySign) this.membership.rotateIfStale();
+    neighbours.catchUp(ephemeral.signs.tick());
+    if (ring.current === undefined) sync.missed(['secrets'], nowMs);
+    if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
+    neighbours.tick();
+    // Changes of shared data that went to those who were online may have missed somebody. Whoever opens a hundred
+    // documents calls this as often, and each look costs as much as all of them.
+    if (Math.abs(nowMs - this.#lookedAtMs) >= LOOK_EVERY_MS) {
+      this.#lookedAtMs = nowMs;
+      if (shared.names.size > 0) sync.changed();
+      this.keepers.run((keeping) => keeping.tick(nowMs));
+      kept.blocks.join();
+    }
+    if (maySign) this.membership.tick();
+  }
+
+  /** The wall clock of the current event. */
+  get nowMs(): number {
+    return this.#parts.event.nowMs;
+  }
+
+  set nowMs(nowMs: number) {
+    this.#parts.event.nowMs = nowMs;
+  }
+
+  /** Whether the last event changed anything that has to be on disk. */
+  get hasChanged(): boolean {
+    return this.#parts.event.outcome.saves.length > 0 || this.#parts.kept.blocks.hasUnsaved;
+  }
+
+  /** Everything that the app has to know at its start. */
+  get all(): News {
+    const { log, kept, neighbours } = this.#parts;
+    return {
+      type: 'all',
+      entries: this.roles?.voids.visible(kept.entries) ?? kept.entries,
+      people: peopleIn(this.members),
+      map: this.map.values,
+      hasMoved: this.members.hasMoved ?? (this.protocol.isSuperseded && log.last.some(({ data }) => data === MOVED)),
+      ...neighbours.state,
+    };
+  }
+
+  // Neighbours and broadcasts: see `neighbours.ts` and `broadcasts.ts`.
+
+  get isCaughtUp(): boolean {
+    return this.#parts.neighbours.state.isCaughtUp;
+  }
+
+  get goodbye(): Neighbours['goodbye'] {
+    return this.#parts.neighbours.goodbye;
+  }
+
+  met(peer: PeerId): void {
+    this.#parts.sync.met(peer);
+  }
+
+  left(peer: PeerId): void {
+    this.#parts.neighbours.left(peer);
+  }
+
+  refused(peer: PeerId): void {
+    this.#parts.neighbours.refused(peer);
+  }
+
+  delivered(peer: PeerId): void {
+    this.#parts.neighbours.delivered(peer);
+  }
+
+  /** Asks these neighbours for messages until each has answered that it has no more. */
+  poll(peers: readonly PeerId[]): void {
+    this.#parts.sync.missed(['log'], this.nowMs, peers);
+  }
+
+  received(from: PeerId, sealed: Uint8Array): void {
+    this.#parts.neighbours.received(from, sealed);
+  }
+
+  heardReceipt(from: PeerId, line: unknown): void {
+    this.#parts.neighbours.heardReceipt(from, line);
+  }
+
+  heard(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
+    return this.broadcasts.heard(mark, sealed, from);
+  }
+
+  // This device's messages: see `author.ts`.
+
+  get past(): Past {
+    return this.#parts.author.past;
+  }
+
+  say(said: Said): void {
+    if (this.roles?.refusesToWrite(said) !== true) this.#parts.author.say(said);
+  }
+
+  pass(kind: string, data: unknown): number | undefined {
+    if (kind === 'message' && this.roles?.refusesToWrite()) return undefined;
+    return this.#parts.author.pass(kind, data);
+  }
+
+  here(status: unknown, plan?: Plan): void {
+    this.#parts.author.here(status, plan);
+  }
+
+  got(authors: readonly PeerId[]): void {
+    this.#parts.author.got(authors);
+  }
+
+  directReceipt(author: PeerId): readonly number[] | undefined {
+    return this.protocol.hasReceipts ? directReceipt(this.#parts, author) : undefined;
+  }
+
+  restored(): void {
+    this.#parts.author.restored();
+  }
+
+  // Members: see `group-members.ts`.
+
+  isMember(peer: PeerId): boolean {
+    return this.members.mayRead(peer);
+  }
+
+  letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[] = []): void {
+    this.membership.letIn(device, isOwn, name, before);
+  }
+
+  readonly mayRemove = (devices: readonly PeerId[]): boolean => this.membership.refusalToRemove(devices) === undefined;
+
+  remove(devices: readonly PeerId[], unseen: readonly string[] = []): void {
+    this.membership.remove(devices, unseen);
+  }
+
+  /** Tells the members of a group of protocol v2 that it goes on under v3. */
+  announceUpgrade(): void {
+    if (this.members.hasMoved !== false) return;
+    this.say(UPGRADE_NOTICE);
+    this.membership.announceUpgrade();
+  }
+
+  opens(letter: Uint8Array): boolean {
+    return this.membership.opens(letter);
+  }
+
+  // The app's replicas: see `shared-data.ts`.
+
+  share(replicas: ReadonlyMap<string, Replica>): void {
+    this.#parts.shared.share(replicas);
+  }
+
+  unshare(name: string): void {
+    this.#parts.shared.unshare(name);
+  }
+
+  unshareAll(): void {
+    const { shared } = this.#parts;
+    for (const name of shared.names) shared.unshare(name.slice(SHARED.length));
+  }
+
+  changed(name?: string): void {
+    this.#parts.shared.changed(name);
+  }
+
+  // Storage.
+
+  /** Saves values for the app. `undefined` deletes one. */
+  save(values: Readonly<Record<string, unknown>>): void {
+    for (const [key, value] of Object.entries(values)) this.#parts.event.save(APP_VALUES + key, value);
+  }
+
+  /** Makes the values that this event or an earlier one has deleted leave the store's files, too. */
+  purge(): void {
+    this.#parts.event.outcome.isErasure = true;
+  }
+
+  /** Deletes all saved values, or those whose keys begin like this, and what others keep here for the group. */
+  wipe(prefix: string = ''): void {
+    const { saved, event } = this.#parts;
+    for (const key of saved.keys()) if (key.startsWith(prefix)) event.save(key, undefined);
+    this.keepers.wipe();
+  }
+
+  /** Saves everything that this group had on disk before it moved here. */
+  adopt(saved: ReadonlyMap<string, unknown>): void {
+    for (const [key, value] of saved) if (!key.startsWith(KEEPERS)) this.#parts.event.save(key, value);
+  }
+
+  /** Merges what members said meanwhile where the group was before. */
+  bring(statements: readonly Uint8Array[], messages: readonly Entry[]): void {
+    const { log, kept, sync } = this.#parts;
+    const isChanged = statements.length > 0 && this.membership.merge(statements);
+    const lacking = messages.filter(({ author, number }) => log.get(author, number) === undefined);
+    const news = lacking.filter(({ signed }) => kept.take(this.protocol.messages.entryOf(signed)!, this.nowMs));
+    if (isChanged || news.length > 0) sync.changed();
+  }
+
+  /** How much it stores now. */
+  get kept(): Keep {
+    return this.#parts.kept.keep;
+  }
+
+  keep(keep: Keep): void {
+    const { kept, messages, neighbours, sync, keepers } = this.#parts;
+    const wasFull = kept.keep.isFull === true;
+    kept.keep = keep;
+    if (keep.isFull === true) for (const each of [sync, keepers]) each.remove('log');
+    else if (wasFull) {
+      for (const each of [sync, keepers]) each.add('log', messages);
+      sync.missed(['log'], this.nowMs);
+    }
+    neighbours.report();
+  }
+
+  /**
+   * This device has no room for the messages of others. So it stores fewer from now on, and the newest stay. If there
+   * is nearly nothing to drop, it only shows what comes while it runs.
+   */
+  makeRoom(): void {
+    this.keep(this.#parts.kept.shrink());
+  }
+}

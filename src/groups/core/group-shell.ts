@@ -1,0 +1,516 @@
+/** A group that runs: connects its core with its topic, with keepers, with the disk and with the app. Shell. */
+import { isCodeLocal } from '#platform';
+import { defer, merge, of, Subject, takeWhile } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { GroupFiles } from '../files/group-files.ts';
+import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
+import type { MemberShelves } from '../keepers/server/member-shelves.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { dataIn, encodePayload, viewBytes } from '../../marks/payload.ts';
+import type { Saved } from '../../store/store.ts';
+import type { Heard, Topic, TopicEvents } from '../../runtime/broadcast/topic.ts';
+import type { Values, ValuesEvents } from '../../runtime/broadcast/values.ts';
+import type { AppEntries } from '../messages/app-entries.ts';
+import { BatchedCommands } from './batched-commands.ts';
+import type { Answer } from './batched-commands.ts';
+import { isBelow, topicOf, versionOf } from '../keys/credentials.ts';
+import type { Credentials } from '../keys/credentials.ts';
+import type { SavedGroup } from '../invites/directory-agent.ts';
+import { GroupCore } from './group-core.ts';
+import type { Keep } from '../messages/kept-messages.ts';
+import type { Membership, Profile } from '../membership/membership.ts';
+import type { Keeper } from '../group.ts';
+import { keeperCode$, loadKeeperCode } from '../keepers/client/keeper-loader.ts';
+import { KeeperTalk } from '../keepers/client/keeper-talk.ts';
+import type { News } from './news.ts';
+import type { GossipMark, Outcome } from './outcome.ts';
+import { protocolOf } from '../protocol.ts';
+import { ReceiptSender } from '../messages/receipt-sender.ts';
+import { APP_VALUES } from './saved-group.ts';
+import { loadSchemaCode } from '../api/schema-loader.ts';
+
+/** The mark of what neighbours tell each other. */
+const SYNC = 'sync';
+/** The same for questions about files. */
+export const FILE = 'file';
+/** Followed by the name of an app in the group: the name of its agent on this device. */
+export const APP_AGENTS = 'agents/';
+/** The pause after the keepers' code failed to load, in ms (our choice). */
+const LOAD_AGAIN_MS = 60_000;
+
+export interface GroupShellPort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly limits: NodeLimits;
+  /** Makes the secrets of groups. */
+  readonly newSecret: () => Uint8Array;
+  readonly keepers: KeeperLinks;
+  readonly shelves: MemberShelves;
+  /** Signs with the key of the device. */
+  readonly sign: (message: Uint8Array) => Uint8Array;
+  /** Opens a topic, with what is saved under its name. */
+  open(name: string, begin: (values: Values) => TopicEvents & ValuesEvents): Promise<Topic>;
+  close(name: string): Promise<void>;
+  /** Deletes the saved values and timers of an agent that does not run. */
+  erase(agent: string): Promise<void>;
+}
+
+/**
+ * @param saved the group as we saved it
+ * @param isOwn whether a device is linked to this one
+ */
+export async function runGroup(
+  port: GroupShellPort & { readonly name: string },
+  saved: SavedGroup,
+  keep: Keep,
+  isOwn: (device: PeerId) => boolean = () => false,
+): Promise<GroupShell> {
+  const profile: Profile = {
+    person: saved.person ?? port.our,
+    isOwn,
+    past: saved.past,
+    // Our user may take another one at any time.
+    get name() {
+      return port.name;
+    },
+  };
+  await protocolOf(saved).load?.();
+  if (isCodeLocal) await Promise.all([loadKeeperCode(), loadSchemaCode()]);
+  const group = new GroupShell(port, saved, profile, keep);
+  group.topic = await port.open(group.name, (values) => group.begin(values));
+  group.findKeepers();
+  return group;
+}
+
+export class GroupShell implements TopicEvents, ValuesEvents {
+  topic!: Topic;
+  /** Of the topic. */
+  readonly name: string;
+  /** Gets each new neighbour, once the group has moved to another topic. */
+  onMet: ((peer: PeerId) => void) | undefined;
+  /** The topic of the protocol version that this group had before, as long as somebody may only be there. */
+  earlier: GroupShell | undefined;
+  /** Members may ask for them. */
+  files: Pick<GroupFiles, 'asked'> | undefined;
+  readonly #port: GroupShellPort;
+  readonly #credentials: Credentials;
+  readonly #profile: Profile;
+  readonly #keep: Keep;
+  #values!: Values;
+  #core!: GroupCore;
+  readonly #news = new Subject<News>();
+  readonly #keepers: KeeperTalk;
+  #noFriends: () => void = () => undefined;
+  /** When we last began to load the keepers' code. */
+  #loadedAtMs = -Infinity;
+  readonly #receipts: ReceiptSender;
+  readonly #batched = new BatchedCommands({
+    tryAll: (run, answer, count) => this.#try(run, answer, count) === undefined,
+    runOne: (run, answer) => this.#do(run, answer),
+  });
+
+  constructor(port: GroupShellPort, credentials: Credentials, profile: Profile, keep: Keep) {
+    this.name = topicOf(credentials);
+    this.#port = port;
+    this.#credentials = credentials;
+    this.#profile = profile;
+    this.#keep = keep;
+    this.#receipts = new ReceiptSender({
+      our: port.our,
+      clock: port.clock,
+      topic: () => this.topic,
+      lineFor: (author) => this.#core.directReceipt(author),
+      got: (authors) => void this.command((core) => core.got(authors)).catch(() => undefined),
+    });
+    this.#keepers = new KeeperTalk({
+      our: port.our,
+      keepers: port.keepers,
+      members: port.shelves,
+      isMember: (peer) => this.#core.isMember(peer),
+      said: (run) => this.#do((core) => core.keepers.run((keeping) => run(keeping, core.nowMs)), undefined, true),
+      introduced: (keeper, addresses) => this.#core.keepers.introduced(keeper, addresses),
+      returned: (keeper) => this.#do((core) => core.keepers.returned(keeper)),
+      redacted: (job, how) => this.#do((core) => core.keepers.redacted(job, how)),
+    });
+  }
+
+  begin(values: Values): this {
+    this.#values = values;
+    this.#core = this.#makeCore(this.#keep);
+    // Members may have left shared data with this device.
+    if (values.saved.size > 0) this.#loadKeepers();
+    return this;
+  }
+
+  /** Friends who are not in the group may keep for it. */
+  findKeepers(): void {
+    const { keepers } = this.#port;
+    const ends = [keepers.onFriends(() => this.#befriend()), keepers.onLetters((...letter) => this.#opens(...letter))];
+    // The subject outlives the node, which ends its groups without closing each shell.
+    const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
+      if (loaded !== undefined) this.#core.keepers.attach(loaded);
+      this.#befriend();
+    });
+    this.#noFriends = () => [...ends, () => code.unsubscribe()].forEach((end) => end());
+  }
+
+  #loadKeepers(): void {
+    const nowMs = this.#port.clock.now();
+    if (Math.abs(nowMs - this.#loadedAtMs) < LOAD_AGAIN_MS) return;
+    this.#loadedAtMs = nowMs;
+    loadKeeperCode().catch(({ message }: Error) => {
+      const reason = `this page cannot use keepers, because their code did not load: ${message}`;
+      this.#news.next({ type: 'event', event: { name: 'keeper', reason } });
+    });
+  }
+
+  /** A letter waited at a keeper. */
+  #opens(letter: Uint8Array, took: () => void): boolean {
+    let isOurs = false;
+    this.#do(
+      (core) => void (isOurs = core.opens(letter)),
+      (refused) => {
+        if (isOurs && refused === undefined) took();
+      },
+    );
+    return isOurs;
+  }
+
+  #befriend(): void {
+    this.#do((core) => core.keepers.befriend(this.#port.keepers.friends));
+  }
+
+  // For the app.
+
+  /**
+   * Does something in one commit. Resolves once that is on disk.
+   * @param isBatched lets it wait for a microtask, and share an event with others. Then `run` may run twice
+   * @throws HearsayError `HEARSAY_REFUSED`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`,
+   *   `HEARSAY_STORE_FAILED`
+   */
+  command(run: (core: GroupCore) => void, isBatched: boolean = false): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const answer: Answer = (refused, error) =>
+        refused === undefined ? resolve() : reject(error ?? this.#refusal(refused));
+      this.#values.ready(() => (isBatched ? this.#batched.add(run, answer) : this.#do(run, answer)));
+    });
+  }
+
+  /** Runs a {@link command} in the topic of each earlier protocol version that this device is still in. */
+  async commandEarlier(run: (core: GroupCore) => void): Promise<void> {
+    await Promise.all([this.earlier?.command(run), this.earlier?.commandEarlier(run)]);
+  }
+
+  /** Call it every few seconds. */
+  tickEarlier(): void {
+    this.commandEarlier((core) => core.tick(!core.protocol.isUpgradable)).catch(() => undefined);
+  }
+
+  #refusal(reason: string): HearsayError {
+    return new HearsayError('HEARSAY_REFUSED', {
+      field: this.name,
+      message: `The group refused: ${reason}.`,
+      value: reason,
+    });
+  }
+
+  /** This device. */
+  get our(): PeerId {
+    return this.#port.our;
+  }
+
+  get limits(): NodeLimits {
+    return this.#port.limits;
+  }
+
+  /** Which rules the group has. */
+  get rules(): number {
+    return versionOf(this.#credentials);
+  }
+
+  /** The signed statements about the members. */
+  get statements(): readonly Uint8Array[] {
+    return (this.#values.saved.get('roll') as readonly Uint8Array[] | undefined) ?? [];
+  }
+
+  /** The secrets of the current key that this device has. */
+  get secrets(): readonly Uint8Array[] {
+    return (this.#values.saved.get('secrets') as readonly Uint8Array[] | undefined) ?? [];
+  }
+
+  /** Whether that group goes on in this one. */
+  succeeds({ rules, name }: GroupShell): boolean {
+    return isBelow({ rules }, this.rules) && name === topicOf({ ...this.#credentials, rules });
+  }
+
+  /** Takes everything that it has, with all signatures. @param values of the app to save with it */
+  async adopt(old: GroupShell, values: Readonly<Record<string, unknown>>): Promise<void> {
+    await this.command((core) => {
+      core.adopt(old.#values.saved);
+      core.save(values);
+    });
+    this.#restart(false);
+    // Letters that wait were offered before this topic had the key for them.
+    this.#noFriends();
+    this.findKeepers();
+  }
+
+  /** The membership log. It may be ahead of the disk by the commit that is being written. */
+  get members(): Membership {
+    return this.#core.members;
+  }
+
+  /** The entries of apps. They may be ahead of the disk, as {@link members} may. */
+  get apps(): AppEntries {
+    return this.#core.apps;
+  }
+
+  /** Deletes what the apps that ever ran in this group have saved on this device. They must have stopped. */
+  async eraseApps(): Promise<void> {
+    for (const agent of Object.values(this.saved(APP_AGENTS))) await this.#port.erase(agent as string);
+  }
+
+  /** The values of the map that all members share. */
+  get map(): ReadonlyMap<string, unknown> {
+    return this.#core.map.values;
+  }
+
+  /** Whether a neighbour has said what it has, and all of that is here. */
+  get isCaughtUp(): boolean {
+    return this.#core.isCaughtUp;
+  }
+
+  get goodbye(): GroupCore['goodbye'] {
+    return this.#core.goodbye;
+  }
+
+  /** The id of the group's shelf at a keeper. */
+  shelfAt(keeper: PeerId): string | undefined {
+    return this.#core.keepers.shelfAt(keeper);
+  }
+
+  get kept(): Keep {
+    return this.#core.kept;
+  }
+
+  /** What the app has saved under keys that begin like this. */
+  saved(prefix: string): Readonly<Record<string, unknown>> {
+    const { saved } = this.#values;
+    const keys = [...saved.keys()].filter((key) => key.startsWith(APP_VALUES + prefix));
+    return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
+  }
+
+  /** One value that the app has saved. */
+  savedValue(key: string): unknown {
+    return this.#values.saved.get(APP_VALUES + key);
+  }
+
+  /** First comes all that there is. Fails when the group can no longer be read. */
+  readonly news$: Observable<News> = defer(() => merge(of(this.#core.all), this.#news));
+
+  /** Runs the batched commands now. */
+  flush(): void {
+    this.#batched.flush();
+  }
+
+  async close(): Promise<void> {
+    this.flush();
+    this.#news.complete();
+    this.#noFriends();
+    this.#keepers.end();
+    await Promise.all([this.#port.close(this.name), this.earlier?.close()]);
+  }
+
+  // For the topic.
+
+  met(peer: PeerId): void {
+    this.#do((core) => core.met(peer));
+    this.onMet?.(peer);
+  }
+
+  left(peer: PeerId): void {
+    this.#do((core) => core.left(peer));
+    this.#receipts.left(peer);
+  }
+
+  heard(mark: string, payload: Uint8Array, from: PeerId): boolean {
+    // Later versions may have others. They travel on.
+    if (mark !== 'said' && mark !== 'now') return true;
+    const sealed = viewBytes(payload);
+    let travels = false;
+    if (sealed !== undefined)
+      this.#do((core) => void (travels = core.heard(mark, sealed, from)), undefined, mark === 'said');
+    return travels;
+  }
+
+  /** Pre-verifies every ephemeral message, and the last stored message of each run: it proves the hash chain. */
+  preverify(all: readonly Heard[], from: PeerId): Promise<unknown> {
+    const checks = all.flatMap(({ mark, payload }, i) => {
+      const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
+      const sealed = isNeeded ? viewBytes(payload) : undefined;
+      return sealed === undefined ? [] : this.#core.broadcasts.preverify(mark as GossipMark, sealed, from);
+    });
+    return Promise.all(checks);
+  }
+
+  /** Consecutive stored messages of a frame are one event and one commit. */
+  heardAll(all: readonly Heard[], peer: PeerId): readonly boolean[] {
+    const verdicts: boolean[] = [];
+    while (verdicts.length < all.length) {
+      const from = verdicts.length;
+      let to = from;
+      while (all[to]?.mark === 'said') to += 1;
+      if (to - from < 2) {
+        verdicts.push(this.heard(all[from]!.mark, all[from]!.payload, peer));
+        continue;
+      }
+      const run = all.slice(from, to).map(({ payload }) => viewBytes(payload));
+      let travels: readonly boolean[] = [];
+      this.#do((core) => void (travels = core.broadcasts.heardRun(run)), undefined, true);
+      for (const i of run.keys()) verdicts.push(travels[i] === true);
+    }
+    return verdicts;
+  }
+
+  heardReceipt(from: PeerId, content: Uint8Array): void {
+    // The neighbour does not learn of a failure. A new greeting brings its version vector, which is a receipt, too.
+    const answer: Answer = (refused) => refused !== undefined && this.#core.refused(from);
+    this.#do((core) => core.heardReceipt(from, dataIn(content)), answer);
+  }
+
+  told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
+    if (mark === FILE && this.files !== undefined && this.#core.isMember(from))
+      return this.files.asked(from, payload, answer);
+    const sealed = mark === SYNC ? viewBytes(payload) : undefined;
+    if (sealed === undefined) return answer('forbidden');
+    // They need not know why.
+    const told: Answer = (refused) => answer(refused && 'forbidden');
+    this.#do((core) => core.received(from, sealed), told, true);
+  }
+
+  // For the disk.
+
+  /** The core starts again from what is on disk, with the same neighbours. */
+  reloaded(): void {
+    this.#restart(false);
+  }
+
+  gaveUp(error: Error): void {
+    this.#news.error(error);
+  }
+
+  #makeCore(keep: Keep): GroupCore {
+    const { our, limits, clock, newSecret, sign } = this.#port;
+    const { saved } = this.#values;
+    const device = { our, saved, limits, sign };
+    const core = new GroupCore(device, clock.now(), this.#credentials, this.#profile, keep, newSecret);
+    if (keeperCode$.value !== undefined) core.keepers.attach(keeperCode$.value);
+    return core;
+  }
+
+  /** @param isFull if there was no room for the messages of others: it makes some, or it would ask for them for ever */
+  #restart(isFull: boolean): void {
+    this.#core = this.#makeCore(this.#core.kept);
+    this.#keepers.end();
+    this.#befriend();
+    if (isFull) this.#do((core) => core.makeRoom());
+    for (const peer of this.topic.neighbours) this.met(peer);
+    this.#news.next(this.#core.all);
+  }
+
+  /** Runs one event, after the commands that wait. @param isTaking it brings messages of others */
+  #do(run: (core: GroupCore) => void, answer: Answer = () => undefined, isTaking = false): void {
+    this.#batched.flush();
+    const failure = this.#try(run, answer, 1, isTaking);
+    if (failure !== undefined) answer(...failure);
+  }
+
+  /**
+   * One event: the core decides, all that it changed goes to disk in one piece, and then all that it said leaves.
+   * @param count the commands that share it
+   * @returns why it failed before its commit. Then `answer` is not called
+   */
+  #try(
+    run: (core: GroupCore) => void,
+    answer: Answer,
+    count: number,
+    isTaking = false,
+  ): Parameters<Answer> | undefined {
+    let hasBegun = false;
+    try {
+      this.#values.expectRoom(count);
+      hasBegun = true;
+      const outcome = this.#core.during(this.#port.clock.now(), () => run(this.#core));
+      if (outcome.refused !== undefined) {
+        // Nothing of a refused event is saved, so the core must not remember a part of it either.
+        if (this.#core.hasChanged) this.#restart(false);
+        return [outcome.refused];
+      }
+      const receipts = this.#receipts.dueFor(outcome.news);
+      const done = (error?: Error): void => {
+        if (error !== undefined) return answer('failed', error);
+        answer();
+        this.#receipts.send(receipts);
+        this.#perform(outcome);
+      };
+      return void this.#values.commit(this.#toWrite(outcome.saves), done, count, outcome.isErasure);
+    } catch (error) {
+      // Mostly, the app gave us something that cannot be sent, and nothing has changed.
+      if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isForRoom(error));
+      return ['failed', error as Error];
+    }
+  }
+
+  /** Coalesces an event's writes: the last value of each key, and no delete of a key that was never stored. */
+  #toWrite(saves: Outcome['saves']): readonly Saved[] {
+    const changes: Saved[] = [];
+    for (const [key, value] of saves.length > 1 ? new Map(saves) : saves)
+      if (value !== undefined) changes.push({ key, value: encodePayload(value, Infinity) });
+      else if (this.#values.saved.has(key)) changes.push({ key, value });
+    return changes;
+  }
+
+  #named({ id, hasAll }: Keeper): Keeper {
+    const name = this.#port.keepers.nameOf(id);
+    return { id, ...(name !== undefined && { name }), hasAll };
+  }
+
+  #perform({ news, published, told, wishes }: Outcome): void {
+    for (const one of news) {
+      if (one.type === 'people') this.#keepers.membersChanged();
+      this.#news.next(one.type === 'keepers' ? { ...one, keepers: one.keepers.map((each) => this.#named(each)) } : one);
+    }
+    for (const [mark, sealed, isRoutine = false] of published)
+      this.topic.publish(mark, encodePayload(sealed), isRoutine && this.#reachesAll ? 0 : undefined);
+    for (const { to, sealed, isGift } of told)
+      this.topic.tell(to, SYNC, encodePayload(sealed), (refused) => {
+        if (refused === 'unreachable') return this.left(to);
+        if (refused !== undefined) this.#core.refused(to);
+        if (isGift) this.#do((core) => core.delivered(to));
+      });
+    for (const wish of wishes) this.#keepers.perform(wish);
+    if (this.#core.keepers.needsCode) this.#loadKeepers();
+  }
+
+  /** Whether each other member hears this device directly. The spare keys of backups never listen. */
+  get #reachesAll(): boolean {
+    const { members } = this;
+    const near = new Set([this.our, ...this.topic.neighbours]);
+    return [...members.members.values()].every(
+      ({ device, isIn }) => !isIn || near.has(device) || members.isSpare(device),
+    );
+  }
+
+  /** Tells authors now that their last messages are here. */
+  sendReceipts(): void {
+    this.#receipts.flush();
+  }
+}
+
+/** Whether there was no room for what an event would have saved. */
+function isForRoom(error: unknown): boolean {
+  return error instanceof HearsayError && error.code === 'HEARSAY_TOO_LARGE' && error.field === 'save';
+}

@@ -1,0 +1,19 @@
+/** Tells the apps of our user from everything else that has a name in the store. */
+import type { Store } from '../../store/store.ts';
+
+/** How the store's meta keys begin that mark an app. */
+const MARK = 'app/';
+
+/** Whether the name is neither that of a group's topic nor of a part of the node that may hold much data. */
+export function mayBeApp(name: string): boolean {
+  return !/^(group\/[0-9a-f]{48}|hearsay\/(me|kept|kept-for-members))$/.test(name);
+}
+
+/** Notes that `node.run` has started an agent, outside of any group. */
+export function markApp(store: Store, name: string): void {
+  store.writeMeta(MARK + name, Uint8Array.of(1));
+}
+
+export async function isMarked(store: Store, name: string): Promise<boolean> {
+  return (await store.readMeta(MARK + name)) !== undefined;
+}

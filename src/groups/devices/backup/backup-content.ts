@@ -1,0 +1,224 @@
+/**
+ * What a backup has: the saved values of groups and apps, friends, blocks, and the user's own files. All of it
+ * comes from the disk, and goes there, so no group has to run.
+ */
+import * as z from 'zod/mini';
+import type { BackedUpFiles } from '../../attachments/backed-up-files.ts';
+import { credentialsOf, idOfGroup, isNewer, NEWEST_RULES, topicOf, versionOf } from '../../keys/credentials.ts';
+import { FAREWELL, GROUPS } from '../../invites/directory-agent.ts';
+import type { SavedGroup } from '../../invites/directory-agent.ts';
+import { isRecord } from '../../group-code.ts';
+import { isPeerId } from '../../../base/ids.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { block, blockedIn } from '../../../pals/blocks.ts';
+import { Pals } from '../../../pals/core/core.ts';
+import { PALS } from '../../../pals/messages.ts';
+import { savedPals, toEffect } from '../../../pals/pals-effects.ts';
+import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
+import { BOOK_KEY } from '../../../network/peers/addresses/addresses.ts';
+import { seededRandom } from '../../../base/random.ts';
+import type { Changes, Store } from '../../../store/store.ts';
+import { SavedView } from '../../../runtime/broadcast/saved-view.ts';
+import type { Identity } from '../../../transport/identity.ts';
+import { tupleOf } from '../../../base/util/tuple-of.ts';
+import type { BackedUpApp } from './backup-apps.ts';
+import { ME } from '../me-agent.ts';
+
+/** The disk and the key of a node, which does not have to run. */
+export interface NodeOnDisk {
+  readonly store: Store;
+  readonly identity: Identity;
+  readonly limits: NodeLimits;
+  /** Where the files of its groups lie. `undefined` if its database came without a directory. */
+  readonly dir?: string | undefined;
+  /** Where others can dial it, if it runs. */
+  readonly addresses?: readonly string[];
+  /** Ms since 1970. */
+  readonly nowMs: number;
+}
+
+/** By key, in CBOR. */
+export type Values = Readonly<Record<string, Uint8Array>>;
+
+export interface Content {
+  /** What the user is called. `null` if nobody has said it. */
+  readonly name: string | null;
+  /** The seed of the spare key. */
+  readonly spare: Uint8Array;
+  /** What the list of groups, `node.me` and each group have saved, by their names in the database. */
+  readonly saved: Readonly<Record<string, Values>>;
+  readonly pals: readonly Friend[];
+  readonly book: Uint8Array;
+  /** Backups of release 9ff840f have none, and that release ignores them. */
+  readonly files?: BackedUpFiles | undefined;
+  /** The same holds for apps, and for the devices that the user has blocked. */
+  readonly apps?: readonly BackedUpApp[] | undefined;
+  readonly blocked?: readonly PeerId[] | undefined;
+  /**
+   * The registers that `node.me` has saved. They are not in `saved`, since release 9ff840f would restore them without
+   * the blocks, which looks like unblocking after an update.
+   */
+  readonly trust?: Values | undefined;
+}
+
+interface Friend {
+  readonly id: PeerId;
+  readonly lists: readonly string[];
+}
+
+const bytes = z.custom<Uint8Array>(isBytes);
+/** Not `z.record`: bundlers would put it with the rest of zod, which every page waits for, at 0.7 KB with gzip. */
+const recordOf = <T>(value: z.ZodMiniType<T>): z.ZodMiniType<Record<string, T>> =>
+  z.custom((all) => isRecord(all) && Object.values(all).every((one) => value.safeParse(one).success));
+const content = z.object({
+  name: z.nullable(z.string()),
+  spare: bytes.check(z.refine(({ length }) => length === 32)),
+  saved: recordOf(recordOf(bytes)),
+  pals: z.array(z.object({ id: z.custom<PeerId>(isPeerId), lists: z.array(z.string()) })),
+  book: bytes,
+  files: z.optional(z.array(tupleOf(z.string(), bytes))),
+  apps: z.optional(
+    z.array(
+      z.object({
+        name: z.string(),
+        saved: z.array(tupleOf(z.string(), bytes)),
+        timers: z.array(tupleOf(z.string(), z.number())),
+        seen: bytes,
+      }),
+    ),
+  ),
+  trust: z.optional(recordOf(bytes)),
+  blocked: z.optional(z.array(z.custom<PeerId>(isPeerId))),
+}) satisfies z.ZodMiniType<Content, unknown>;
+
+const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_RULES)), content });
+
+/**
+ * Release 9ff840f would run a group of protocol v3 as one of v2, and without the group the restore would lose it
+ * silently. So content with such a group has a form that makes that release ask for an update.
+ */
+export function payloadOf(all: Content): Uint8Array {
+  const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
+  return encodePayload(isNewer({ rules: groupProtocol }) ? { groupProtocol, content: all } : all, Infinity);
+}
+
+/** @returns `undefined` for that of a later version */
+export function contentOf(payload: Uint8Array): Content | undefined {
+  const data = dataIn(payload);
+  return withNewerGroups.safeParse(data).data?.content ?? content.safeParse(data).data;
+}
+
+/** Who has saved which groups we are in. The one of all our devices is in no list that an app sees. */
+export const LISTS: readonly string[] = [GROUPS, ME];
+
+/** The groups in one of the {@link LISTS}, by their keys there. */
+export function groupsIn(list: Values = {}): readonly (readonly [key: string, group: SavedGroup])[] {
+  return Object.entries(list).flatMap(([key, value]) => {
+    const group = dataIn(value);
+    return typeof group === 'object' && group !== null && 'creator' in group && 'secret' in group
+      ? [[key, group as SavedGroup] as const]
+      : [];
+  });
+}
+
+export async function readGroups(store: Store): Promise<Content['saved']> {
+  const read = async (name: string): Promise<readonly [string, Values]> => [
+    name,
+    Object.fromEntries((await store.readAgent(name))?.saved ?? []),
+  ];
+  // The goodbye to a group that was left is for this device to say.
+  const lists = (await Promise.all(LISTS.map(read))).map(
+    ([name, list]) =>
+      [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(FAREWELL)))] as const,
+  );
+  for (const [, list] of lists)
+    for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
+  // What we wrote alone may still wait to be said in a friend's group.
+  const topics = lists
+    .flatMap(([, list]) => groupsIn(list))
+    .flatMap(([, group]) => [group, ...(group.before === undefined ? [] : [group.before])]);
+  return Object.fromEntries([...lists, ...(await Promise.all(topics.map((one) => read(topicOf(one)))))]);
+}
+
+/** A restored device is no member in the topic that a group has left. If the move has only begun, it repeats it. */
+async function inOneTopic(group: SavedGroup, store: Store): Promise<SavedGroup> {
+  const { before, ...rest } = group;
+  if (before === undefined || idOfGroup(before) !== idOfGroup(group)) return group;
+  const hasMoved = (await store.readAgent(topicOf(group)))?.saved.has('roll') === true;
+  return hasMoved ? rest : { ...rest, ...credentialsOf(before) };
+}
+
+/** The peers that the user added. */
+export async function readFriends(store: Store): Promise<readonly Friend[]> {
+  const saved = new SavedView((await store.readAgent(PALS))?.saved ?? new Map(), Infinity);
+  return Array.from(savedPals(saved)).flatMap(([id, { lists }]) => (lists === null ? [] : [{ id, lists }]));
+}
+
+export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
+  return blockedIn((await store.readAgent(PALS))?.saved ?? new Map());
+}
+
+/**
+ * The address book as it will be of use in a year, with this device in it. Friends sign where they are, but only for
+ * two days. So their addresses go where those are that worked. Whoever dials them checks the id.
+ * @param reader whose book it will be
+ */
+export async function readBook(
+  { store, identity, limits, addresses = [], nowMs }: NodeOnDisk,
+  friends: readonly Friend[],
+  reader: PeerId,
+): Promise<Uint8Array> {
+  const options = {
+    self: reader,
+    maxRecords: limits.maxAddressRecords,
+    maxTopicRecords: limits.maxTopicRecords,
+    isPal: () => true,
+    allows: () => true,
+  };
+  const saved = await store.readMeta(BOOK_KEY);
+  const book = saved === undefined ? new AddressBook(options) : AddressBook.fromBytes(saved, options, nowMs);
+  const places = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
+  for (const [id, known] of [...places, [identity.id, addresses] as const])
+    for (const address of [...known].reverse()) book.worked(id, address, nowMs);
+  return book.toBytes();
+}
+
+/** Everything in one commit. */
+export async function writeContent(
+  device: NodeOnDisk,
+  { saved, pals, book, blocked = [] }: Omit<Content, 'name' | 'spare' | 'files' | 'apps'>,
+  apps: readonly Changes[] = [],
+): Promise<void> {
+  const { store } = device;
+  store.writeMeta(BOOK_KEY, book);
+  const own = Object.entries({ ...saved, [PALS]: palsOf(device, pals, blocked) }).map(([agent, values]) => ({
+    agent,
+    saves: Object.entries(values).map(([key, value]) => ({ key, value })),
+  }));
+  const written = [...own, ...apps].map(
+    (changes) =>
+      new Promise<void>((resolve, reject) =>
+        store.append(changes, (error) => (error === undefined ? resolve() : reject(error))),
+      ),
+  );
+  await Promise.all(written);
+}
+
+/** What a node has saved once its user has added and blocked these. */
+function palsOf(
+  { store, identity, limits, nowMs }: NodeOnDisk,
+  pals: readonly Friend[],
+  blocked: readonly PeerId[],
+): Values {
+  const random = seededRandom(store.incarnation);
+  const core = new Pals({ self: identity.id, incarnation: store.incarnation, random, ...limits });
+  const effects = pals.flatMap(({ id, lists }) => core.step({ type: 'Meet', peer: id, lists }, nowMs)).map(toEffect);
+  return Object.fromEntries(
+    [...effects, ...block(new Map(), blocked)].flatMap((effect) =>
+      effect.type === 'save' ? [[effect.key, encodePayload(effect.value)]] : [],
+    ),
+  );
+}

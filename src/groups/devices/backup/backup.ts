@@ -1,0 +1,190 @@
+/**
+ * Backups: all that a device has of its groups, friends and apps, and its user's files, sealed, with a spare key.
+ *
+ * The device signs that the spare key is another device of the same person. Nobody sees that until somebody opens the
+ * file. Then the spare key lets in a new device. So no device of the person has to be left, and none has to be online.
+ */
+import { primitives } from '../../../base/crypto/index.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import { readOwnFiles, writeOwnFiles } from '../../attachments/backed-up-files.ts';
+import type { GroupOnDisk, LeftOutFile } from '../../attachments/backed-up-files.ts';
+import { idOfGroup, topicOf } from '../../keys/credentials.ts';
+import { FOLDER, GROUP, GROUPS } from '../../invites/directory-agent.ts';
+import type { SavedGroup } from '../../invites/directory-agent.ts';
+import { protocolOf } from '../../group-code.ts';
+import { LAST_PASSING, LETTERS, NEXT_NUMBER } from '../../core/saved-group.ts';
+import { authorOf } from '../../keys/seal.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { identityFromSeed } from '../../../transport/identity.ts';
+import type { Identity } from '../../../transport/identity.ts';
+import { markApp } from '../app-names.ts';
+import { changesOf, readApps } from './backup-apps.ts';
+import type { Hold } from './backup-apps.ts';
+import {
+  contentOf,
+  groupsIn,
+  LISTS,
+  payloadOf,
+  readBlocked,
+  readBook,
+  readFriends,
+  readGroups,
+  writeContent,
+} from './backup-content.ts';
+import type { Content, NodeOnDisk, Values } from './backup-content.ts';
+import { bytesOf, openBackup, sealBackup } from './backup-file.ts';
+import { letIn, membersOf } from './backup-key.ts';
+import { badBackup, makeWords } from './backup-words.ts';
+import { LAST } from './last-backup.ts';
+import { IS_RESTORED, ME, TRUST } from '../me-agent.ts';
+import { writeName } from '../name.ts';
+
+export interface Backup {
+  /** The content of the file. */
+  readonly data: Uint8Array;
+  /** The six words that open it. Capitals, spaces and ends of lines do not matter. */
+  readonly words: string;
+  /** Your own files that it does not hold. A backup holds 64 MiB of them, and no files of others. */
+  readonly leftOut?: readonly LeftOutFile[];
+}
+
+export interface MadeBackup extends Required<Backup> {
+  /**
+   * What the device has signed for the spare key, as ids by group. Nobody has seen it, so whoever removes the device
+   * has to name it, or the backup ends, too.
+   */
+  readonly unseen: Unseen;
+}
+
+export type Unseen = Readonly<Record<string, string>>;
+
+/** The backup that it began with. */
+const BEGAN_WITH = 'backup';
+const ROLL = 'roll';
+/** The name of a spare key, which nobody sees. */
+const SPARE = 'backup';
+/** These belong to the device that saved them. */
+const OF_DEVICE = [NEXT_NUMBER, LAST_PASSING, LETTERS];
+
+/** @param name what the user is called, if somebody has said so */
+export async function makeBackup(
+  device: NodeOnDisk,
+  name: string | undefined,
+  hold: Hold = (_app, read) => read(),
+): Promise<MadeBackup> {
+  const words = await makeWords();
+  const spare = primitives().randomBytes(32);
+  const key = identityFromSeed(spare);
+  const { dir, identity } = device;
+  const groups = await readGroups(device.store);
+  await loadRules(groups);
+  const { saved, said } = withDevice(groups, identity, key, SPARE, device);
+  const { files = [], leftOut = [] } =
+    dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
+  const pals = await readFriends(device.store);
+  const book = await readBook(device, pals, key.id);
+  const [apps, blocked] = [await readApps(device.store, identity.id, hold), await readBlocked(device.store)];
+  const ofMe = (isTrust: boolean): Values =>
+    Object.fromEntries(Object.entries(saved[ME] ?? {}).filter(([one]) => one.startsWith(TRUST) === isTrust));
+  const optional = { files, apps, blocked, trust: ofMe(true) };
+  const content: Content = {
+    name: name ?? null,
+    spare,
+    saved: { ...saved, [ME]: ofMe(false) },
+    pals,
+    book,
+    ...optional,
+  };
+  const data = await sealBackup(payloadOf(content), words);
+  device.store.writeMeta(LAST, encodePayload(device.nowMs));
+  return { words, data, leftOut, unseen: said };
+}
+
+async function loadRules(saved: Content['saved']): Promise<void> {
+  for (const [, group] of LISTS.flatMap((list) => groupsIn(saved[list]))) await protocolOf(group).load?.();
+}
+
+/** The groups that an app sees. */
+function onDisk(saved: Content['saved'], our: PeerId): readonly GroupOnDisk[] {
+  return groupsIn(saved[GROUPS]).map(([key, credentials]) => ({
+    name: key.slice(GROUP.length),
+    credentials,
+    values: saved[topicOf(credentials)] ?? {},
+    members: membersOf(credentials, our, []),
+  }));
+}
+
+/**
+ * Makes a node that has not started yet a new device of the person who made the backup. If this file made it already,
+ * nothing happens.
+ * @param given what the app calls its user
+ * @throws HearsayError `HEARSAY_BAD_BACKUP`, `HEARSAY_STORE_FAILED`, `HEARSAY_BAD_CONFIG` if the node has groups or
+ *   friends of its own
+ */
+export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: string | undefined): Promise<void> {
+  const { store, identity, dir } = device;
+  const [data, words] = [bytesOf((backup as Backup | null)?.data), backup.words];
+  const hash = primitives().sha256(data);
+  const before = await store.readMeta(BEGAN_WITH);
+  if (before !== undefined && primitives().isSame(before, hash)) return;
+  const groups = [...((await store.readAgent(GROUPS))?.saved.keys() ?? [])].filter((key) => key.startsWith(GROUP));
+  if (groups.length + (await readFriends(store)).length > 0)
+    throw new HearsayError('HEARSAY_BAD_CONFIG', {
+      field: 'backup',
+      message: 'There are groups or friends in this `dir` already. Restore the backup in a new one.',
+    });
+  const content = contentOf(await openBackup(data, words));
+  if (content === undefined)
+    throw badBackup('data', 'A later version of hearsay made this backup. Update hearsay, and try again.');
+  const { name } = content;
+  const spare = identityFromSeed(content.spare);
+  await loadRules(content.saved);
+  const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE, device);
+  // Ahead of the commit: after a crash or a full disk, the next start does all of it again.
+  if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
+  const apps = await Promise.all((content.apps ?? []).map((app) => changesOf(store, app)));
+  for (const { agent } of apps) markApp(store, agent);
+  store.writeMeta(BEGAN_WITH, hash);
+  if (name !== null && given === undefined) writeName(store, name, given);
+  const me = { ...saved[ME], ...content.trust, [IS_RESTORED]: encodePayload(true) };
+  await writeContent(device, { ...content, saved: { ...saved, [ME]: me } }, apps);
+}
+
+/**
+ * Lets a device into all groups. Whatever belongs to another one alone stays out.
+ * @returns also the id of what `by` says about the device in each group
+ */
+function withDevice(
+  saved: Content['saved'],
+  by: Identity,
+  device: Identity,
+  called: string,
+  { nowMs }: NodeOnDisk,
+): { readonly saved: Content['saved']; readonly said: Unseen } {
+  const all: Record<string, Values> = { ...saved };
+  const said: Record<string, string> = {};
+  for (const name of LISTS) {
+    const { [FOLDER]: _folder, ...list }: Record<string, Uint8Array> = { ...saved[name] };
+    for (const [key, group] of groupsIn(list)) {
+      const values = { ...saved[topicOf(group)] };
+      const before = (dataIn(values[ROLL]) ?? []) as readonly Uint8Array[];
+      const roll = letIn(before, group, by, device, called, nowMs);
+      const inside = membersOf(group, by.id, before);
+      const { members } = inside;
+      const next: SavedGroup = {
+        ...group,
+        person: members.get(by.id)?.person ?? group.person ?? by.id,
+        // Somebody restores a device with its own key, so there may be messages of its own that it lacks.
+        isRestored: members.has(device.id),
+      };
+      list[key] = encodePayload(next);
+      for (const one of OF_DEVICE) delete values[one];
+      all[topicOf(group)] = { ...values, [ROLL]: encodePayload(roll, Infinity) };
+      const news = roll.slice(before.length).find((one) => authorOf(one) === by.id);
+      if (news !== undefined) said[idOfGroup(group)] = inside.idOf(news);
+    }
+    all[name] = list;
+  }
+  return { saved: all, said };
+}

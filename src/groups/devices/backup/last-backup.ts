@@ -1,0 +1,11 @@
+/** The time of the last backup, which a device reads without loading the rest of the backup code. */
+import { dataIn } from '../../../marks/payload.ts';
+import type { NodeOnDisk } from './backup-content.ts';
+
+/** The store's meta key for that time, in ms since 1970. */
+export const LAST = 'backed-up';
+
+/** When the device made its last backup. */
+export async function lastBackupMs({ store }: NodeOnDisk): Promise<number | undefined> {
+  return dataIn(await store.readMeta(LAST)) as number | undefined;
+}

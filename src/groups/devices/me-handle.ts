@@ -1,0 +1,238 @@
+/** `node.me`. It loads the rest only if there is another device, or a link for one. */
+import { deviceName } from '#platform';
+import { BehaviorSubject, concat, defer, mergeMap } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { save } from '../../base/agent.ts';
+import type { AgentEvent } from '../../base/agent.ts';
+import { optionsOf } from '../../base/arguments.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import { faceOf } from '../../base/util/facade.ts';
+import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { GroupApp } from '../invites/group-app.ts';
+import type { GroupsPort } from '../groups.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import type { BlockChange } from '../../pals/pals-handle.ts';
+import type { NodeEvent } from '../../network/peers/events.ts';
+import type { Backup } from './backup/backup.ts';
+import type { DevicePort, Linking, LinkingPort } from './linking.ts';
+import { FRIEND, ME, meAgent, OUR_GROUP } from './me-agent.ts';
+import type { Knock, MeCommand } from './me-agent.ts';
+import type { Device, Me, SavedBackup, StillThere } from './me.ts';
+import type { MyDevices, MyDevicesPort } from './my-devices.ts';
+import type { KnownDevices } from './shown-devices.ts';
+
+const load = /* @__PURE__ */ lazily(() => import('./linking.ts'));
+const loadFriends = /* @__PURE__ */ lazily(async () => ({
+  ...(await import('./shown-devices.ts')),
+  ...(await import('./lost-by-friends.ts')),
+}));
+
+/** What `node.me` needs besides the parts that all groups need. */
+export interface MePort
+  extends DevicePort, Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'place' | 'rename'> {
+  /** The peers with a link now. */
+  linked(): readonly PeerId[];
+  readonly events$: Observable<NodeEvent>;
+}
+
+const FACE: Readonly<Record<keyof Me, true>> = {
+  devices: true,
+  devices$: true,
+  hidden: true,
+  link: true,
+  remove: true,
+  backup: true,
+  backedUpMs: true,
+  backups: true,
+  revoke: true,
+};
+
+/** Where our user's name is saved, as all devices know it. */
+const NAME = 'name';
+
+/** A refused call must not create the group of our devices. */
+function noneYet(code: ErrorCode, what: string, id: string): HearsayError {
+  return new HearsayError(code, { field: 'id', message: `You have no ${what} with this id.`, value: id });
+}
+
+export class MeHandle implements Me {
+  readonly #port: LinkingPort;
+  readonly #devices$: BehaviorSubject<readonly Device[]>;
+  readonly devices$: Observable<readonly Device[]>;
+  #app!: GroupApp;
+  #linking: Linking | undefined;
+  /** The devices of each friend who has several, by each of them. */
+  readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
+  /** Set while a starting device may lack a block or a config that another one has. Never rejects. */
+  learnsTrust: Promise<void> | undefined;
+
+  constructor(groups: GroupsPort, { linked, events$, ...more }: MePort) {
+    const [id, name] = [groups.our, deviceName()];
+    const linkUps$ = events$.pipe(mergeMap((event) => (event.type === 'link-up' ? [event.peer] : [])));
+    this.#port = {
+      ...groups,
+      ...more,
+      // It may change.
+      get name() {
+        return groups.name;
+      },
+      deviceName: name,
+      agreedName: () => this.#app.peek(NAME) as string | undefined,
+      agree: (value) => this.#command({ type: 'save', key: NAME, value }),
+      linked$: defer(() => concat(linked(), linkUps$)),
+    };
+    this.#devices$ = new BehaviorSubject<readonly Device[]>([{ id, name, isThis: true, online: true }]);
+    this.devices$ = this.#devices$.asObservable();
+  }
+
+  /** What an app sees. */
+  get face(): Me {
+    return faceOf<Me>(this, FACE);
+  }
+
+  async start(): Promise<void> {
+    this.#app = await this.#port.run(
+      ME,
+      meAgent({
+        knocked: (knock: Knock) => this.#linking?.door?.knocked(knock),
+        shown: async (...shown) => {
+          const { meetDevices, removeLost, returnMissing } = await loadFriends();
+          const known = await meetDevices(
+            this.#port.pals,
+            ...shown,
+            (news) => this.#learn(news),
+            (loss) => removeLost(this.#port, loss),
+          );
+          if (known !== undefined) returnMissing(this.#port, shown[0], shown[1], known[1]);
+          return known && [save(...known)];
+        },
+        returned: async (peer, data) => this.#mine?.returned(peer, data),
+      }),
+    );
+    for (const [key, known] of this.#app.peek('/') as ReadonlyMap<string, unknown>)
+      if (key.startsWith(FRIEND)) this.#learn(known as KnownDevices);
+    const group = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
+    if (group === undefined) return;
+    const linking = await this.#load();
+    const learnt = linking.learnTrust(await linking.resume(group)).catch(() => undefined);
+    this.learnsTrust = learnt.finally(() => (this.learnsTrust = undefined));
+  }
+
+  get devices(): readonly Device[] {
+    return this.#devices$.value;
+  }
+
+  get hidden(): readonly string[] {
+    return [...this.#port.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? name : [])).sort();
+  }
+
+  async link(options: Parameters<Me['link']>[0]): Promise<string> {
+    const { confirm } = optionsOf(options);
+    const rule = 'to be a function that asks your user whether the new device is theirs';
+    expect(typeof confirm === 'function', 'confirm', rule, confirm);
+    return (await this.#load()).link(confirm);
+  }
+
+  async remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]> {
+    const { now = false } = optionsOf(options);
+    expect(typeof now !== 'string', 'now', 'to be true or false', now);
+    if (this.#mine === undefined) throw noneYet('HEARSAY_NOT_A_MEMBER', 'other device', id);
+    return (await this.#linking!.begin()).remove(id, now);
+  }
+
+  async backup(): Promise<Required<Backup>> {
+    return (await this.#load()).backup();
+  }
+
+  get backedUpMs(): number | undefined {
+    const [last] = this.#mine?.revocation.backups.filter(({ by }) => by === this.#port.our) ?? [];
+    return last && (last.atMs ?? this.#linking!.backedUpMs);
+  }
+
+  get backups(): readonly SavedBackup[] {
+    return this.#mine?.revocation.backups.map(({ id, device, atMs }) => ({ id, device, atMs })) ?? [];
+  }
+
+  async revoke(id: string): Promise<readonly StillThere[]> {
+    if (this.#mine === undefined) throw noneYet('HEARSAY_BAD_BACKUP', 'backup', id);
+    return (await this.#linking!.begin()).revocation.revoke(id);
+  }
+
+  /** Makes this a device of the person who made the link. The link that did so before changes nothing. */
+  async join(link: string, showCode: (code: string) => void = () => undefined): Promise<void> {
+    await (await this.#load()).join(link, showCode);
+  }
+
+  /** Our user has another name, which the other devices take, too. */
+  async renamed(): Promise<void> {
+    await this.#mine?.settled();
+  }
+
+  /** All devices of the friend who has this one, as that friend signed it. */
+  devicesOf(peer: PeerId): readonly PeerId[] {
+    return this.#friends.get(peer)?.inside ?? [peer];
+  }
+
+  /** The devices of a friend whose id is that of a first device which the friend has removed. */
+  heirsOf(person: PeerId): readonly PeerId[] {
+    if (this.#friends.has(person)) return [];
+    return [...this.#friends.values()].find(({ creator }) => creator === person)?.inside ?? [];
+  }
+
+  /** See `Trust.personOf`. */
+  personOf(peer: PeerId): PeerId | undefined {
+    if (peer !== this.#port.our && !this.isOurs(peer)) return this.#friends.get(peer)?.creator;
+    return (this.#app.peek(OUR_GROUP) as SavedGroup | undefined)?.creator ?? peer;
+  }
+
+  /** Our user has changed a block, or the config of that app. */
+  trustChanged(what?: BlockChange | string): void {
+    this.#linking?.trust.changed(what);
+  }
+
+  get warnings(): readonly AgentEvent[] {
+    return this.#linking?.trust.warnings ?? [];
+  }
+
+  isOurs(peer: PeerId): boolean {
+    return this.#mine?.inside.includes(peer) === true;
+  }
+
+  /** Before the node closes. */
+  async close(): Promise<void> {
+    this.#devices$.complete();
+    this.#linking?.trust.close();
+    await this.#mine?.close().catch(() => undefined);
+  }
+
+  async #load(): Promise<Linking> {
+    const code = await load();
+    return (this.#linking ??= new code.Linking(this.#port, this.#app, {
+      devices: () => this.devices,
+      changed: () => this.#changed(),
+    }));
+  }
+
+  get #mine(): MyDevices | undefined {
+    return this.#linking?.mine;
+  }
+
+  #learn({ creator, inside, removed }: KnownDevices): void {
+    for (const device of removed) this.#friends.delete(device);
+    for (const device of inside) this.#friends.set(device, { creator, inside });
+  }
+
+  #changed(): void {
+    this.trustChanged();
+    const devices = this.#mine?.devices ?? [];
+    // One that was removed only knows itself.
+    if (devices.some(({ isThis }) => isThis)) this.#devices$.next(devices);
+    else if (this.#mine !== undefined) this.#devices$.next(this.devices.filter(({ isThis }) => isThis));
+  }
+
+  #command(command: MeCommand): Promise<void> {
+    return this.#app.poke('command', command);
+  }
+}

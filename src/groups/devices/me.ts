@@ -1,0 +1,110 @@
+/** The types of `node.me`. */
+import type { Observable } from 'rxjs';
+import type { PeerId } from '../../base/ids.ts';
+import type { Backup } from './backup/backup.ts';
+
+/** One of your devices. */
+export interface Device {
+  readonly id: PeerId;
+  /** What it is called among your devices, such as `Chrome on Android`. */
+  readonly name: string;
+  readonly isThis: boolean;
+  readonly online: boolean;
+}
+
+/** A device that has your link, and wants to be one of yours. */
+export interface Newcomer {
+  readonly name: string;
+  /** Six digits, such as `123 456`. The new device shows the same, and nobody else's device does. */
+  readonly code: string;
+}
+
+/** A group in which `remove` or `revoke` could not end the access. Tell your user of each. */
+export interface StillThere {
+  readonly group: string;
+  /** The names of the other members, as far as this device knows them. They go on giving it what people write. */
+  readonly friends: readonly string[];
+  /** The devices that are still in. Empty for a backup that nobody has restored. */
+  readonly devices: readonly PeerId[];
+  /**
+   * - `old-rules`: group protocol v1 does not allow it. Once you call `group.upgrade()`, a lost device is out.
+   * - `not-in-group`: this device has no right there, as after leaving. Ask the member who invited you.
+   * - `limit`: this device has signed its 127 removals there, or the backup is older than its maker's last 32.
+   * - `failed`: the group could not be opened or written. The node goes on trying, also after a restart.
+   */
+  readonly reason: 'old-rules' | 'not-in-group' | 'limit' | 'failed';
+}
+
+/** A backup that can still make a device of yours. */
+export interface SavedBackup {
+  readonly id: string;
+  /** The name of the device that made it, if this one knows. */
+  readonly device: string | undefined;
+  /** When it was made, in ms since 1970, if this device knows. */
+  readonly atMs: number | undefined;
+}
+
+/**
+ * You, with all your devices. Each has a key of its own, and all have the same groups, friends, blocks and app configs.
+ * @example
+ * const link = await laptop.me.link({ confirm: ({ name, code }) => ask(`Is "${name}" yours, and shows ${code}?`) });
+ * const phone = await createNode({ dir, link, showCode: (code) => show(code) });
+ */
+export interface Me {
+  /** This device first. */
+  readonly devices: readonly Device[];
+  /** Emits {@link devices} now, and a new array after each change. */
+  readonly devices$: Observable<readonly Device[]>;
+  /**
+   * Groups that you left on another device. This one still has them, and does not list them in `node.groups`. To take
+   * one back, open it with `node.group`. To leave it for good, open it and call `leave`.
+   */
+  readonly hidden: readonly string[];
+  /**
+   * Makes a link for one more device of yours: `createNode({ dir, link })`. It brings all groups with their history,
+   * and all friends. It works once, for an hour, while this node is running. Show it as a QR code.
+   * @param options.confirm asks your user whether the newcomer is theirs. Nothing leaves this device before that.
+   * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node
+   */
+  link(options: { readonly confirm: (newcomer: Newcomer) => boolean | Promise<boolean> }): Promise<string>;
+  /**
+   * Removes a lost device from all your groups, which get new keys, and from your friends. It keeps what it has, and
+   * gets nothing new. Any device of yours can do that, whichever was there first.
+   * The backup that it began with ends, too, and so do devices that it added to a group and that {@link devices} lacks.
+   * @param options.now Removes it although members of some group are offline. What it did there since this device
+   *   last heard of it may go with it: messages, and friends whom it let in.
+   * @returns each group in which it is still a member. Only an empty list means success
+   * @throws HearsayError `HEARSAY_UNREACHABLE` with the names of such groups, `HEARSAY_NOT_A_MEMBER` if it is no
+   *   device of yours
+   */
+  remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]>;
+  /**
+   * All that this device has of your groups, friends and apps, as the bytes of a file, and the six words that open it.
+   * `createNode({ dir, backup: { data, words } })` makes a new device of yours from them, also if no other one is left,
+   * and with nobody online. Whoever has both is you, so keep them apart. If you lose the device and remove it, its last
+   * backup goes on working.
+   * It holds up to 64 MiB of your own files, and `leftOut` lists the rest of them. It holds no files of others.
+   * Saving a backup ends no other one: see {@link revoke}.
+   * @example
+   * const { data, words } = await node.me.backup();
+   * await writeFile('ann.hearsay', data, { mode: 0o600 });
+   * console.log('Write these words down:', words);
+   */
+  backup(): Promise<Required<Backup>>;
+  /** The backups of all your devices that still work, newest first. */
+  readonly backups: readonly SavedBackup[];
+  /**
+   * Ends a backup, in all your groups, which get new keys. The file still opens, with what it holds, but gets nothing
+   * new. Devices that it made stay if {@link devices} lists them.
+   * @param id from {@link backups}
+   * @returns each group in which the backup still works. Only an empty list means success
+   * @throws HearsayError `HEARSAY_BAD_BACKUP` for any other id
+   */
+  revoke(id: string): Promise<readonly StillThere[]>;
+  /**
+   * When this device last made a backup that still works, in ms since 1970. `undefined` if there is none: then all that
+   * it has is at risk
+   * if it is your only one.
+   */
+  readonly backedUpMs: number | undefined;
+}

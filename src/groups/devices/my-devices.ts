@@ -1,0 +1,336 @@
+/**
+ * All devices of our user. They are a group that no app sees, and its map says which groups and friends we have. Every
+ * device does what the map says, and writes there what its user does. So whatever one of them joins, the others join,
+ * too, and who is in this group is in all others.
+ */
+import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from 'rxjs';
+import type { Observable, Subscription } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import { after } from '../api/after.ts';
+import { credentialsOf, idOfGroup, isSpoken, NEWEST_RULES } from '../keys/credentials.ts';
+import type { Credentials } from '../keys/credentials.ts';
+import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { Directory } from '../invites/directory.ts';
+import { GroupHandle } from '../api/group-handle.ts';
+import type { DeviceGroup } from '../api/group-internals.ts';
+import { runGroup } from '../core/group-shell.ts';
+import type { KnownPerson, News } from '../core/news.ts';
+import type { OwnDevices, RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isPersonName } from '../../marks/names.ts';
+import { PalsHandle } from '../../pals/pals-handle.ts';
+import type { Welcome } from './knock.ts';
+import type { Device, StillThere } from './me.ts';
+import { MyFriends } from './my-friends.ts';
+import type { MyFriendsPort } from './my-friends.ts';
+import { mergedKey, MyGroups } from './my-groups.ts';
+import { missesGroups } from './noted-groups.ts';
+import { DEVICE, FOLLOWS, leftKey, NAME, Notes, SPEAKS, UPDATE_NOTICE } from './notes.ts';
+import { Revocation } from './revocation.ts';
+import { returnedStatements, shownDevices } from './shown-devices.ts';
+
+export interface MyDevicesPort extends RunningPort, MyFriendsPort {
+  readonly deviceName: string;
+  readonly directory: Directory;
+  readonly running: RunningGroups;
+  /** What our user was called when our devices last agreed. */
+  readonly agreedName: () => string | undefined;
+  agree(name: string): Promise<void>;
+  rename(name: string): Promise<void>;
+  /** Peers with a link: those that have one now, and then each new one. */
+  readonly linked$: Observable<PeerId>;
+}
+
+/** Everything in the map is in RAM, and there are no messages. */
+const KEEP = { messages: 1, bytes: 1_024 };
+/**
+ * One device is enough to let another one into a group, or to remove it. The next one waits for so long, in ms (our
+ * choice: longer than a statement takes).
+ */
+const PATIENCE_MS = 2_000;
+/** The longest pause before a failed step is tried again, in ms (our choice). */
+const MAX_PAUSE_MS = 300_000;
+/** How long a new device waits for everything, in ms: as long as somebody who joins a group. */
+const HISTORY_MS = 5_000;
+
+const short = (device: PeerId): string => device.slice(0, 8);
+
+export class MyDevices implements OwnDevices {
+  readonly #port: MyDevicesPort;
+  readonly #changed: () => void;
+  readonly #group: SavedGroup;
+  readonly #handle: DeviceGroup;
+  readonly #notes: Notes;
+  readonly #friends: MyFriends;
+  #known: readonly KnownPerson[] = [];
+  #online: ReadonlySet<PeerId> = new Set();
+  readonly #news: Subscription;
+  readonly #groups: MyGroups;
+  readonly revocation: Revocation;
+  #settling: Promise<void> = Promise.resolve();
+  #isDue = false;
+  #isNew: boolean;
+  /** How often we have waited for another device to do its work. */
+  #patience = 0;
+  #cancelWait: () => void = () => undefined;
+
+  /**
+   * @param changed called when the devices may be others
+   * @param isNew this device has yet to learn which groups there are. Call {@link joined}
+   */
+  static async open(port: MyDevicesPort, group: SavedGroup, changed: () => void, isNew: boolean): Promise<MyDevices> {
+    const { our, clock, invites, files, keepers } = port;
+    const done = (): Promise<void> => Promise.resolve();
+    const ends = {
+      closes: () => undefined,
+      leaves: done,
+      remembers: done,
+      isAwaited: () => false,
+      moves: done,
+      left: done,
+    };
+    const handle = new GroupHandle('', { our, name: port.name, clock, invites, files, keepers, ...ends });
+    await handle.followShell(await runGroup(port, group, KEEP));
+    return new MyDevices(port, group, handle, changed, isNew);
+  }
+
+  private constructor(
+    port: MyDevicesPort,
+    group: SavedGroup,
+    handle: DeviceGroup,
+    changed: () => void,
+    isNew: boolean,
+  ) {
+    const shell = handle.shell!;
+    this.#port = port;
+    this.#isNew = isNew;
+    this.#changed = changed;
+    this.#group = group;
+    this.#handle = handle;
+    this.#notes = new Notes(handle);
+    const inside = (): readonly PeerId[] => this.inside;
+    this.#groups = new MyGroups(port, this.#notes, {
+      get members() {
+        return shell.members;
+      },
+      get inside() {
+        return inside();
+      },
+      changed: () => this.#settleSoon(),
+    });
+    this.revocation = new Revocation({
+      our: port.our,
+      handle,
+      id: idOfGroup(group),
+      notes: this.#notes,
+      groups: this.#groups,
+      nameOf: (device) => this.#notes.nameOf(device),
+    });
+    this.#friends = new MyFriends(port, this.#notes, () => ({
+      inside: this.inside,
+      all: this.all,
+      groups: () => this.#groups.ids,
+      shown: () => shownDevices(group, shell.statements),
+      isCurrent: this.inside.every((device) => shell.members.isIn(device)),
+    }));
+    this.#news = shell.news$.subscribe({ next: (news) => this.#hear(news), error: () => undefined });
+    this.#news.add(
+      handle.online$.subscribe((online) => {
+        this.#online = online;
+        changed();
+      }),
+    );
+    this.#news.add(port.linked$.subscribe((peer) => this.#friends.linked(peer)));
+    this.#news.add(merge(port.directory.changes$, PalsHandle.labelled$(port.pals)).subscribe(() => this.#settleSoon()));
+    this.#settleSoon();
+  }
+
+  /** The devices that are in. */
+  get inside(): readonly PeerId[] {
+    return this.#known.flatMap(({ inside }) => inside);
+  }
+
+  /** The map that our devices share. */
+  get notes(): Notes {
+    return this.#notes;
+  }
+
+  /**
+   * For a restored device: resolves once the map has an entry that another device wrote after it heard of this one, or
+   * after a while. Being caught up says less, since nobody offers the map to a device that they do not know yet.
+   */
+  async answered(): Promise<void> {
+    const { our, clock } = this.#port;
+    const isAnswered = (): boolean =>
+      [...this.#notes.all(FOLLOWS)].some(
+        ([id, known]) => id !== our && Array.isArray(known) && known.includes(short(our)),
+      );
+    const answers$ = this.#handle.shell!.news$.pipe(
+      startWith(undefined),
+      filter(isAnswered),
+      defaultIfEmpty(undefined),
+    );
+    await firstValueFrom(race(answers$, after(clock, HISTORY_MS)));
+  }
+
+  /** A friend has statements about our devices that this one lacks. Only a friend may make us verify signatures. */
+  async returned(peer: PeerId, data: unknown): Promise<void> {
+    if (!this.#port.pals.targets().includes(peer)) return;
+    const statements = returnedStatements(this.#group, data);
+    await this.#handle.command((core) => core.bring(statements, []));
+  }
+
+  /** Also those that are out. */
+  get all(): readonly PeerId[] {
+    return [...this.#known.flatMap(({ devices }) => devices), ...this.#handle.shell!.members.uncounted];
+  }
+
+  get devices(): readonly Device[] {
+    const { our } = this.#port;
+    return this.inside
+      .map((id) => ({
+        id,
+        name: this.#notes.nameOf(id) ?? id.slice(0, 8),
+        isThis: id === our,
+        online: id === our || this.#online.has(id),
+      }))
+      .sort((a, b) => Number(b.isThis) - Number(a.isThis));
+  }
+
+  /**
+   * Makes a device one of ours. It is in all groups before it hears of them, so it gets everything at once.
+   * @param speaks the newest group protocol version of the device. It stays out of newer groups
+   */
+  async letIn(device: PeerId, speaks: number): Promise<Welcome> {
+    const { our, name, pals } = this.#port;
+    await this.#handle.command((core) => core.letIn(device, true, name));
+    await pals.meet(device);
+    const groups = (await this.#groups.openAll()).flatMap(({ handle }) => handle ?? []);
+    await Promise.all(
+      groups.map((group) => this.#groups.letInto(group, isSpoken(group.shell!, speaks) ? [device] : [])),
+    );
+    // The new device finds our read marks in the map.
+    await this.settled();
+    return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
+  }
+
+  /** For a new device: resolves once everything is here, or after a while. */
+  async joined(): Promise<void> {
+    await this.#handle.joined(HISTORY_MS);
+    this.#isNew = false;
+    await this.settled();
+    const groups = await this.#groups.openAll();
+    await Promise.all(groups.map(async ({ handle }) => handle?.joined(HISTORY_MS)));
+  }
+
+  /** Whether this is the group of devices that has these credentials. */
+  is(group: Credentials): boolean {
+    return idOfGroup(group) === idOfGroup(this.#group);
+  }
+
+  /** Our user leaves a group with these devices. The note keeps them from joining again, and the others hide it. */
+  async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
+    const group = this.#port.directory.groups.get(name);
+    if (group === undefined || !this.inside.includes(this.#port.our)) return;
+    const keys = this.inside.filter((one) => devices.includes(one)).map((one) => leftKey(idOfGroup(group), one));
+    await this.#notes.write(Object.fromEntries(keys.map((key) => [key, true])));
+  }
+
+  /** This device gives a private group up for another one. It returns if the group turns out to be shared. */
+  async merges(name: string): Promise<void> {
+    const { our, directory } = this.#port;
+    const group = directory.groups.get(name);
+    if (group === undefined || !this.inside.includes(our)) return;
+    await this.#notes.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
+  }
+
+  /** See {@link Me.remove}. */
+  async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
+    const { our, pals } = this.#port;
+    if (lost === our || !this.inside.includes(lost))
+      throw new HearsayError('HEARSAY_NOT_A_MEMBER', {
+        field: 'id',
+        message: 'You have no other device with this id.',
+        value: lost,
+      });
+    const stillThere = await this.revocation.remove(lost, isUrgent);
+    await PalsHandle.drop(pals, lost);
+    return stillThere;
+  }
+
+  /** Resolves once this device does what the map says. */
+  settled(): Promise<void> {
+    this.#settleSoon();
+    return this.#settling;
+  }
+
+  /** Ends everything here. The group stays on disk. */
+  async close(): Promise<void> {
+    this.#news.unsubscribe();
+    this.#friends.close();
+    this.#groups.close();
+    this.#cancelWait();
+    await this.#handle.close();
+  }
+
+  async wipe(): Promise<void> {
+    await this.#handle.command((core) => core.wipe());
+    await this.close();
+  }
+
+  #hear(news: News): void {
+    if (news.type === 'all' || news.type === 'people') this.#known = news.people;
+    if (news.type === 'people') this.#groups.devicesChanged();
+    if (news.type === 'all' || news.type === 'map') this.#notes.heard(news.map);
+    if (news.type !== 'all' && news.type !== 'people' && news.type !== 'map') return;
+    this.#changed();
+    this.#settleSoon();
+  }
+
+  #settleSoon(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#settling = this.#settling.then(async () => {
+      this.#isDue = false;
+      const isDone = await this.#settle().catch(() => false);
+      this.#cancelWait();
+      if (isDone || this.#news.closed) this.#patience = 0;
+      else this.#cancelWait = this.#port.clock.after(this.#pauseMs, () => this.#tryAgain());
+    });
+  }
+
+  /** Each device gets its turn. After that the cause is a failure, such as a full disk, and the pause doubles. */
+  get #pauseMs(): number {
+    return Math.min(MAX_PAUSE_MS, PATIENCE_MS * 2 ** Math.max(0, this.#patience - this.inside.length));
+  }
+
+  #tryAgain(): void {
+    this.#patience += 1;
+    this.#settleSoon();
+  }
+
+  /** @returns `false` if something has failed, or waits for another device */
+  async #settle(): Promise<boolean> {
+    const { our, deviceName } = this.#port;
+    if (this.#isNew || !this.inside.includes(our) || this.#news.closed) return true;
+    const isAhead = this.inside.some((device) => device !== our && missesGroups(this.#notes, device));
+    await this.#notes.write({
+      [SPEAKS + our]: NEWEST_RULES,
+      [FOLLOWS + our]: this.inside.map(short).sort(),
+      [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
+    });
+    await this.#settleName();
+    // A failure with the friends must not hold up the groups.
+    const [friends] = await Promise.allSettled([this.#friends.settle()]);
+    return (await this.#groups.settle(this.#patience)) && friends.status === 'fulfilled';
+  }
+
+  /** Whichever device changed the name since they agreed has the new one. */
+  async #settleName(): Promise<void> {
+    const { agreedName, agree, rename } = this.#port;
+    const [ours, noted, before] = [this.#port.name, this.#notes.get(NAME), agreedName()];
+    if (noted !== ours && before === ours && isPersonName(noted)) await rename(noted);
+    else if (noted !== ours) await this.#notes.write({ [NAME]: ours });
+    if (this.#port.name !== before) await agree(this.#port.name);
+  }
+}

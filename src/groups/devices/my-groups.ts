@@ -1,0 +1,418 @@
+/**
+ * Keeps the groups of all our user's devices the same: joins those that another device noted, hides those that one
+ * left, lets our devices into each, and shares read marks, receipts and mutes.
+ */
+import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
+import type { HearsayError } from '../../base/errors.ts';
+import { after } from '../api/after.ts';
+import { credentialsOf, idOfGroup, isBelow, isNewer, isSpoken, versionOf } from '../keys/credentials.ts';
+import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { Directory } from '../invites/directory.ts';
+import { DEFAULT_KEEP } from '../api/group-options.ts';
+import { INVITED } from '../sync/group-map.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Membership } from '../membership/membership.ts';
+import type { DeviceGroup } from '../api/group-internals.ts';
+import type { RunningGroups } from '../lifecycle/running-groups.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import { groupKey, isTooOld, notedGroups, speaks, withoutGroup } from './noted-groups.ts';
+import type { NotedGroup } from './noted-groups.ts';
+import { DEVICE, leftKey, STATE, stateKey } from './notes.ts';
+import type { Notes } from './notes.ts';
+import { differencesIn, withStrays } from './own-members.ts';
+
+export interface MyGroupsPort {
+  readonly our: PeerId;
+  readonly name: string;
+  readonly clock: Clock;
+  readonly directory: Directory;
+  readonly running: RunningGroups;
+}
+
+/** The group of our devices, as far as other groups depend on it. */
+export interface Mine {
+  readonly members: Membership;
+  /** Our devices that are in, without backup keys. */
+  readonly inside: readonly PeerId[];
+  /** Something calls for another {@link MyGroups.settle}. */
+  changed(): void;
+}
+
+/** A saved group, with its handle unless it could not be opened. */
+export interface Opened {
+  readonly name: string;
+  readonly id: string;
+  readonly handle: DeviceGroup | undefined;
+}
+
+/** How long to wait for the members of a group before merging a private one into it, in ms: as long as a newcomer. */
+const VISIT_MS = 5_000;
+
+/** Set beside {@link leftKey} if the device only gave the group up because it took it for private. */
+export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
+
+/** One `settle` can have so many failures in a group. */
+const MAX_REPORTS = 4;
+
+const FAILURES = {
+  'lost-device': 'a device that you removed is still in this group',
+  'not-linked': 'a device of yours could not be let into this group',
+} as const;
+
+export class MyGroups {
+  readonly #port: MyGroupsPort;
+  readonly #notes: Notes;
+  readonly #mine: Mine;
+  /** Ids of groups that were open since our devices last changed. If the app closes one, it stays closed. */
+  readonly #wereOpen = new Set<string>();
+  readonly #followed = new WeakSet<DeviceGroup>();
+  /** The latest reasons of each group's events, which `settle` would otherwise repeat. */
+  readonly #lastReports = new WeakMap<DeviceGroup, Set<string>>();
+  /** Ids of the groups that were here when we last looked. */
+  #had: ReadonlySet<string> | undefined;
+  readonly #closed$ = new ReplaySubject<void>(1);
+
+  constructor(port: MyGroupsPort, notes: Notes, mine: Mine) {
+    [this.#port, this.#notes, this.#mine] = [port, notes, mine];
+    const { running } = port;
+    running.opened$.pipe(takeUntil(this.#closed$)).subscribe(() => this.#hasSiblings && mine.changed());
+    running.accepted$.pipe(takeUntil(this.#closed$)).subscribe((handle) => void this.#readmit(handle));
+  }
+
+  get #hasSiblings(): boolean {
+    return this.#mine.inside.length + this.#out.length > 1;
+  }
+
+  /** Devices and backup keys that were ours. */
+  get #out(): readonly PeerId[] {
+    const { members, uncounted } = this.#mine.members;
+    return [...[...members.values()].flatMap(({ device, isIn }) => (isIn ? [] : device)), ...uncounted];
+  }
+
+  /** Ids of the groups that one of our devices is in, as far as this one knows. */
+  get ids(): readonly string[] {
+    const noted = [...notedGroups(this.#notes)].flatMap(([id, group]) => (this.#haveAllLeft(id, group) ? [] : id));
+    return [...new Set([...noted, ...this.#here.keys()])];
+  }
+
+  /** Noted groups that this device is not in, and that one has not left. */
+  elsewhere(device: PeerId): readonly NotedGroup[] {
+    const here = this.#here;
+    const all = [...notedGroups(this.#notes)];
+    return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
+  }
+
+  /** Our devices have changed, so every group has to be looked at, also one that the app has closed. */
+  devicesChanged(): void {
+    this.#wereOpen.clear();
+  }
+
+  /** Opens every saved group, whether the app has it open or not. */
+  async openAll(): Promise<readonly Opened[]> {
+    const all: Opened[] = [];
+    for (const [id, [name]] of this.#here) {
+      const handle = await this.#open(id, name).catch(() => undefined);
+      // It may have been left meanwhile.
+      if (this.#port.directory.groups.has(name)) all.push({ name, id, handle });
+    }
+    return all;
+  }
+
+  /** Lets devices into a group. Whoever calls this has the user's word, so they may have been removed before. */
+  async letInto(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
+    const { name } = this.#port;
+    // If a device is still missing, the next `settle` lets it in, or reports why it cannot.
+    await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
+  }
+
+  /** Removes those of these devices that are in a group, with the devices that only they vouch for. */
+  async removeFrom(group: DeviceGroup, id: string, lost: readonly PeerId[]): Promise<void> {
+    const unseen = this.#notes.unseenBy(lost, id);
+    await group.command((core) => {
+      const devices = withStrays(core.members, this.#mine.members, lost, unseen);
+      const removable = devices.filter((device) => core.members.mayRemove(device));
+      // If none is, the refusal says why.
+      if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
+    });
+  }
+
+  /**
+   * Does what the map says, and notes what is new here.
+   * @param patience how often this device has waited for another one to act
+   * @returns `false` if something waits for another device
+   */
+  async settle(patience: number): Promise<boolean> {
+    const hasAll = await this.#settleList(patience);
+    // A single device has nobody to let in, so it only has open what the app opens.
+    if (!this.#hasSiblings) return hasAll;
+    const open = new Set(this.#port.running.handles.filter(({ isClosed }) => !isClosed).map(({ name }) => name));
+    const due = [...this.#here].filter(([id, [name]]) => open.has(name) || !this.#wereOpen.has(id));
+    const results = await Promise.allSettled(
+      due.map(async ([id, [name]]) => this.#settleGroup(await this.#open(id, name), id, patience)),
+    );
+    return hasAll && results.every((result) => result.status === 'fulfilled' && result.value);
+  }
+
+  close(): void {
+    this.#closed$.next();
+  }
+
+  get #here(): ReadonlyMap<string, readonly [name: string, group: SavedGroup]> {
+    return new Map([...this.#port.directory.groups].map(([name, group]) => [idOfGroup(group), [name, group]]));
+  }
+
+  #hasLeft(id: string, device: PeerId): boolean {
+    return this.#notes.get(leftKey(id, device)) === true;
+  }
+
+  #hasMerged(id: string, device: PeerId): boolean {
+    return this.#notes.get(mergedKey(id, device)) === true;
+  }
+
+  #staysOut(id: string, group: NotedGroup, device: PeerId): boolean {
+    return this.#hasLeft(id, device) || isTooOld(this.#notes, device, versionOf(group));
+  }
+
+  #haveAllLeft(id: string, group: NotedGroup): boolean {
+    return this.#mine.inside.every((device) => this.#staysOut(id, group, device));
+  }
+
+  /** @returns whether this device is in all groups */
+  async #settleList(patience: number): Promise<boolean> {
+    const { our, directory, running } = this.#port;
+    const notes = notedGroups(this.#notes);
+    const outdated = [...this.#here].filter(([id, [, group]]) => isBelow(group, versionOf(notes.get(id) ?? group)));
+    const renewed = await Promise.allSettled(
+      outdated.map(([id, [name]]) => running.move(name, versionOf(notes.get(id)!))),
+    );
+    const others = this.#mine.inside.filter((device) => device !== our);
+    const busy = new Set([...this.#here.keys(), ...directory.farewells.map(({ group }) => idOfGroup(group))]);
+    // Without a device of ours in it, nobody would let us in.
+    const isLeftByAll = (id: string): boolean => others.length > 0 && others.every((one) => this.#hasLeft(id, one));
+    const missing = [...notes].filter(
+      ([id, noted]) => isSpoken(noted) && !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id),
+    );
+    const taken = new Set(directory.groups.keys());
+    const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, patience)));
+    // Our user did not ask for these, so a note of leaving that came meanwhile stands.
+    if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
+    await this.#settleLeft(others);
+    const here = this.#here;
+    const news = [...here].filter(([id, [, group]]) => !notes.has(id) || isBelow(notes.get(id)!, versionOf(group)));
+    // The others are in before they hear of the group, so they get everything at once.
+    if (others.length > 0)
+      await Promise.allSettled(news.map(async ([id, [name]]) => this.#settleMembers(await this.#open(id, name), id)));
+    const noted = news.map(([id, [name, group]]) => {
+      const { person = our, replaces } = group;
+      return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies NotedGroup] as const;
+    });
+    // The note holds the group's first secret, which must not outlive the last of our devices there.
+    const over = [...notes].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
+    const gone = [...this.#notes.all(STATE).keys()]
+      .map((key) => key.split('/'))
+      .flatMap(([id = '', device]) => (device === our && !here.has(id) ? stateKey(id, our) : []));
+    const deleted = [...over.flatMap((id) => Object.keys(withoutGroup(id))), ...gone].map(
+      (key) => [key, null] as const,
+    );
+    await this.#notes.write(Object.fromEntries([...noted, ...deleted]));
+    const hasAll = joined.every((result) => result.status === 'fulfilled' && result.value);
+    return hasAll && renewed.every(({ status }) => status === 'fulfilled');
+  }
+
+  /** Hides the groups that our user left on another device, and forgets that for those joined again. */
+  async #settleLeft(others: readonly PeerId[]): Promise<void> {
+    const { our, directory } = this.#port;
+    const here = this.#here;
+    // A group that is about to be left is here, too, but is not new.
+    const again = [...here.keys()].filter((id) => this.#had?.has(id) === false && this.#hasLeft(id, our));
+    await this.#forgetLeft(again);
+    this.#had = new Set(here.keys());
+    for (const [id, [name, group]] of here) {
+      const isLeft = others.some((device) => this.#hasLeft(id, device));
+      if (isLeft !== (group.isHidden !== undefined))
+        await directory.change(name, { isHidden: isLeft ? true : undefined });
+    }
+  }
+
+  #forgetLeft(ids: readonly string[], devices: readonly PeerId[] = this.#mine.inside): Promise<void> {
+    const keys = ids.flatMap((id) => devices.flatMap((device) => [leftKey(id, device), mergedKey(id, device)]));
+    return this.#notes.write(Object.fromEntries(keys.map((key) => [key, null])));
+  }
+
+  /** A member has invited our user, perhaps anew. That is the one thing that brings removed devices back. */
+  async #readmit(group: DeviceGroup): Promise<void> {
+    const saved = this.#port.directory.groups.get(group.name);
+    if (saved === undefined) return;
+    const id = idOfGroup(saved);
+    // If this fails, the group stays hidden on the others, and `settle` tries again.
+    if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
+    const { members } = group.shell!.members;
+    const out = this.#mine.inside.filter((one) => members.get(one)?.isIn === false && !this.#hasLeft(id, one));
+    await this.letInto(group, out);
+  }
+
+  /** Joins a group that another device is in. @returns `false` if it has to wait */
+  async #join(
+    { name, person, replaces, ...credentials }: NotedGroup,
+    taken: Set<string>,
+    patience: number,
+  ): Promise<boolean> {
+    const { our, directory, running } = this.#port;
+    const group: SavedGroup = { ...credentials, ...(person !== our && { person }) };
+    const id = idOfGroup(group);
+    const same = directory.groups.get(name);
+    const verdict = same && (await this.#mayReplace(name, same, group, replaces));
+    return running.enter(id, async () => {
+      // Our user may have accepted a link to it meanwhile.
+      if (this.#here.has(id)) return true;
+      if (verdict === 'yes') {
+        (await running.replace(name, group, DEFAULT_KEEP)).release();
+        await this.#notes.write(withoutGroup(idOfGroup(same!)));
+        return true;
+      }
+      if (verdict === 'later' && patience === 0) return false;
+      let free = name;
+      for (let i = 2; taken.has(free); i += 1) free = `${name}-${i}`;
+      taken.add(free);
+      await directory.save(free, group);
+      await this.#open(id, free);
+      return true;
+    });
+  }
+
+  /**
+   * The same line of code may have made a group on two devices, and then one takes along what is in the other. Both
+   * must be private, unless our user chose to bring this very group along.
+   */
+  async #mayReplace(
+    name: string,
+    same: SavedGroup,
+    other: SavedGroup,
+    replaces?: string,
+  ): Promise<'yes' | 'no' | 'later'> {
+    const { running, clock, our, directory } = this.#port;
+    const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
+    if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
+    if (!this.#isPrivate(local.shell!) || !this.#mine.members.members.has(other.creator)) return 'no';
+    // The other device replaces its group with ours. A group with roles never gives way to one without.
+    const isFirst = this.#notes.isSaid(groupKey(ours, same)) && idOfGroup(other) > ours;
+    if (isNewer(same) === isNewer(other) ? isFirst : isNewer(same)) return 'later';
+    if (this.#here.has(idOfGroup(other))) return 'no';
+    return running.visit(other, async (shell) => {
+      const known$ = shell.news$.pipe(
+        filter(
+          (news) =>
+            shell.members.isIn(our) &&
+            (shell.isCaughtUp || (news.type === 'keepers' && news.keepers.some(({ hasAll }) => hasAll))),
+        ),
+        map(() => true),
+      );
+      const late$ = merge(after(clock, VISIT_MS), this.#closed$).pipe(map(() => false));
+      if (!(await firstValueFrom(merge(known$, late$)))) return 'later';
+      const isSame = directory.nameOf((group) => idOfGroup(group) === ours) === name;
+      return isSame && this.#isPrivate(shell) && this.#isPrivate(local.shell!) ? 'yes' : 'no';
+    });
+  }
+
+  #isOnlyOurs({ members }: GroupShell): boolean {
+    return [...members.members.keys()].every((one) => this.#mine.members.members.has(one) || members.isSpare(one));
+  }
+
+  /** Whether nobody else was ever in a group, or invited to it. */
+  #isPrivate(shell: GroupShell): boolean {
+    return this.#isOnlyOurs(shell) && !shell.map.has(INVITED);
+  }
+
+  async #open(id: string, name: string): Promise<DeviceGroup> {
+    const handle = await this.#port.running.openForFriends(name);
+    this.#wereOpen.add(id);
+    if (this.#followed.has(handle)) return handle;
+    this.#followed.add(handle);
+    let grants: unknown;
+    // `people$` also emits for each change of presence.
+    const hasOtherMembers = (): boolean => grants !== (grants = handle.shell!.members.members);
+    merge(handle.people$.pipe(filter(hasOtherMembers)), handle.personal.changes$)
+      .pipe(takeUntil(this.#closed$))
+      .subscribe(() => this.#hasSiblings && this.#mine.changed());
+    return handle;
+  }
+
+  /** @returns `false` if something waits for another device */
+  async #settleGroup(group: DeviceGroup, id: string, patience: number): Promise<boolean> {
+    const { our } = this.#port;
+    // Another group has taken the name meanwhile, and the notes of this id say nothing about that one.
+    if (!this.#here.has(id)) return false;
+    // Our user left with all devices, on another one.
+    if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
+      await group.leave();
+      return true;
+    }
+    await this.#recallMerged(group.shell!, id);
+    for (const [device, state] of this.#notes.all(stateKey(id, '')))
+      if (device !== our) await group.personal.merge(state);
+    const isDone = await this.#settleMembers(group, id, patience);
+    if (this.#mine.inside.length > 1) await this.#notes.write({ [stateKey(id, our)]: group.personal.state });
+    return isDone;
+  }
+
+  /** Our user invited somebody to a group while other devices gave it up as private. So those have to come back. */
+  async #recallMerged(shell: GroupShell, id: string): Promise<void> {
+    const merged = this.#mine.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
+    if (merged.length === 0 || this.#isPrivate(shell)) return;
+    const isBroughtAlong = [...notedGroups(this.#notes).values()].some(({ replaces }) => replaces === id);
+    if (!isBroughtAlong || !this.#isOnlyOurs(shell)) await this.#forgetLeft([id], merged);
+  }
+
+  /** Makes our devices in a group the same as here. One device is enough for that, so they take turns. */
+  async #settleMembers(group: DeviceGroup, id: string, patience: number = Infinity): Promise<boolean> {
+    const { our, name } = this.#port;
+    const { members } = group.shell!;
+    const { version } = group.protocol;
+    const staying = this.#mine.inside.filter((device) => !this.#hasLeft(id, device));
+    // A device that cannot run the group would be a member who never speaks.
+    const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#notes, device, version));
+    const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#notes, device, version));
+    if (tooOld.length > 0) {
+      const names = tooOld.map((device) => `"${String(this.#notes.get(DEVICE + device))}"`).join(', ');
+      this.#report(group, 'not-linked', `hearsay on ${names} is too old for group protocol v${version}. Update it`);
+    }
+    const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
+    if (missing.length + apart.length + lost.length === 0) return true;
+    // A lost device goes at once.
+    if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
+    const person = members.members.get(our)?.person;
+    const present = this.#mine.inside.filter((device) => members.isIn(device));
+    const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
+    if (turn > patience) return false;
+    const claimed = group.command((core) => {
+      // The log may have grown while this waited for the disk.
+      const now = differencesIn(core.members, our, wanted, [], group.protocol);
+      for (const device of [...now.missing, ...now.apart])
+        if (core.members.mayAdd(true)) core.membership.claim(device, name);
+    });
+    await this.#reported(group, 'not-linked', claimed);
+    const isLeftOut = missing.some((device) => !group.shell!.members.isIn(device));
+    if (isLeftOut) this.#report(group, 'not-linked', 'the group is full, or you have let in as many as you may');
+    return true;
+  }
+
+  /** Nobody waits for `settle`, so a refusal becomes an event of the group. */
+  async #reported(group: DeviceGroup, name: keyof typeof FAILURES, change: Promise<void>): Promise<void> {
+    try {
+      await change;
+    } catch (error) {
+      if (!group.isClosed) this.#report(group, name, (error as Error).message);
+      if ((error as HearsayError).code !== 'HEARSAY_REFUSED') throw error;
+    }
+  }
+
+  #report(group: DeviceGroup, name: keyof typeof FAILURES, why: string): void {
+    const reason = `${FAILURES[name]}: ${why}`;
+    const reported = this.#lastReports.get(group) ?? new Set<string>();
+    if (!reported.has(reason)) group.warn({ name, reason });
+    keepNewest(reported.add(reason), MAX_REPORTS);
+    this.#lastReports.set(group, reported);
+  }
+}

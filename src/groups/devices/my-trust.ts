@@ -1,0 +1,239 @@
+/**
+ * Makes blocks and the configs of apps the same on all our devices. Each device saves the merged registers of
+ * src/base/registers.ts, and copies them to the map of our devices under the same keys. So a setting outlives its entry in
+ * the map, and its author. Apps read their registers when they start, and after each change.
+ */
+import type { AgentEvent } from '../../base/agent.ts';
+import type { Clock } from '../../base/clock.ts';
+import { isRecord } from '../group-code.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { choicesIn, opennessOfConfig, VERSIONS_KEY } from '../../marks/choices.ts';
+import { CONFIG_PATH } from '../../marks/paths.ts';
+import { dataIn, encodePayload } from '../../marks/payload.ts';
+import type { Invites } from '../../pals/invites.ts';
+import type { BlockChange, PalsHandle } from '../../pals/pals-handle.ts';
+import { mergeRegisters, nextVersion } from '../../base/registers.ts';
+import type { Register, Registers } from '../../base/registers.ts';
+import type { Store } from '../../store/store.ts';
+import { mayBeApp } from './app-names.ts';
+import { APP_TRUST, TRUST } from './me-agent.ts';
+import { isEqual } from './notes.ts';
+import type { Notes } from './notes.ts';
+
+export interface MyTrustPort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly pals: PalsHandle;
+  readonly invites: Invites;
+  readonly store: Store;
+  /** The values of the agent `hearsay/me`. */
+  saved(): ReadonlyMap<string, unknown>;
+  save(key: string, value: unknown): Promise<void>;
+  /** `undefined` before this device has joined others. */
+  devices(): { readonly notes: Notes; readonly inside: readonly PeerId[] } | undefined;
+  /** Apps have to read their settings and warnings again. */
+  trustChanged(): void;
+}
+
+/** Registers by their keys in the map. */
+export type AllTrust = Readonly<Record<string, Registers>>;
+
+/** Blocks are in 256 entries, by the first byte of the id, so that a change rewrites few of them. */
+const BLOCKS = `${TRUST}blocked/`;
+/** Ended blocks that an entry remembers (our choice: 4,096 in all). A device that missed an older one blocks again. */
+const MAX_UNBLOCKED = 16;
+/** The pause after a failure, such as a full disk or map, in ms (our choice). */
+const RETRY_MS = 30_000;
+const UNSHARED: AgentEvent = {
+  name: 'trust-not-shared',
+  reason: 'your other devices lack a block or a change of the config, because it could not be written',
+};
+
+export class MyTrust {
+  readonly #port: MyTrustPort;
+  /** Apps whose saved config may be newer than their registers. */
+  readonly #stale: Set<string>;
+  /** Devices that our user has just blocked. Doing so again overrules an unblocking that this device has not seen. */
+  readonly #justBlocked = new Set<string>();
+  #warnings: readonly AgentEvent[] = [];
+  #turn: Promise<void> = Promise.resolve();
+  #isDue = false;
+  #isClosed = false;
+  #cancelRetry: () => void = () => undefined;
+
+  constructor(port: MyTrustPort) {
+    this.#port = port;
+    this.#stale = new Set(port.store.agents.filter(mayBeApp));
+  }
+
+  /** Warnings that every app under `withGossip` raises as events. */
+  get warnings(): readonly AgentEvent[] {
+    return this.#warnings;
+  }
+
+  /** Something may have changed: the map, a block, or the config of the app with that name. */
+  changed(what?: BlockChange | string): void {
+    if (typeof what === 'string') this.#stale.add(what);
+    else for (const id of what?.devices ?? []) this.#justBlocked[what?.type === 'block' ? 'add' : 'delete'](id);
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#inTurn(() => {
+      this.#isDue = false;
+      return this.#settle({});
+    }).catch(() => undefined);
+  }
+
+  /**
+   * Resolves once this device has saved all that it knows.
+   * @param given registers that came with the welcome
+   * @throws HearsayError if the disk takes nothing
+   */
+  settled(given?: unknown): Promise<void> {
+    return this.#inTurn(() => this.#settle(isRecord(given) ? given : {}));
+  }
+
+  /** For a new device, before it runs an app. Configs come first, and the map brings the rest. */
+  async forWelcome(maxBytes: number): Promise<AllTrust> {
+    await this.settled();
+    let bytes = 0;
+    const all = this.#savedKeys.sort().map((key) => [key, this.#saved(key)] as const);
+    return Object.fromEntries(all.filter((entry) => (bytes += encodePayload(entry, Infinity).length) <= maxBytes));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelRetry();
+  }
+
+  #inTurn(run: () => Promise<void>): Promise<void> {
+    const done = this.#turn.then(() => (this.#isClosed ? undefined : run()));
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+
+  async #settle(given: Readonly<Record<string, unknown>>): Promise<void> {
+    const { our, devices, clock } = this.#port;
+    const notes = devices()?.notes;
+    let isShared = false;
+    try {
+      const local = { ...(await this.#configs()), ...this.#blocks() };
+      const noted = [...(notes?.all(TRUST).keys() ?? [])].map((key) => TRUST + key);
+      const keys = new Set([...this.#savedKeys, ...noted, ...Object.keys({ ...local, ...given })]);
+      const all: Record<string, Registers> = {};
+      for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || one.startsWith(BLOCKS)))
+        all[key] = mergedAt(key, [this.#saved(key), local[key], notes?.get(key), given[key]]);
+      await this.#take(all);
+      const isIn = devices()?.inside.includes(our) === true;
+      isShared =
+        !isIn ||
+        (await notes?.write(all).then(
+          () => true,
+          () => false,
+        )) !== false;
+    } finally {
+      this.#cancelRetry();
+      if (!isShared && !this.#isClosed) {
+        for (const app of this.#port.store.agents.filter(mayBeApp)) this.#stale.add(app);
+        this.#cancelRetry = clock.after(RETRY_MS, () => this.changed());
+      }
+      this.#warn(isShared);
+    }
+  }
+
+  /** Blocks take effect before their registers are saved. Otherwise a crash would look like the user's unblocking. */
+  async #take(all: AllTrust): Promise<void> {
+    const { our, pals, invites, save, trustChanged } = this.#port;
+    const blocked = new Set<string>(pals.blocked());
+    const changes = Object.entries(all).flatMap(([key, registers]) => {
+      if (!key.startsWith(BLOCKS)) return [];
+      return Object.entries(registers).filter(([id, [isOn]]) => id !== our && isOn !== blocked.has(id));
+    });
+    const news = Object.entries(all).filter(([key, registers]) => !isEqual(registers, this.#saved(key)));
+    if (changes.length + news.length === 0) return;
+    try {
+      for (const type of ['unblock', 'block'] as const) {
+        const devices = changes.flatMap(([id, [isOn]]) => (isOn === (type === 'block') ? (id as PeerId) : []));
+        if (devices.length > 0) await invites.command({ type, devices });
+      }
+    } finally {
+      // Configs count also if there is no room for a block.
+      const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
+      await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
+    }
+    await Promise.all(news.filter(([key]) => key.startsWith(BLOCKS)).map((entry) => save(...entry)));
+  }
+
+  /** From the disk, because an app need not run. */
+  async #configs(): Promise<AllTrust> {
+    const { our, store } = this.#port;
+    const apps = [...this.#stale];
+    this.#stale.clear();
+    const keys = [CONFIG_PATH, VERSIONS_KEY];
+    const found: Record<string, Registers> = {};
+    for (const app of apps) {
+      const values = await store.readValues(app, keys);
+      const choices = choicesIn((key) => dataIn(values[keys.indexOf(key)]), our);
+      if (Object.keys(choices).length > 0) found[APP_TRUST + app] = choices;
+    }
+    return found;
+  }
+
+  /** The entries in which our user has blocked or unblocked somebody since they were saved. */
+  #blocks(): AllTrust {
+    const { our, pals, clock } = this.#port;
+    const blocked = new Set([...pals.blocked(), ...this.#justBlocked]);
+    const known = this.#savedKeys.flatMap((key) => (key.startsWith(BLOCKS) ? Object.keys(this.#saved(key)) : []));
+    const found: Record<string, Registers> = {};
+    for (const id of new Set([...blocked, ...known])) {
+      const key = BLOCKS + id.slice(0, 2);
+      const entry = found[key] ?? this.#saved(key);
+      const [wasOn = false, version] = entry[id] ?? [];
+      if (this.#justBlocked.delete(id) || wasOn !== blocked.has(id))
+        found[key] = { ...entry, [id]: [blocked.has(id), nextVersion(version, our, clock.now())] };
+    }
+    return found;
+  }
+
+  #warn(isShared: boolean): void {
+    const { notes, inside = [] } = this.#port.devices() ?? {};
+    const outdated = inside.filter((id) => notes?.isOutdated(id) === true);
+    const reason = 'this device of yours has a version of hearsay that ignores your blocks and config: update it';
+    const warnings = [
+      ...outdated.filter((peer) => peer !== this.#port.our).map((peer) => ({ name: 'device-outdated', peer, reason })),
+      ...(isShared || inside.length < 2 ? [] : [UNSHARED]),
+    ];
+    if (isEqual(warnings, this.#warnings) || this.#isClosed) return;
+    this.#warnings = warnings;
+    this.#port.trustChanged();
+  }
+
+  get #savedKeys(): string[] {
+    return [...this.#port.saved().keys()].filter((key) => key.startsWith(TRUST));
+  }
+
+  #saved(key: string): Registers {
+    return (this.#port.saved().get(key) ?? {}) as Registers;
+  }
+}
+
+/** Merges the copies of one entry. It leaves out what is no register, so a broken device cannot stop the others. */
+function mergedAt(key: string, copies: readonly unknown[]): Registers {
+  const isBlocks = key.startsWith(BLOCKS);
+  const isValid = ([name, register]: readonly [string, unknown]): boolean =>
+    isRegister(register) &&
+    (!isBlocks || (isPeerId(name) && key === BLOCKS + name.slice(0, 2) && typeof register[0] === 'boolean'));
+  const all = copies
+    .map((copy) => Object.fromEntries(Object.entries(isRecord(copy) ? copy : {}).filter(isValid)) as Registers)
+    .reduce((a, b) => mergeRegisters(a, b, isBlocks ? (_id, isOn) => Number(isOn === false) : opennessOfConfig));
+  if (!isBlocks) return all;
+  const newest = (id: string): number => Math.max(0, ...Object.values(all[id]![1]));
+  const unblocked = Object.keys(all).filter((id) => all[id]![0] === false);
+  const forgotten = new Set(unblocked.sort((a, b) => newest(b) - newest(a) || (a < b ? -1 : 1)).slice(MAX_UNBLOCKED));
+  return Object.fromEntries(Object.entries(all).filter(([id]) => !forgotten.has(id)));
+}
+
+function isRegister(data: unknown): data is Register {
+  const [value, version] = Array.isArray(data) ? (data as readonly unknown[]) : [];
+  return value !== undefined && value !== null && isRecord(version) && Object.values(version).every(Number.isFinite);
+}

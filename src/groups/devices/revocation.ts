@@ -1,0 +1,209 @@
+/** Ends the access of a lost device or a backup: among our devices, and in every group. Reports where it could not. */
+import { HearsayError } from '../../base/errors.ts';
+import type { DeviceGroup } from '../api/group-internals.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Unseen } from './backup/backup.ts';
+import type { SavedBackup, StillThere } from './me.ts';
+import type { MyGroups, Opened } from './my-groups.ts';
+import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './notes.ts';
+import type { Notes } from './notes.ts';
+import { withStrays } from './own-members.ts';
+
+export interface RevocationPort {
+  readonly our: PeerId;
+  /** The group of our devices, and its id. */
+  readonly handle: DeviceGroup;
+  readonly id: string;
+  readonly notes: Notes;
+  readonly groups: MyGroups;
+  nameOf(device: PeerId): string | undefined;
+}
+
+/** A backup as the map has it, by the id of its grant among our devices. */
+interface NotedBackup {
+  readonly by: PeerId;
+  readonly atMs?: number;
+  /** The ids of its grants, by group id. */
+  readonly grants?: Unseen;
+}
+
+/** Backups of one device whose grants in each group stay in the map (our choice: 70 bytes for each group). */
+const MAX_DETAILED = 32;
+
+export class Revocation {
+  readonly #port: RevocationPort;
+
+  constructor(port: RevocationPort) {
+    this.#port = port;
+  }
+
+  /** Notes a backup that this device has made. Nobody else can see its grants before somebody restores it. */
+  async note(grants: Unseen, atMs: number): Promise<void> {
+    const { our, notes, id } = this.#port;
+    const ours = [...this.#noted].filter(([, { by, grants: known }]) => by === our && known !== undefined);
+    const older = ours.sort(([, a], [, b]) => (b.atMs ?? 0) - (a.atMs ?? 0));
+    const kept = older.map(([key, { grants: known, ...rest }], i) => [
+      BACKUPS + key,
+      i < MAX_DETAILED - 1 ? { ...rest, grants: known } : rest,
+    ]);
+    const made: NotedBackup = { by: our, atMs, grants };
+    await notes.write({ ...Object.fromEntries(kept), [BACKUP + our]: grants, [BACKUPS + grants[id]]: made });
+  }
+
+  /** See {@link Me.backups}. */
+  get backups(): readonly (SavedBackup & { readonly by: PeerId })[] {
+    const { handle, notes, id: mine, nameOf } = this.#port;
+    const { members } = handle.shell!;
+    const all = new Map(this.#noted);
+    for (const { id, device, under } of members.grants)
+      if (members.isSpare(device) && !all.has(id)) all.set(id, { by: under!.device });
+    const works = (id: string, { by }: NotedBackup): boolean =>
+      members.grants.find((grant) => grant.id === id)?.isOpen ??
+      (!members.isRevoked(id) && (members.isIn(by) || notes.unseenBy([by], mine).includes(id)));
+    return [...all]
+      .filter((entry) => works(...entry))
+      .map(([id, { by, atMs }]) => ({ id, by, device: nameOf(by), atMs }))
+      .sort((a, b) => (b.atMs ?? 0) - (a.atMs ?? 0));
+  }
+
+  /** The notes of this device's backups that still work, for the map of the devices that it is about to join. */
+  get notes(): Readonly<Record<string, unknown>> {
+    const { our, notes } = this.#port;
+    const noted = this.#noted;
+    const all = this.backups.map(({ id }) => [BACKUPS + id, { ...noted.get(id), by: our }] as const);
+    return { ...Object.fromEntries(all), [BACKUP + our]: notes.get(BACKUP + our) ?? null };
+  }
+
+  /** Takes over the {@link notes} from before this device was linked. */
+  adopt(notes: Readonly<Record<string, unknown>>): Promise<void> {
+    return this.#port.notes.write(notes);
+  }
+
+  /** Versions up to data format 5 noted only the last backup of each device, without a time. */
+  get #noted(): ReadonlyMap<string, NotedBackup> {
+    const { notes, id } = this.#port;
+    const last = [...notes.all<Unseen>(BACKUP)].flatMap(([by, grants]) =>
+      grants[id] === undefined ? [] : [[grants[id], { by: by as PeerId, grants }] as const],
+    );
+    return new Map([...last, ...notes.all<NotedBackup>(BACKUPS)]);
+  }
+
+  /** See {@link Me.revoke}. */
+  async revoke(id: string): Promise<readonly StillThere[]> {
+    const { handle, groups } = this.#port;
+    const maker = this.backups.find((backup) => backup.id === id)?.by;
+    if (maker === undefined)
+      throw new HearsayError('HEARSAY_BAD_BACKUP', {
+        field: 'id',
+        message: 'You have no backup with this id that still works. `me.backups` lists those that do.',
+        value: id,
+      });
+    const key = handle.shell!.members.grants.find((grant) => grant.id === id)?.device;
+    const { grants } = this.#noted.get(id) ?? {};
+    const [all, elsewhere] = [await groups.openAll(), groups.elsewhere(maker)];
+    await Promise.all(
+      [handle, ...all.flatMap((one) => one.handle ?? [])].map(async (group) =>
+        (await group.departures()).unheard([], true),
+      ),
+    );
+    await handle.command((core) => (key === undefined ? core.membership.revoke(id) : core.remove([key])));
+    const results = await Promise.all(all.map((group) => this.#revokeIn(group, grants, key)));
+    return [...results.flat(), ...elsewhere.map(({ name }) => stillThere(name, 'not-in-group', []))];
+  }
+
+  /** @param key of the backup, once somebody has restored it */
+  async #revokeIn(opened: Opened, grants: Unseen | undefined, key: PeerId | undefined): Promise<StillThere[]> {
+    const { name, id, handle } = opened;
+    if (handle === undefined) return [stillThere(name, 'failed', [])];
+    const { members } = handle.shell!;
+    const grant = grants?.[id];
+    const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
+    if (device !== undefined) return this.#removeFrom(opened, [device]);
+    // A backup that was restored shows all its grants, and one with a note lists them.
+    if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
+    if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
+    // A group that is newer than the backup has its first secret in the map, which the backup's key can open.
+    return handle
+      .command(({ membership }) =>
+        grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
+      )
+      .then(
+        () => [],
+        (error: unknown) => [this.#report(handle, reasonOf(error, handle), [])],
+      );
+  }
+
+  /** See {@link Me.remove}. */
+  async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
+    const { handle, notes, groups, id } = this.#port;
+    const all = await groups.openAll();
+    const open = all.flatMap((group) => (group.handle?.shell!.members.isIn(lost) === true ? group.handle : []));
+    await this.#catchUp([handle, ...open], lost, isUrgent);
+    const { members } = handle.shell!;
+    // Whoever has a restored device probably has the backup that it began with, too.
+    const origins = members.grants.flatMap(({ device, under }) => (device === lost && under ? under.device : []));
+    const devices = [lost, ...origins.filter((device) => members.isSpare(device))];
+    const elsewhere = groups.elsewhere(lost).map(({ name }) => stillThere(name, 'not-in-group', [lost]));
+    await handle.command((core) => {
+      // Its entries in the map end with it. Those that we need are ours from now on.
+      const written = Object.entries(core.map.replica.valuesBy(lost));
+      core.remove(devices, notes.unseenBy([lost], id));
+      // A thief may have filled the map, and that must not stop the removal.
+      for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
+        core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
+    });
+    return [...(await Promise.all(all.map((group) => this.#removeFrom(group, devices)))).flat(), ...elsewhere];
+  }
+
+  async #removeFrom({ name, id, handle }: Opened, lost: readonly PeerId[]): Promise<StillThere[]> {
+    if (handle === undefined) return [stillThere(name, 'failed', lost)];
+    const { groups, notes } = this.#port;
+    const mine = this.#port.handle.shell!.members;
+    const left = (): readonly PeerId[] => withStrays(handle.shell!.members, mine, lost, notes.unseenBy(lost, id));
+    try {
+      // Group protocol v1 protects the first device. If only our devices are there, nobody else has to update.
+      const isProtected = left().some((device) => !handle.shell!.members.mayRemove(device));
+      if (isProtected && handle.isOnlyOf([...mine.members.keys()])) await handle.renew();
+      await groups.removeFrom(handle, id, lost);
+      return left().length === 0 ? [] : [this.#report(handle, reasonOf({ value: 'not-yours' }, handle), left())];
+    } catch (error) {
+      return [this.#report(handle, reasonOf(error, handle), left())];
+    }
+  }
+
+  #report({ name, people }: DeviceGroup, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {
+    const mine = this.#port.handle.shell!.members.members;
+    const friends = people.filter((person) => !person.me && person.devices.some((device) => !mine.has(device)));
+    return { ...stillThere(name, reason, devices), friends: friends.map((person) => person.name) };
+  }
+
+  /**
+   * Waits for what a lost device did last.
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless it is urgent
+   */
+  async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
+    const unheard = await Promise.all(
+      groups.map(async (group) => (await group.departures()).unheard([lost], isUrgent)),
+    );
+    const silent = groups.flatMap((group, i) => (unheard[i]!.length === 0 ? [] : { group, people: unheard[i]! }));
+    if (isUrgent) for (const { group, people } of silent) (await group.departures()).warnUnheard(lost, people);
+    if (isUrgent || silent.length === 0) return;
+    const names = silent.map(({ group, people }) => `${people.join(', ')} in "${group.name}"`).join('; ');
+    throw new HearsayError('HEARSAY_UNREACHABLE', {
+      field: 'id',
+      message: `Not everybody is online: ${names}. Messages and invites of the lost device that only they have seen would be deleted. Try again later, or remove it all the same with { now: true }.`,
+      value: silent.map(({ group }) => group.name),
+    });
+  }
+}
+
+function stillThere(group: string, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {
+  return { group, friends: [], devices, reason };
+}
+
+function reasonOf(error: unknown, { protocol }: DeviceGroup): StillThere['reason'] {
+  const { value } = error as HearsayError;
+  if (value === 'no-removals-left') return 'limit';
+  if (value === 'not-yours' && !protocol.removesSiblings) return 'old-rules';
+  return value === 'not-yours' || value === 'not-a-member' ? 'not-in-group' : 'failed';
+}

@@ -1,0 +1,522 @@
+/** The files of one group on this device: takes them in, loads them from members, and gives them to members. Shell. */
+import { hash } from '#ciphers';
+import { Buffer } from '#platform';
+import { aboutPath, affordedBytes, filmAddress, openFileStore, paysForData } from '#file-store';
+import {
+  catchError,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  firstValueFrom,
+  lastValueFrom,
+  Observable,
+  ReplaySubject,
+  skipWhile,
+  takeUntil,
+} from 'rxjs';
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { HearsayError } from '../../base/errors.ts';
+import { readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import { giveBack } from '../../base/util/buffer-pool.ts';
+import { safeName, safeType, sizeOf } from './attachment.ts';
+import type { Attachment } from './attachment.ts';
+import { CHUNK_BYTES, HASH_BYTES, HASHES } from './chunks.ts';
+import type { Part } from './chunks.ts';
+import { bytesOfOthers, SOMEBODY, surplus, US } from './storage/fair-room.ts';
+import { closed, gone } from './file-errors.ts';
+import { notDeleted, notRead, notSaved, stopped } from './io-errors.ts';
+import { Loading } from './loading.ts';
+import type { FileProgress, FilesPort } from './port.ts';
+import { BUSY, encodeQuestion, LACKS, readQuestion } from './question.ts';
+import { chunksIn, HashList } from './reading.ts';
+import { formHere, KEY_BYTES, open, seal, TAG_BYTES } from './sealing.ts';
+import type { FileSource, FileStore } from './storage/file-store.ts';
+
+const TICK_MS = 1_000;
+/** When to ask friends who keep for the group: after the members, and how soon again, in ms (our choice). */
+const KEEPERS_MS = 2_000;
+const KEEPERS_AGAIN_MS = 60_000;
+/** What we read from the disk for one member at the same time: as much as an honest one asks for. */
+const MAX_GIVING_BYTES: number = 4 * CHUNK_BYTES;
+/** Attachments of this run that we remember (our choice: more than anybody picks before sending). */
+const MAX_ATTACHED = 1_024;
+
+/** A file that the app has asked for, or that loads by itself. */
+interface Load {
+  readonly file: string;
+  /** Completes when all of the file is here. */
+  readonly progress: ReplaySubject<FileProgress>;
+  hasBegun: boolean;
+  /** The person who sent it. */
+  by: string;
+  hashes: Uint8Array | undefined;
+  /** When to ask friends who keep for the group. */
+  keepersMs: number;
+  /** The keepers did not have it the last time. */
+  isNotKept: boolean;
+  /** The calls that asked for it, without those that were aborted. */
+  wishes: number;
+}
+
+/** @param group names its place on the disk @throws HearsayError `HEARSAY_STORE_FAILED` */
+export async function openFiles(dir: string, group: string, port: FilesPort): Promise<Files> {
+  return new Files(await openFileStore(dir, group).catch((cause: unknown) => Promise.reject(notSaved(cause))), port);
+}
+
+export class Files {
+  readonly #store: FileStore;
+  readonly #port: FilesPort;
+  readonly #loading: Loading;
+  readonly #loads = new Map<string, Load>();
+  /** Bytes that we read for members now. */
+  readonly #giving = new Map<PeerId, number>();
+  /** The key of the last attachment that this run made of each file. */
+  readonly #attached = new Map<string, string>();
+  /** Rejects each call of `take` that is still reading its source. */
+  readonly #taking = new Set<(error: Error) => void>();
+  /** The last file that came, or begins to. It stays, however large it is. */
+  #newest = '';
+  /** We have said that there is no room for all files that load by themselves. */
+  #isFull = false;
+  readonly #deleting = new Set<string>();
+  #isClosed = false;
+  /** At least what the files of others take, so that we only count them when they may be too many. */
+  #takenBytes: number;
+  #cancelTick: (() => void) | undefined;
+
+  constructor(store: FileStore, port: FilesPort) {
+    this.#store = store;
+    this.#port = port;
+    this.#takenBytes = bytesOfOthers(store.files);
+    this.#loading = new Loading({
+      ask: (peer, part) => this.#ask(peer, part),
+      forget: (question) => port.parcels.forget(question),
+      arrived: (...chunk) => void this.#arrived(...chunk),
+    });
+  }
+
+  /** See `Group.attach`. */
+  async attach(source: FileSource, given: Partial<Record<'name' | 'type', string | undefined>>): Promise<Attachment> {
+    const file = await this.take(source);
+    const { name, type } = typeof source === 'string' ? aboutPath(source) : (source as Partial<File>);
+    const key = Buffer.from(primitives().randomBytes(KEY_BYTES))
+      .toString('base64')
+      .slice(0, -1)
+      .replace(/\+/g, '-')
+      .replace(/\//g, '_');
+    this.#attached.delete(file);
+    keepNewest(this.#attached.set(file, key), MAX_ATTACHED);
+    return {
+      file,
+      size: sizeOf(file),
+      name: safeName(given.name ?? (typeof name === 'string' ? name : '')),
+      type: safeType(given.type ?? (typeof type === 'string' ? type : '')),
+      key,
+    };
+  }
+
+  /** Takes in content as ours. @returns its name */
+  async take(source: FileSource): Promise<string> {
+    if (this.#isClosed) throw closed();
+    // A stream may pause for ever, so a close does not wait for the store's answer.
+    const file = await new Promise<string>((resolve, reject) => {
+      this.#taking.add(reject);
+      void this.#store
+        .add(source)
+        .then(resolve, (cause: unknown) => reject(notSaved(cause)))
+        .then(() => this.#taking.delete(reject));
+    });
+    // Perhaps it was on its way.
+    const load = this.#loads.get(file);
+    if (load !== undefined) this.#complete(load, 0);
+    this.#port.arrived(file);
+    return file;
+  }
+
+  isWhole(file: string): boolean {
+    return this.#store.files.get(file)?.isWhole === true;
+  }
+
+  /**
+   * Whether our user still needs a file that a take-back would delete: it was attached again for a message to come, or
+   * this device attached it and only others took it back.
+   * @param keys of the attachments that were taken back
+   */
+  isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
+    const key = this.#attached.get(file);
+    return (key !== undefined && !keys.includes(key)) || (!isOurs && this.#store.files.get(file)?.by === US);
+  }
+
+  /** Deletes what is here of a file. @param why for those who wait for it */
+  async delete(file: string, why: HearsayError): Promise<void> {
+    this.#end(file, why);
+    this.#deleting.add(file);
+    await this.#store
+      .remove(file)
+      .catch(notDeleted)
+      .finally(() => this.#deleting.delete(file));
+  }
+
+  /** How a file comes along, also one that nobody has asked for yet. */
+  progress(file: string): Observable<FileProgress> {
+    return defer(() => this.#of(file).progress).pipe(
+      distinctUntilChanged(
+        (a, b) => a.loadedBytes === b.loadedBytes && a.from === b.from && a.isUnavailable === b.isUnavailable,
+      ),
+      catchError(() => EMPTY),
+    );
+  }
+
+  /** Loads a file that is not here. @param by the person who sent it @returns its progress */
+  load(file: string, by?: PeerId): Observable<FileProgress> {
+    const load = this.#of(file);
+    load.wishes += 1;
+    if (!load.hasBegun) {
+      load.hasBegun = true;
+      void this.#port.copy(file);
+      load.by = by ?? this.#port.ownerOf(file) ?? SOMEBODY;
+      this.#begin(load).catch((cause: unknown) => this.#fail(file, cause));
+    }
+    return load.progress;
+  }
+
+  /** Loads what came with a message, unless its user pays for that. */
+  spread(attachments: readonly Attachment[], by: PeerId): void {
+    if (!paysForData()) for (const { file } of attachments) this.load(file, by);
+  }
+
+  /** Goes on with files up to this size that still loaded when the node ended. */
+  goOn(maxBytes: number): void {
+    if (paysForData()) return;
+    for (const [file, { by, isWhole }] of [...this.#store.files])
+      if (!isWhole && sizeOf(file) <= maxBytes) this.load(file, by as PeerId);
+  }
+
+  /** Resolves once all of the file is here. */
+  async whole(file: string, signal?: AbortSignal): Promise<FileStore> {
+    if (this.isWhole(file)) await this.#check(file);
+    signal?.throwIfAborted();
+    this.#loading.hurry(file);
+    const loaded = this.load(file).pipe(takeUntil(aborted$(signal)));
+    const load = this.#loads.get(file);
+    await lastValueFrom(loaded, { defaultValue: undefined });
+    if (signal?.aborted === true && load !== undefined && this.#loads.get(file) === load && (load.wishes -= 1) === 0)
+      this.stop(file);
+    signal?.throwIfAborted();
+    return this.#store;
+  }
+
+  /** The content of a file that is here. */
+  async content(file: string): Promise<Uint8Array | undefined> {
+    await (this.isWhole(file) ? this.#check(file) : this.#port.copy(file));
+    return this.isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
+  }
+
+  /** See `GroupFile.blob`. */
+  async blob(file: string, type: string, signal?: AbortSignal): Promise<Blob> {
+    return (await this.whole(file, signal)).blob(file, type).catch(notRead);
+  }
+
+  /** See `GroupFile.url`. */
+  async url(file: string, type: string, signal?: AbortSignal): Promise<string> {
+    signal?.throwIfAborted();
+    const isFilm = /^(audio|video)/.test(type);
+    const address = isFilm ? await filmAddress(file, type, (place) => this.read(file, place)) : undefined;
+    return address ?? URL.createObjectURL(await this.blob(file, type, signal));
+  }
+
+  /** Waits for the chunk at this place. @returns its bytes from there on */
+  async read(file: string, place: number): Promise<Uint8Array> {
+    const chunk = Math.floor(place / CHUNK_BYTES);
+    const at = place % CHUNK_BYTES;
+    if (this.isWhole(file)) await this.#check(file);
+    if (!this.#has(file, chunk)) {
+      this.#loading.hurry(file);
+      this.#loading.read(file, chunk, this.#nowMs);
+      const here = this.load(file).pipe(skipWhile(() => !this.#has(file, chunk)));
+      await firstValueFrom(here, { defaultValue: undefined });
+    }
+    const bytes = Math.min(CHUNK_BYTES - at, sizeOf(file) - place);
+    const failed = (cause: unknown): undefined =>
+      this.#isClosed || !this.#has(file, chunk) ? undefined : notRead(cause);
+    const found = await this.#store.read(file, chunk, at, bytes).catch(failed);
+    if (found !== undefined) return found;
+    throw gone(file);
+  }
+
+  stop(file: string): void {
+    this.#end(file, stopped());
+  }
+
+  /** Asks those who are online now. */
+  look(): void {
+    const { online, parcels } = this.#port;
+    if (this.#loading.isEmpty) return;
+    const peers = online().map((peer) => ({ peer, isCarried: parcels.isCarried(peer) }));
+    this.#loading.setPeers(peers, this.#nowMs);
+  }
+
+  /** A member asks for a part of a file. */
+  async asked(from: PeerId, payload: Uint8Array, answer: (refused?: string) => void): Promise<void> {
+    const question = readQuestion(payload);
+    if (question === undefined || !this.#port.isMember(from)) return answer('forbidden');
+    const { file, chunk, at, bytes, number, form, key } = question;
+    // Each transfer begins with the hashes. If the disk fails, reading says so below.
+    if (chunk === HASHES) await this.#check(file).catch(() => undefined);
+    const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
+    if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
+    const giving = this.#giving.get(from) ?? 0;
+    if (giving + bytes > MAX_GIVING_BYTES || this.#port.parcels.isFull(from)) return answer(BUSY);
+    this.#giving.set(from, giving + bytes);
+    try {
+      const found = await this.#store.read(file, chunk, at, bytes);
+      if (found === undefined) return answer(LACKS);
+      const [sealedAs, sealed] = await seal(form, key, found);
+      giveBack(found.buffer);
+      // They share a frame with what follows.
+      answer();
+      this.#port.parcels.send(from, number, sealedAs, sealed);
+    } catch {
+      answer(LACKS);
+    } finally {
+      const rest = this.#giving.get(from)! - bytes;
+      if (rest > 0) this.#giving.set(from, rest);
+      else this.#giving.delete(from);
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const file of [...this.#loads.keys()]) this.stop(file);
+    this.#loading.setPeers([], this.#nowMs);
+    this.#cancelTick?.();
+    await this.#store.close();
+    for (const reject of this.#taking) reject(closed());
+  }
+
+  /** Deletes all files of the group. Nobody can use this object afterwards. */
+  async remove(): Promise<void> {
+    await this.#store.remove();
+  }
+
+  /** Answers come within less than a ms, and the wall clock may be set. */
+  get #nowMs(): number {
+    return performance.now();
+  }
+
+  /** A file that somebody changed or moved away loads again. */
+  async #check(file: string): Promise<void> {
+    const wasWhole = this.isWhole(file);
+    await this.#store.check?.(file).catch(notRead);
+    // It was deleted or closed meanwhile, and must not begin to load.
+    if (this.#isClosed || (wasWhole && this.#deleting.has(file))) throw gone(file);
+  }
+
+  #has(file: string, chunk: number): boolean {
+    return this.isWhole(file) || this.#loading.has(file, chunk);
+  }
+
+  /** @returns why we do not give it. If a part was here when we last ended, we go on with it. */
+  #lacks(file: string): string {
+    if (!this.#store.files.has(file)) return LACKS;
+    this.load(file);
+    return BUSY;
+  }
+
+  #of(file: string): Load {
+    const known = this.#loads.get(file);
+    if (known !== undefined) return known;
+    const load: Load = {
+      file,
+      progress: new ReplaySubject(1),
+      hasBegun: this.isWhole(file),
+      by: SOMEBODY,
+      hashes: undefined,
+      keepersMs: Infinity,
+      isNotKept: false,
+      wishes: 0,
+    };
+    this.#loads.set(file, load);
+    if (load.hasBegun) this.#complete(load, 0);
+    return load;
+  }
+
+  // Loading.
+
+  async #begin(load: Load): Promise<void> {
+    const { file } = load;
+    const found = this.#store.files.has(file) ? await this.#store.find(file) : undefined;
+    // Meanwhile somebody may have stopped or attached it.
+    if (this.#loads.get(file) !== load) return;
+    load.hashes = found?.hashes;
+    load.keepersMs = this.#nowMs + KEEPERS_MS;
+    this.#loading.begin(file, found === undefined ? [] : [HASHES, ...found.chunks], this.#nowMs);
+    this.look();
+    this.#tell(load);
+    this.#cancelTick ??= this.#port.clock.after(TICK_MS, () => this.#tick());
+  }
+
+  #tick(): void {
+    this.look();
+    this.#loading.tick(this.#nowMs);
+    // Members may have gone.
+    for (const load of this.#loads.values()) {
+      this.#tell(load);
+      this.#askKeepers(load).catch((cause: unknown) => this.#fail(load.file, cause));
+    }
+    this.#cancelTick = this.#loading.isEmpty ? undefined : this.#port.clock.after(TICK_MS, () => this.#tick());
+  }
+
+  #tell(load: Load): void {
+    const { file, progress } = load;
+    const state = this.#loading.progress(file);
+    if (state === undefined) return;
+    if (state.left === 0) return this.#finish(load, state.from);
+    const loadedBytes = Math.max(0, sizeOf(file) - state.left * CHUNK_BYTES);
+    const isUnavailable = load.isNotKept && this.#loading.isLackedByAll(file);
+    progress.next({ loadedBytes, from: state.from, ...(isUnavailable && { isUnavailable }) });
+  }
+
+  /** If no member who is online has it. */
+  async #askKeepers(load: Load): Promise<void> {
+    const { file, by } = load;
+    if (this.#loading.progress(file)?.from !== 0 || this.#nowMs < load.keepersMs) return;
+    load.keepersMs = this.#nowMs + KEEPERS_AGAIN_MS;
+    const content = await this.#port.kept(file);
+    load.isNotKept = content === undefined;
+    if (content === undefined) return;
+    const list = new HashList();
+    const chunks: (readonly Uint8Array[])[] = [];
+    for await (const chunk of chunksIn(content)) {
+      await list.add(chunk);
+      chunks.push(chunk);
+    }
+    const { file: name, hashes } = await list.end();
+    if (name !== file || this.#loads.get(file) !== load) return;
+    this.#takenBytes += sizeOf(file);
+    await this.#store.begin(file, by, hashes);
+    for (const [number, chunk] of chunks.entries()) await this.#store.write(file, number, chunk);
+    if (this.#loads.get(file) === load) this.#finish(load, 0);
+  }
+
+  #finish(load: Load, from: number): void {
+    const { file } = load;
+    this.#newest = file;
+    const saved = this.#store.finish(file);
+    this.#complete(load, from);
+    this.#port.arrived(file);
+    saved.then(() => this.#makeRoom()).catch((cause: unknown) => this.#warnNotSaved(cause));
+  }
+
+  #complete({ file, progress }: Load, from: number): void {
+    this.#loads.delete(file);
+    this.#loading.end(file);
+    progress.next({ loadedBytes: sizeOf(file), from });
+    progress.complete();
+  }
+
+  #end(file: string, why: HearsayError): void {
+    const load = this.#loads.get(file);
+    this.#loads.delete(file);
+    this.#loading.end(file);
+    load?.progress.error(why);
+  }
+
+  /** The disk is full, or broken. What is here stays, and the next call goes on from there. */
+  #fail(file: string, cause: unknown): void {
+    if (!this.#loads.has(file)) return;
+    this.#warnNotSaved(cause);
+    this.#end(file, notSaved(cause));
+  }
+
+  #warnNotSaved(cause: unknown): void {
+    this.#port.warn('not-saved', `a file cannot be saved on this device: ${(cause as Error).message}`);
+  }
+
+  async #makeRoom(): Promise<void> {
+    const maxBytes = this.#port.keptBytes() ?? (await affordedBytes());
+    if (this.#takenBytes <= maxBytes) return;
+    for (const file of surplus(this.#store.files, maxBytes, this.#newest)) {
+      // The app asked for it.
+      if (this.#loading.isAwaited(file)) continue;
+      if (this.#loads.has(file)) this.#leaveOut(file);
+      await this.#store.remove(file);
+    }
+    // Files that have just begun may not be in the list yet.
+    this.#takenBytes =
+      bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
+  }
+
+  /** Otherwise a member could fill the disk with files that never end. */
+  #leaveOut(file: string): void {
+    this.stop(file);
+    if (!this.#isFull)
+      this.#port.warn('not-saved', 'there is no room for all new files. Some only load when the app asks for them');
+    this.#isFull = true;
+  }
+
+  #ask(peer: PeerId, part: Part): number {
+    const { parcels } = this.#port;
+    const key = primitives().randomBytes(KEY_BYTES);
+    const pieces: Uint8Array[] = [];
+    const ended = (mayHaveIt: boolean, isForbidden?: boolean): void =>
+      this.#loading.refused(number, mayHaveIt, this.#nowMs, isForbidden);
+    const number = parcels.expect(peer, (piece, leftBytes, form) => {
+      if (pieces.length === 0 && piece.length + leftBytes !== part.bytes + TAG_BYTES) return ended(false);
+      pieces.push(piece);
+      this.#loading.heard(number, this.#nowMs);
+      if (leftBytes > 0) return;
+      parcels.forget(number);
+      void open(form, key, pieces).then((opened) =>
+        opened === undefined ? ended(false) : this.#loading.gave(number, opened, this.#nowMs),
+      );
+    });
+    const question = encodeQuestion({ ...part, number, key, form: formHere() });
+    // The answer may come at once, and Loading does not know the number yet.
+    this.#port.tell(peer, question, (refused) => {
+      if (refused !== undefined)
+        void Promise.resolve().then(() => ended(![LACKS, 'forbidden'].includes(refused), refused === 'forbidden'));
+    });
+    return number;
+  }
+
+  async #arrived(file: string, chunk: number, pieces: readonly Uint8Array[], from: PeerId): Promise<void> {
+    const load = this.#loads.get(file)!;
+    try {
+      const name = readHex(await hash(pieces), 0);
+      const expected = chunk === HASHES ? file : readHex(load.hashes!, chunk * HASH_BYTES);
+      if (!expected.startsWith(name)) {
+        this.#port.warn('bad-file', 'sent something else than the file', from);
+        return this.#loading.bad(file, chunk, from, this.#nowMs);
+      }
+      // Somebody may have stopped or attached it.
+      if (this.#loads.get(file) === load) await this.#keep(load, chunk, pieces);
+    } catch (cause) {
+      this.#fail(file, cause);
+    }
+    this.#loading.kept(file, chunk, this.#nowMs);
+    if (this.#loads.get(file) === load) this.#tell(load);
+  }
+
+  async #keep(load: Load, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
+    if (chunk !== HASHES) return this.#store.write(load.file, chunk, pieces);
+    const hashes = concat(pieces);
+    this.#takenBytes += sizeOf(load.file);
+    await this.#store.begin(load.file, load.by, hashes);
+    load.hashes = hashes;
+    if (this.#loading.isAwaited(load.file)) return;
+    this.#newest = load.file;
+    this.#makeRoom().catch((cause: unknown) => this.#warnNotSaved(cause));
+  }
+}
+
+function aborted$(signal: AbortSignal | undefined): Observable<void> {
+  return new Observable((subscriber) => {
+    const emit = (): void => subscriber.next();
+    signal?.addEventListener('abort', emit);
+    return () => signal?.removeEventListener('abort', emit);
+  });
+}

@@ -1,0 +1,299 @@
+/** Stands for the files of a group until the first one comes. Then it loads the code for them. Shell. */
+import { defer, EMPTY, from as eventually, mergeMap } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { optionsOf } from '../../base/arguments.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
+import type { Attachment } from './attachment.ts';
+import { closed, gone, takenBack } from './file-errors.ts';
+import type { Files } from './files.ts';
+import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './port.ts';
+import type { FileSource } from './storage/file-store.ts';
+import { sourceOf } from './source.ts';
+
+/** Files to delete, because their messages were taken back. */
+export interface Erasure {
+  readonly file: string;
+  /** Those of its attachments in these messages. */
+  readonly keys: readonly string[];
+  /** Our user took one of them back. Otherwise, a file that this device attached stays. */
+  readonly isOurs: boolean;
+}
+
+export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
+  /** Where the node keeps files. `undefined` if its database came without a directory. */
+  readonly dir: string | undefined;
+  /** Names the group on the disk. */
+  readonly group: string;
+  /** Whether a message has some. */
+  hasFiles(): boolean;
+  /** What is still to be deleted. Call `done` once it is gone. */
+  erasures(): { readonly files: readonly Erasure[]; done(): void };
+  /** Whether only messages that were taken back have it. */
+  isTakenBack(attachment: Attachment): boolean;
+  /** From now on there is something to close. */
+  opened(): void;
+}
+
+/** In bytes. See `GroupOptions.files`. */
+export interface FilesLimits {
+  readonly load?: number;
+  readonly keep?: number;
+}
+
+/** Our choice: a photo from a phone. */
+const LOADED_BYTES: number = 16 * 2 ** 20;
+
+const loadCode = /* @__PURE__ */ lazily(() => import('./files.ts'));
+
+/** Names the files of a group on the disk. The group keeps its name when it moves to another topic. */
+export function placeOf(group: string): string {
+  return primitives().sha256Hex(new TextEncoder().encode(group)).slice(0, 32);
+}
+
+export class GroupFiles {
+  readonly #port: GroupFilesPort;
+  #limits: FilesLimits = {};
+  #files: Promise<Files> | undefined;
+  /** Resolves when the deletions so far are over. Never rejects. */
+  #deletions: Promise<void> | undefined;
+  /** Only the app opens them again. */
+  #isClosed = false;
+  /** The app has opened the group, and something may still load from the last time. */
+  #mayGoOn = false;
+  /** The group has closed, or was left. */
+  protected hasEnded = false;
+
+  constructor(port: GroupFilesPort) {
+    this.#port = port;
+  }
+
+  use(limits: FilesLimits): void {
+    this.#limits = { ...this.#limits, ...limits };
+    this.#mayGoOn = true;
+    // The group has its messages a moment later.
+    void Promise.resolve().then(() => this.look());
+  }
+
+  async attach(
+    source: FileSource,
+    about: { readonly name?: string; readonly type?: string } = {},
+  ): Promise<Attachment> {
+    const { name, type } = optionsOf((about as typeof about | null) ?? undefined);
+    for (const [field, value] of Object.entries({ name, type }))
+      if (value !== undefined && typeof value !== 'string')
+        throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
+    const checked = sourceOf(source);
+    // A later object of this group has its own index of the folder, and would never see the file.
+    if (this.hasEnded) throw closed();
+    return (await this.#open()).attach(checked, { name, type });
+  }
+
+  /** @throws HearsayError `HEARSAY_BAD_DATA` */
+  file(data: Attachment): GroupFile {
+    const attachment = attachmentOf(data);
+    if (attachment === undefined)
+      throw new HearsayError('HEARSAY_BAD_DATA', { field: 'attachment', rule: 'to come from `attach`', value: data });
+    const { file, size, name, type, key } = attachment;
+    const open = async (): Promise<Files> => {
+      const files = await this.#open();
+      // A member that has not updated may still have it.
+      if (!files.isWhole(file) && this.#port.isTakenBack(attachment)) throw takenBack(file);
+      return files;
+    };
+    return {
+      file,
+      size,
+      name,
+      type,
+      key,
+      progress$: defer(() => progressOf(open(), file)),
+      blob: async (options) => (await open()).blob(file, type, signalOf(options)),
+      url: async (options) => (await open()).url(file, type, signalOf(options)),
+      path: async (options) => (await (await open()).whole(file, signalOf(options))).pathOf(file) ?? notInPages(),
+      stream: (options) => {
+        const { from = 0 } = optionsOf(options);
+        expect(Number.isSafeInteger(from) && from >= 0 && from <= size, 'from', `to be from 0 to ${size}`, from);
+        let at = from;
+        const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
+          if (at === size) return controller.close();
+          const bytes = await (await open()).read(file, at);
+          at += bytes.length;
+          controller.enqueue(bytes);
+        };
+        return new ReadableStream({ pull }, { highWaterMark: 0 });
+      },
+      stop: () => void this.#files?.then((files) => files.stop(file)).catch(() => undefined),
+      delete: async () => (await this.#open()).delete(file, gone(file)),
+    };
+  }
+
+  /** A new message came with files. Small ones spread at once, so that they are there when their author is not. */
+  heard(data: unknown, by: PeerId): void {
+    const small = attachmentsIn(data)
+      .filter(({ size }) => size <= this.#loadedBytes)
+      .slice(0, MAX_IN_MESSAGE);
+    if (small.length > 0 && this.#port.dir !== undefined && !this.#isClosed)
+      this.#open().then(
+        (files) => files.spread(small, by),
+        (cause: unknown) => this.#port.warn('not-saved', (cause as Error).message),
+      );
+  }
+
+  /** Whether the app, or a member, has used files of this group in this run. */
+  get isOpen(): boolean {
+    return this.#files !== undefined;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed || this.hasEnded;
+  }
+
+  /** Whether this group could store the file, and does not have all of it. */
+  async lacks(file: string): Promise<boolean> {
+    return this.#port.dir !== undefined && !this.#isClosed && !(await this.#open()).isWhole(file);
+  }
+
+  /** A file for another group. @param mayLoad whether to load it if it is not all here */
+  async lend(file: string, mayLoad: boolean): Promise<Blob | undefined> {
+    if (this.#isClosed) return undefined;
+    const files = await this.#open();
+    return mayLoad || files.isWhole(file) ? files.blob(file, '') : undefined;
+  }
+
+  /** Takes in a file of another group. @param isWanted may change meanwhile, by a take-back */
+  async take(blob: Blob, isWanted: () => boolean): Promise<void> {
+    if (this.#isClosed || !isWanted()) return;
+    const files = await this.#open();
+    const file = await files.take(blob);
+    if (!isWanted()) await files.delete(file, takenBack(file));
+  }
+
+  /** This device sent a message with files. Those of other groups come over now, before a member asks for them. */
+  sent(data: unknown): void {
+    if (this.#port.dir === undefined || this.#isClosed) return;
+    this.#open().then(
+      (files) => {
+        for (const { file } of attachmentsIn(data)) if (!files.isWhole(file)) void this.#port.copy(file);
+      },
+      (cause: unknown) => this.#port.warn('not-saved', (cause as Error).message),
+    );
+  }
+
+  /** Deletes the files of messages that were taken back. */
+  erase(): void {
+    if (this.#port.dir === undefined || this.#isClosed) return;
+    const erasures = this.#port.erasures();
+    if (erasures.files.length === 0) return erasures.done();
+    // Opening them erases, too.
+    const erased = this.#files?.then((files) => this.#erase(files)) ?? this.#open();
+    erased.catch((cause: unknown) => this.#warnNotErased(cause));
+  }
+
+  /** Resolves once the deletions that {@link erase} has begun are over. A failure is an event. */
+  async erased(): Promise<void> {
+    await this.#files?.catch(() => undefined);
+    await this.#deletions;
+  }
+
+  /** From this call on, nobody gets them. The disk follows. */
+  #erase(files: Files): void {
+    const erasures = this.#port.erasures();
+    const unwanted = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
+    const deletions = unwanted.map(({ file }) => files.delete(file, takenBack(file)));
+    this.#deletions = Promise.all([this.#deletions, ...deletions]).then(
+      () => erasures.done(),
+      (cause: unknown) => this.#warnNotErased(cause),
+    );
+  }
+
+  #warnNotErased(cause: unknown): void {
+    const reason = `a file that was taken back is still on this device, until the next start: ${(cause as Error).message}`;
+    this.#port.warn('not-saved', reason);
+  }
+
+  /** The content of a file that is here. */
+  async content(file: string): Promise<Uint8Array | undefined> {
+    return this.#isClosed ? undefined : (await this.#open()).content(file);
+  }
+
+  /** A member asks for a part of a file. */
+  asked(from: PeerId, question: Uint8Array, answer: (refused?: string) => void): void {
+    if (this.#port.dir === undefined || this.#isClosed) return answer('forbidden');
+    this.#open().then(
+      (files) => files.asked(from, question, answer),
+      () => answer('forbidden'),
+    );
+  }
+
+  get #loadedBytes(): number {
+    return this.#limits.load ?? LOADED_BYTES;
+  }
+
+  /** Somebody came or went. */
+  look(): void {
+    const { dir, online, hasFiles } = this.#port;
+    if (this.#mayGoOn && dir !== undefined && !this.#isClosed && online().length > 0) {
+      this.#mayGoOn = false;
+      if (this.#files === undefined && hasFiles()) this.#open().catch(() => undefined);
+    }
+    this.#files?.then((files) => files.look()).catch(() => undefined);
+  }
+
+  async close(): Promise<void> {
+    const files = this.#files;
+    this.#files = undefined;
+    this.#isClosed = true;
+    await (await files)?.close();
+  }
+
+  /** Deletes all files of the group. */
+  async remove(): Promise<void> {
+    if (this.#port.dir === undefined) return;
+    const files = await this.#open();
+    await this.close();
+    await files.remove();
+  }
+
+  #open(): Promise<Files> {
+    if (this.#files !== undefined) return this.#files;
+    const { dir, group } = this.#port;
+    if (dir === undefined)
+      return Promise.reject(
+        new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'dir', message: 'Files need a node with a `dir`.' }),
+      );
+    const opening = loadCode().then(async ({ openFiles }) => {
+      const files = await openFiles(dir, group, { ...this.#port, keptBytes: () => this.#limits.keep });
+      this.#erase(files);
+      return files;
+    });
+    this.#files = opening;
+    this.#isClosed = false;
+    this.#port.opened();
+    opening.then(
+      (files) => files.goOn(this.#loadedBytes),
+      // The next call tries again.
+      () => this.#files === opening && (this.#files = undefined),
+    );
+    return opening;
+  }
+}
+
+function progressOf(opening: Promise<Files>, file: string): Observable<FileProgress> {
+  return eventually(opening.catch(() => undefined)).pipe(mergeMap((files) => files?.progress(file) ?? EMPTY));
+}
+
+function signalOf(options: LoadOptions | undefined): AbortSignal | undefined {
+  const { signal } = optionsOf(options);
+  const isSignal =
+    signal === undefined || typeof (signal as Partial<AbortSignal> | null)?.throwIfAborted === 'function';
+  expect(isSignal, 'signal', 'to be an AbortSignal', signal);
+  return signal;
+}
+
+function notInPages(): never {
+  throw new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'path', message: 'A page has no paths. Use blob().' });
+}

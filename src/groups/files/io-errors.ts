@@ -1,0 +1,31 @@
+/** The errors of loading, reading and writing files. Only the on-demand code for files has them. */
+import { HearsayError } from '../../base/errors.ts';
+
+export function stopped(): HearsayError {
+  return new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'Loading was stopped. Ask again to go on.' });
+}
+
+/** The fault is with what the app gave, and not with our disk. */
+export function unreadable(cause: unknown): HearsayError {
+  if (cause instanceof HearsayError) return cause;
+  const message = `The file to attach cannot be read: ${(cause as Error | undefined)?.message ?? String(cause)}`;
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', message, cause });
+}
+
+export function notSaved(cause: unknown): HearsayError {
+  return storeFailed('saved', cause);
+}
+
+export function notRead(cause: unknown): never {
+  throw storeFailed('read', cause);
+}
+
+export function notDeleted(cause: unknown): never {
+  throw storeFailed('deleted', cause);
+}
+
+function storeFailed(how: string, cause: unknown): HearsayError {
+  if (cause instanceof HearsayError) return cause;
+  const message = `The file cannot be ${how}: ${(cause as Error).message}`;
+  return new HearsayError('HEARSAY_STORE_FAILED', { field: 'file', message, cause });
+}

@@ -1,0 +1,28 @@
+/** Checks what an app gives to `attach`. It runs at the call, before the code for files is loaded. */
+import { HearsayError } from '../../base/errors.ts';
+import type { FileSource } from './storage/file-store.ts';
+
+const KINDS = 'to be a File, a Blob, bytes, a stream of bytes, or in Node a path';
+
+/** @returns bytes as a copy, since the app may go on with them @throws HearsayError `HEARSAY_BAD_DATA` */
+export function sourceOf(source: unknown): FileSource {
+  const bytes = viewOf(source);
+  if (bytes !== undefined) return new Uint8Array(bytes);
+  if (typeof source === 'string' || source instanceof Blob) return source;
+  const isStream = (key: string | symbol): boolean => key in Object(source);
+  if (['getReader', Symbol.asyncIterator, Symbol.iterator].some(isStream)) return source as FileSource;
+  throw badSource(source);
+}
+
+/** @returns `undefined` if it is no buffer and no view of one, of any realm */
+export function viewOf(value: unknown): Uint8Array | undefined {
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  const isBuffer = Object.prototype.toString.call(value) === '[object ArrayBuffer]';
+  return isBuffer ? new Uint8Array(value as ArrayBuffer) : undefined;
+}
+
+/** Names the kind of the value, and never its content. */
+export function badSource(value: unknown): HearsayError {
+  const kind = value === null || value === undefined ? value : Object.prototype.toString.call(value).slice(8, -1);
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', rule: KINDS, value: kind });
+}

@@ -1,0 +1,36 @@
+/** Gives a file of a group to a browser over HTTP, also while it is still coming. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { headOf, rangeOf } from './film-request.ts';
+import type { GroupFile } from '../port.ts';
+
+/**
+ * Answers a request for all of a file or for a part of it, so an `<img>`, an `<audio>` and a `<video>` can have it as
+ * their `src`. Check first who asks.
+ * @param headers go with the answer
+ */
+export async function serveFile(
+  file: GroupFile,
+  request: IncomingMessage,
+  response: ServerResponse,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const { size, type } = file;
+  const range = rangeOf(request.headers.range, size);
+  if (range === 'none') return void response.writeHead(416, { 'Content-Range': `bytes */${size}` }).end();
+  const head = headOf(range, size, type);
+  response.writeHead(head.status, { ...headers, ...head.headers });
+  if (request.method === 'HEAD') return void response.end();
+  const { first, last } = range ?? { first: 0, last: size - 1 };
+  // A browser ends the request when somebody jumps elsewhere.
+  await pipeline(partOf(file, first, last), response).catch(() => undefined);
+}
+
+async function* partOf(file: GroupFile, first: number, last: number): AsyncGenerator<Uint8Array> {
+  let left = last + 1 - first;
+  for await (const bytes of file.stream({ from: first })) {
+    yield bytes.subarray(0, left);
+    left -= bytes.length;
+    if (left <= 0) return;
+  }
+}

@@ -1,0 +1,75 @@
+/** The history of a group as the app's streams: each new message, and the whole list after each change. */
+import { BehaviorSubject, concat, defer, from, Subject } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { expectCount } from '../api/group-options.ts';
+import type { GroupOptions, Message } from '../group.ts';
+import type { History } from './history.ts';
+import type { Passing } from '../messages/wire.ts';
+
+/** Messages that `showOlder` shows (our choice: a few screens). */
+const OLDER = 100;
+
+export class HistoryView<T> {
+  readonly history: History<T>;
+  readonly #new = new Subject<Message<T>>();
+  readonly #list$ = new BehaviorSubject<readonly Message<T>[]>([]);
+  readonly messages$: Observable<Message<T>> = defer(() => concat(from(this.history.messages), this.#new));
+  readonly history$: Observable<readonly Message<T>[]> = defer(() => {
+    this.#list();
+    return this.#list$;
+  });
+  #isListing = false;
+  /** The app has said how much it wants to see. */
+  #isOpened = false;
+
+  constructor(history: History<T>) {
+    this.history = history;
+  }
+
+  /** The subjects behind its streams, which the handle completes when it ends. */
+  get subjects(): readonly [messages: Subject<Message<T>>, lists: Subject<readonly Message<T>[]>] {
+    return [this.#new, this.#list$];
+  }
+
+  /** Applies the options with which the app opens the group, perhaps not for the first time. */
+  use({ schema, latest }: Pick<GroupOptions<T>, 'schema' | 'latest'>): void {
+    if (schema !== undefined) this.show(this.history.reread({ schema }));
+    // Another part of the app may rely on all of it.
+    if (latest === undefined || !this.#isOpened) this.history.showOlder(latest);
+    this.#isOpened = true;
+    this.listSoon();
+  }
+
+  showOlder(count: number = OLDER): Promise<void> {
+    expectCount('count', count);
+    this.history.showOlder(count);
+    this.#list();
+    return Promise.resolve();
+  }
+
+  /** Emits messages that have entered the history. */
+  show(messages: readonly Message<T>[]): void {
+    this.listSoon();
+    for (const message of messages) this.#new.next(message);
+  }
+
+  /** Emits a message with `keep: false`, which enters no list. */
+  showEphemeral(passing: Passing, nowMs: number): void {
+    const message = this.history.passing(passing, nowMs);
+    if (message !== undefined) this.#new.next(message);
+  }
+
+  /** Once for everything that comes together, and only if somebody looks: a list of 10,000 messages takes a while. */
+  listSoon(): void {
+    if (this.#isListing || !this.#list$.observed) return;
+    this.#isListing = true;
+    queueMicrotask(() => {
+      this.#isListing = false;
+      this.#list();
+    });
+  }
+
+  #list(): void {
+    if (this.#list$.value !== this.history.messages) this.#list$.next(this.history.messages);
+  }
+}

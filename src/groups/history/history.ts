@@ -1,0 +1,530 @@
+/**
+ * The messages of a group as the app sees them: in order, with names, without muted people and without data that do not
+ * fit the schema.
+ */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { PeerId } from '../../base/ids.ts';
+import type { CheckedToSend } from '../../marks/check-to-send.ts';
+import { copyData, encodePayload } from '../../marks/payload.ts';
+import { validate } from '../../marks/schema.ts';
+import type { Validated } from '../../marks/schema.ts';
+import { Changes, isFinal } from '../messages/changes.ts';
+import { appliesTo, Copies, forkOrigin } from '../messages/copies.ts';
+import type { GroupEvent, Message } from '../group.ts';
+import { idOf } from '../messages/log.ts';
+import type { Change, Entry } from '../messages/log.ts';
+import { isNoticeOfMove } from '../lifecycle/moved.ts';
+import type { KnownPerson } from '../core/news.ts';
+import { OlderMessages } from './older-messages.ts';
+import { Order, timeOfTie } from '../messages/order.ts';
+import { Receipts } from '../messages/receipts.ts';
+import type { Numbers } from '../messages/receipts.ts';
+import { schemaCode } from '../api/schema-loader.ts';
+import { hashOfMessage } from '../keys/seal.ts';
+import type { Passing } from '../messages/wire.ts';
+
+/** Something that we wrote alone, before we joined the group. It waits until we can say it here. */
+export interface Waiting {
+  readonly key: string;
+  readonly data: unknown;
+  readonly at: number;
+  /** See {@link Entry.origin}. */
+  readonly origin?: string | undefined;
+  readonly changes?: Entry['changes'];
+  /** The device that last edited it. */
+  readonly editedBy?: PeerId | undefined;
+}
+
+interface Stored<T> {
+  readonly id: string;
+  readonly entry: Entry;
+  readonly isNew: boolean;
+  /** See {@link Order.rankOf}. */
+  rank: number;
+  /** The app has got it. */
+  isShown: boolean;
+  /** The app knows that it is invalid. */
+  isReported: boolean;
+  /** `undefined` if it is not to be shown. */
+  message: Message<T> | undefined;
+  isDropped: boolean;
+}
+
+export { idOf };
+
+type Sender = Message['from'];
+
+export class History<T> {
+  readonly #our: PeerId;
+  readonly #self: Sender;
+  readonly #report: (event: GroupEvent) => void;
+  readonly #stored = new Map<string, Stored<T>>();
+  /** The app has got them before the group moved. */
+  #seen: ReadonlySet<string> = new Set();
+  /** By device. */
+  #people: ReadonlyMap<PeerId, KnownPerson> = new Map();
+  /** The same without muted people. */
+  #senders: ReadonlyMap<PeerId, Sender> = new Map();
+  #muted: ReadonlySet<PeerId> = new Set();
+  #schema: StandardSchemaV1<unknown, T> | undefined;
+  #order = new Order();
+  /** What the app may see, in order, and some dropped ones. */
+  #list: Stored<T>[] = [];
+  #droppedInList = 0;
+  /** A copy for the app, made when it looks. */
+  #shown: readonly Message<T>[] | undefined;
+  readonly #changes = new Changes();
+  #receipts = new Receipts(undefined);
+  readonly #copies = new Copies((one, other) => this.#people.get(one) === this.#people.get(other));
+  /** The highest number of each author that has come, shown or not. */
+  readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
+  /** In order. */
+  #waiting: Stored<T>[] = [];
+  readonly #older = new OlderMessages();
+  /** Came later than those around them, which nobody has looked at yet. They show when somebody does. */
+  #early: Stored<T>[] = [];
+  /** The history begins with this rank; `undefined` until somebody looks. */
+  #fromRank: number | undefined;
+
+  /** @param name of our user */
+  constructor(our: PeerId, name: string, report: (event: GroupEvent) => void) {
+    this.#our = our;
+    this.#self = { id: our, name, me: true };
+    this.#report = report;
+  }
+
+  /** The same array until something changes. */
+  get messages(): readonly Message<T>[] {
+    if (this.#shown === undefined) {
+      this.#tidy();
+      this.#shown = this.#list.map(({ message }) => message!);
+    }
+    return this.#shown;
+  }
+
+  /** Makes {@link messages} a new array, so that an app that compares arrays renders again. */
+  touch(): void {
+    this.#shown = undefined;
+  }
+
+  /** The shown messages of other people whose entries fit, in order. */
+  othersWhere(fits: (entry: Entry) => boolean): readonly Message<T>[] {
+    return this.messages.filter(({ from }, i) => !from.me && fits(this.#list[i]!.entry));
+  }
+
+  /** Whether something of {@link wait} is still to be said. */
+  get isWaiting(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  get hasMessages(): boolean {
+    return this.#stored.size > 0 || this.#older.lines.size > 0;
+  }
+
+  personOf(device: PeerId): KnownPerson | undefined {
+    return this.#people.get(device);
+  }
+
+  /**
+   * Forgets all messages: another group takes the place of this one.
+   * @param hasMoved the same ones come again
+   */
+  clear(hasMoved: boolean = false): void {
+    const shown = [...this.#stored.values()].filter(({ isShown }) => isShown);
+    this.#seen = new Set(hasMoved ? shown.map(({ id }) => id) : []);
+    this.#stored.clear();
+    this.#order = new Order();
+    this.#list = [];
+    this.#droppedInList = 0;
+    this.#waiting = [];
+    this.#older.clear();
+    this.#changes.clear();
+    this.#copies.clear();
+    this.lastNumbers.clear();
+    this.#early = [];
+    if (this.#fromRank !== undefined && !hasMoved) this.#fromRank = -Infinity;
+    this.#shown = undefined;
+  }
+
+  /** Whether {@link showOlder} has more to show. */
+  get hasOlder(): boolean {
+    return this.#older.lines.size > 0;
+  }
+
+  /**
+   * All that is on disk. It stays there until somebody looks.
+   * @returns messages that can be shown for the first time, in order
+   */
+  restore(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
+    const isKnown = ({ author, number }: Entry): boolean => this.#stored.has(idOf(author, number));
+    const unknown = this.#stored.size === 0 ? entries : entries.filter((entry) => !isKnown(entry));
+    this.#count(entries);
+    const from = this.#fromRank;
+    // Not to be read for that, as long as nobody looks.
+    const shown = from === undefined ? [] : unknown.filter(({ order }) => order >= from);
+    this.#older.clear();
+    this.#older.add(from === undefined ? unknown : unknown.filter(({ order }) => order < from));
+    return this.add(shown, isNew);
+  }
+
+  /** Shows messages from before the first one, up to this many. They are no news. */
+  showOlder(count: number = Infinity): void {
+    const taken: Stored<T>[] = [];
+    const take = (entry: Entry): void => {
+      this.#order.add(entry);
+      const stored = this.#store(idOf(entry.author, entry.number), entry, false, true);
+      if (this.#read(stored)) taken.push(stored);
+    };
+    if (count === Infinity) {
+      const all = this.#older.takeAll();
+      for (const entry of all) this.#changes.add(entry);
+      all.forEach(take);
+    }
+    while (taken.length < count) {
+      const entry = this.#older.takeNewest((one) => this.#order.rankFor(one));
+      if (entry === undefined) break;
+      // A change comes after what it changes, so it is here before.
+      this.#changes.add(entry);
+      take(entry);
+      this.#fromRank = this.#order.rankOf(entry);
+    }
+    if (this.#older.lines.size === 0) this.#fromRank = -Infinity;
+    const early = this.#early.filter(({ isDropped }) => !isDropped);
+    this.#early = early.filter((stored) => this.#isEarly(stored));
+    this.#insert([...taken, ...early.filter((stored) => !this.#isEarly(stored))]);
+    this.#refreshCopies(taken.map(({ id }) => id));
+    // Also if it is no other list: now there are none left.
+    this.#shown = undefined;
+  }
+
+  /** The app has seen these messages of ours, so they stay in sight until {@link add} brings each of them. */
+  wait(waiting: readonly Waiting[]): void {
+    this.#drop(this.#waiting.splice(0));
+    this.#waiting = waiting.map(({ key, data, at, origin, changes }) => {
+      const entry: Entry = {
+        author: this.#our,
+        number: 0,
+        at,
+        order: at,
+        data: copyData(data),
+        origin,
+        changes,
+        link: '',
+        signed: new Uint8Array(0),
+      };
+      return this.#store(key, entry, false, true);
+    });
+    this.#insert(this.#waiting.filter((stored) => this.#read(stored)));
+  }
+
+  /** @returns messages that can be shown for the first time, in order */
+  add(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
+    const [read, added]: [Stored<T>[], string[]] = [[], []];
+    const changed = entries.flatMap((entry) => this.#changes.add(entry) ?? []);
+    let haveMoved = false;
+    this.#count(entries);
+    for (const entry of entries) {
+      const id = idOf(entry.author, entry.number);
+      if (this.#stored.has(id)) continue;
+      const wasShown = this.#waiting.length > 0 && this.#isAwaited(entry);
+      haveMoved = this.#order.add(entry) || haveMoved;
+      const stored = this.#store(id, entry, isNew && !wasShown, wasShown);
+      added.push(id);
+      if (this.#read(stored)) read.push(stored);
+    }
+    if (haveMoved) this.#readAll();
+    else this.#insert(this.#withoutEarly(read));
+    for (const id of changed) this.#refresh(id);
+    this.#refreshCopies([...added, ...changed]);
+    return firstShown(read.filter(({ message }) => message !== undefined).sort(inOrder));
+  }
+
+  /** How an edit or a take-back names a message. `undefined` unless our user wrote it, and it shows. */
+  targetOf(id: string): Omit<Change, 'isTakenBack'> | undefined {
+    const stored = this.#stored.get(id);
+    if (stored?.message?.from.me !== true) return undefined;
+    const { number, origin, signed } = stored.entry;
+    // One that waits gets another id when it is said.
+    if (number === 0) return origin === undefined ? undefined : { id: origin };
+    return { id, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
+  }
+
+  /** What the disk has of {@link got}. */
+  restoreReceipts(saved: unknown): void {
+    this.#receipts = new Receipts(saved);
+  }
+
+  /** All receipts, as plain data. */
+  get receipts(): Readonly<Record<PeerId, Numbers>> {
+    return this.#receipts.all;
+  }
+
+  /** A person has our user's messages up to these numbers. @returns whether that is news */
+  got(id: PeerId, numbers: Numbers): boolean {
+    const person = this.#people.get(id);
+    if (person === undefined || person.devices.includes(this.#our)) return false;
+    const ours = Object.entries(numbers).filter(([author]) => this.#senders.get(author as PeerId)?.me === true);
+    const news = this.#receipts.heard(person.id, Object.fromEntries(ours));
+    for (const [author, after, upTo] of news) {
+      // The range has gaps, such as the entries of apps, and after a restore it can be far longer than the history.
+      const ids =
+        upTo - after <= this.#stored.size
+          ? Array.from({ length: upTo - after }, (_, i) => idOf(author, after + 1 + i))
+          : [...this.#stored.keys()].filter((one) => one.startsWith(author));
+      for (const one of ids) if (this.#stored.has(one)) this.#refresh(one);
+    }
+    return news.length > 0;
+  }
+
+  drop(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#older.drop(entry);
+    const dropped = entries.flatMap(({ author, number }) => this.#stored.get(idOf(author, number)) ?? []);
+    this.#drop(dropped);
+    for (const { entry } of dropped) this.#refresh(this.#changes.drop(entry) ?? '');
+    // Nobody can scroll to them any more.
+    if (this.#early.length > 0 && !this.hasOlder) this.showOlder(0);
+  }
+
+  /**
+   * The people, their names, the muted ones or the schema changed.
+   * @returns messages that can be shown for the first time, in order
+   */
+  reread({
+    people,
+    muted,
+    schema,
+  }: {
+    readonly people?: readonly KnownPerson[];
+    readonly muted?: ReadonlySet<PeerId>;
+    readonly schema?: StandardSchemaV1<unknown, T> | undefined;
+  }): readonly Message<T>[] {
+    if (people !== undefined)
+      this.#people = new Map(people.flatMap((person) => person.devices.map((device) => [device, person])));
+    this.#muted = muted ?? this.#muted;
+    this.#schema = schema ?? this.#schema;
+    this.#senders = this.#listSenders();
+    this.#readAll();
+    return firstShown(this.#list);
+  }
+
+  /** A message that nobody keeps; `undefined` if it is not to be shown. */
+  passing({ author, number, data }: Passing, at: number): Message<T> | undefined {
+    const from = this.#senders.get(author);
+    const value = from && this.#validated(data, from.id);
+    return value && { id: `${author}/now/${number}`, from: from!, data: value.data, at, isNew: true, kept: false };
+  }
+
+  /** Whether data fit the schema, and what to send of them. */
+  checkToSend(data: unknown, schema: StandardSchemaV1 | undefined = this.#schema): CheckedToSend {
+    return guarded(() =>
+      schema === undefined ? { ok: true, value: data, toSend: data } : schemaCode!.checkToSend(schema, data),
+    );
+  }
+
+  #store(id: string, entry: Entry, isNew: boolean, isShown: boolean): Stored<T> {
+    const stored = {
+      id,
+      entry,
+      isNew,
+      rank: 0,
+      isShown: isShown || this.#seen.has(id),
+      isReported: false,
+      message: undefined,
+      isDropped: false,
+    };
+    this.#stored.set(id, stored);
+    this.#copies.add(entry);
+    if (entry.origin !== undefined && this.#senders.get(entry.author)?.me === true)
+      stored.isShown ||= this.#waiting.some((one) => one.entry.origin === entry.origin);
+    // The app has had it, as another copy or as the original of a fork.
+    stored.isShown ||= this.#copies.affectedBy(id, entry).some((other) => {
+      const known = this.#stored.get(other);
+      return (
+        known?.isShown === true &&
+        (entry.origin ?? forkOrigin(entry)) === (known.entry.origin ?? forkOrigin(known.entry))
+      );
+    });
+    return stored;
+  }
+
+  #count(entries: readonly Entry[]): void {
+    for (let i = 0; i < entries.length; i += 1) {
+      const { author, number } = entries[i]!;
+      const next = entries[i + 1];
+      // A start passes all that is stored, so only the last of a run is looked up.
+      if (next?.author === author && next.number > number) continue;
+      if (number > (this.lastNumbers.get(author) ?? 0)) this.lastNumbers.set(author, number);
+    }
+  }
+
+  #refreshCopies(ids: readonly string[]): void {
+    // Another device of ours may have said what waits here.
+    if (this.#waiting.length > 0) {
+      const origins = new Set<string | undefined>(ids.map((id) => this.#stored.get(id)?.entry.origin ?? id));
+      for (const { id, entry } of this.#waiting) if (origins.has(entry.origin)) this.#refresh(id);
+    }
+    for (const id of ids)
+      for (const other of this.#copies.affectedBy(id, this.#stored.get(id)?.entry)) this.#refresh(other);
+  }
+
+  /** Devices of one person share an object: 10,000 messages need few. */
+  #listSenders(): ReadonlyMap<PeerId, Sender> {
+    const senders = new Map<PeerId, Sender>();
+    for (const { id, name, devices } of new Set(this.#people.values())) {
+      if (this.#muted.has(id)) continue;
+      const sender = { id, name, me: devices.includes(this.#our) };
+      for (const device of devices) senders.set(device, sender);
+    }
+    return senders;
+  }
+
+  #readAll(): void {
+    const read = [...this.#stored.values()].filter((stored) => this.#read(stored));
+    this.#early = [];
+    this.#list = this.#withoutEarly(read).sort(inOrder);
+    this.#droppedInList = 0;
+    this.#shown = undefined;
+  }
+
+  /** Whether there are others after it that do not show yet. */
+  #isEarly({ rank, entry }: Stored<T>): boolean {
+    return this.#older.lines.size > 0 && entry.number > 0 && rank < (this.#fromRank ?? -Infinity);
+  }
+
+  #withoutEarly(read: readonly Stored<T>[]): Stored<T>[] {
+    if (this.#older.lines.size === 0) return [...read];
+    for (const stored of read) if (this.#isEarly(stored)) this.#early.push(stored);
+    return read.filter((stored) => !this.#isEarly(stored));
+  }
+
+  /** Something else is known of a message than when we read it. */
+  #refresh(id: string): void {
+    const stored = this.#stored.get(id);
+    if (stored === undefined) return;
+    const wasShown = stored.message !== undefined;
+    const isShown = this.#read(stored);
+    if (wasShown && !isShown) this.#list = this.#list.filter((one) => one !== stored);
+    else if (isShown && !wasShown) this.#insert(this.#withoutEarly([stored]));
+    this.#shown = undefined;
+  }
+
+  /** @returns whether the app may see it */
+  #read(stored: Stored<T>): boolean {
+    const { id, entry, isNew, isReported } = stored;
+    const { author, data, at, order, seenAt = at } = entry;
+    stored.rank = entry.number === 0 ? at : this.#order.rankOf(entry);
+    // Nobody has let us in yet, and what we wrote before is there already.
+    const from = this.#senders.get(author) ?? (entry.number === 0 ? this.#self : undefined);
+    stored.message = undefined;
+    if (from === undefined || !isForReaders(entry)) return false;
+    if (this.#copies.isHidden(id, entry)) return false;
+    const ids = this.#copies.idsOf(id, entry);
+    const isByAuthor = (one: Entry): boolean =>
+      this.#senders.get(one.author) === from || this.#ownerOf(one) === this.#ownerOf(entry);
+    const change = this.#changes.latest(ids, (one) => isByAuthor(one) && appliesTo(entry, one));
+    if (change !== undefined && isFinal(change)) return false;
+    const changed = change && this.#validated(change.data, undefined);
+    const value = changed ?? this.#validated(data, isReported ? undefined : from.id);
+    stored.isReported ||= value === undefined;
+    if (value !== undefined)
+      // A clock that was ahead shows in the order, but nobody has to read a date in the future. With the first rules,
+      // the order is made of times, and knows better than the message.
+      stored.message = {
+        id,
+        from,
+        data: value.data,
+        at: Math.min(order === at ? stored.rank : at, seenAt),
+        isNew,
+        kept: true,
+        ...(changed !== undefined && { edited: true }),
+        ...(from.me && entry.number > 0 && { reached: this.#receipts.of(author, entry.number) }),
+      };
+    return value !== undefined;
+  }
+
+  /** The person who had the device when it wrote this. Changes among siblings outlast a device's change of hands. */
+  #ownerOf({ author, number }: Entry): PeerId {
+    const person = this.#people.get(author);
+    const former = person?.reassigned?.find(({ device }) => device === author)?.former;
+    return former !== undefined && number <= former.upTo ? former.person : (person?.id ?? author);
+  }
+
+  /** Puts messages in their places. Nearly always that is the end. */
+  #insert(read: Stored<T>[]): void {
+    if (read.length === 0) return;
+    read.sort(inOrder);
+    let place = this.#list.length;
+    while (place > 0 && inOrder(this.#list[place - 1]!, read[0]!) > 0) place -= 1;
+    const later = this.#list.splice(place);
+    for (const stored of later.length === 0 ? read : [...later, ...read].sort(inOrder)) this.#list.push(stored);
+    this.#shown = undefined;
+  }
+
+  /** Whether it is the next message that {@link wait} has shown already. */
+  #isAwaited({ author, data, origin }: Entry): boolean {
+    const isCopy = ({ entry }: Stored<T>, i: number): boolean =>
+      origin === undefined ? i === 0 && isSame(entry.data, data) : origin === entry.origin;
+    const place = author === this.#our ? this.#waiting.findIndex(isCopy) : -1;
+    if (place >= 0) this.#drop(this.#waiting.splice(place, 1));
+    return place >= 0;
+  }
+
+  /** They leave the list when the app looks, or when they are most of it. So a full group costs no more for each. */
+  #drop(dropped: readonly Stored<T>[]): void {
+    if (dropped.length === 0) return;
+    for (const stored of dropped) {
+      this.#stored.delete(stored.id);
+      if (stored.entry.number > 0) this.#order.drop(stored.entry);
+      stored.isDropped = true;
+      this.#copies.drop(stored.entry);
+      if (stored.message !== undefined) this.#droppedInList += 1;
+    }
+    this.#shown = undefined;
+    if (this.#droppedInList > this.#list.length / 2) this.#tidy();
+  }
+
+  #tidy(): void {
+    if (this.#droppedInList > 0) this.#list = this.#list.filter(({ isDropped }) => !isDropped);
+    this.#droppedInList = 0;
+  }
+
+  /** @param author to report, if the data are invalid */
+  #validated(data: unknown, author: PeerId | undefined): { readonly data: T } | undefined {
+    const checked = guarded<Validated>(() =>
+      this.#schema === undefined ? { ok: true, value: data } : validate(this.#schema, data),
+    );
+    if (checked.ok) return { data: checked.value as T };
+    if (author !== undefined) this.#report({ name: 'invalid', person: author, reason: checked.reason });
+    return undefined;
+  }
+}
+
+/** Edits, take-backs, erased entries and the notice of a protocol upgrade are entries, but no messages. */
+function isForReaders(entry: Entry): boolean {
+  return entry.changes === undefined && entry.takeBack === undefined && !isNoticeOfMove(entry);
+}
+
+/** A schema that answers with a promise is no reason to lose an event. */
+function guarded<V>(check: () => V): V | { readonly ok: false; readonly reason: string } {
+  try {
+    return check();
+  } catch (error) {
+    return { ok: false, reason: (error as Error).message };
+  }
+}
+
+function firstShown<T>(read: readonly Stored<T>[]): readonly Message<T>[] {
+  const first = read.filter(({ isShown }) => !isShown);
+  for (const stored of first) stored.isShown = true;
+  return first.map(({ message }) => message!);
+}
+
+/** By place, then by what the authors' clocks said, then by author and number: the same everywhere. */
+function inOrder<T>(a: Stored<T>, b: Stored<T>): number {
+  return a.rank - b.rank || timeOfTie(a.entry) - timeOfTie(b.entry) || (a.id < b.id ? -1 : 1);
+}
+
+function isSame(a: unknown, b: unknown): boolean {
+  const [one, other] = [encodePayload(a), encodePayload(b)];
+  return one.length === other.length && one.every((byte, i) => byte === other[i]);
+}

@@ -1,0 +1,60 @@
+/** Stored messages that nobody has looked at yet. Whoever scrolls up gets the newest of them first. Pure. */
+import type { PeerId } from '../../base/ids.ts';
+import type { Entry } from '../messages/log.ts';
+import { timeOfTie } from '../messages/order.ts';
+
+export class OlderMessages {
+  /** By number. Each author's messages are in the order of the group, too. */
+  readonly lines: Map<PeerId, Entry[]> = new Map<PeerId, Entry[]>();
+
+  clear(): void {
+    this.lines.clear();
+  }
+
+  /** @param entries those of one author by their numbers */
+  add(entries: readonly Entry[]): void {
+    let [author, line]: [PeerId | undefined, Entry[]] = [undefined, []];
+    for (const entry of entries) {
+      if (entry.author !== author) {
+        author = entry.author;
+        this.lines.set(author, (line = this.lines.get(author) ?? []));
+      }
+      line.push(entry);
+    }
+  }
+
+  /** Takes out the newest one. Only one message of each author has to be read for that. */
+  takeNewest(rankOf: (entry: Entry) => number): Entry | undefined {
+    let [newest, newestRank]: [Entry | undefined, number] = [undefined, -Infinity];
+    for (const line of this.lines.values()) {
+      const last = line.at(-1)!;
+      const rank = rankOf(last);
+      const isOlder = (than: Entry): boolean =>
+        (rank - newestRank || timeOfTie(last) - timeOfTie(than) || (last.author < than.author ? -1 : 1)) < 0;
+      if (newest === undefined || !isOlder(newest)) [newest, newestRank] = [last, rank];
+    }
+    if (newest !== undefined) this.#shorten(newest.author, (line) => line.pop());
+    return newest;
+  }
+
+  /** The newest of each author come first. */
+  takeAll(): readonly Entry[] {
+    const all = [...this.lines.values()].flatMap((line) => line.reverse());
+    this.clear();
+    return all;
+  }
+
+  /** It is gone from the disk. */
+  drop({ author, number }: Pick<Entry, 'author' | 'number'>): void {
+    const line = this.lines.get(author);
+    if (line === undefined) return;
+    const place = line[0]!.number === number ? 0 : line.findIndex((entry) => entry.number === number);
+    if (place >= 0) this.#shorten(author, () => line.splice(place, 1));
+  }
+
+  #shorten(author: PeerId, shorten: (line: Entry[]) => void): void {
+    const line = this.lines.get(author)!;
+    shorten(line);
+    if (line.length === 0) this.lines.delete(author);
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * The member's side of a link that any member can honour. A newcomer pokes the agent `groups` with what it has to
+ * show, and then asks for its standing: an offer of free keys, the welcome, or a refusal. Only the poke changes
+ * anything, so a newcomer can ask again after a lost answer.
+ */
+import { fact, refuse } from '../../../base/agent.ts';
+import type { Effect } from '../../../base/agent.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { isPersonName } from '../../../marks/names.ts';
+import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../../keys/credentials.ts';
+import type { SavedGroup } from '../directory-agent.ts';
+import type { GroupCore } from '../../core/group-core.ts';
+import type { AnyHandle } from '../../lifecycle/open-groups.ts';
+import { refusalOf } from '../../api/refusals.ts';
+import { isGenuine } from '../../keys/seal.ts';
+import { keysOf, offerOf } from './link-keys.ts';
+import type { Admitted, LinkPort, Offer, Shown } from './link-port.ts';
+import { keyGrantIn, redemption } from './link-statements.ts';
+import type { KeyGrant } from './link-statements.ts';
+
+/** How long a member waits for others who may know that a link has ended, in ms (our choice). */
+const CATCH_UP_MS = 1_000;
+/** It waits at most once in this time, in ms, since newcomers take turns and the wait holds up all of them. */
+const CATCH_UP_EVERY_MS = 10_000;
+const SIGNATURE_BYTES = 64;
+
+interface Found {
+  readonly saved: SavedGroup;
+  readonly handle: AnyHandle;
+}
+
+export class Admission {
+  readonly #port: LinkPort;
+  readonly #changed: (handle: AnyHandle) => Promise<void>;
+  /** When we last began to wait for the other members of each group. */
+  readonly #waitedMs = new WeakMap<AnyHandle, number>();
+
+  /** @param changed called before a device gets the welcome. It never rejects */
+  constructor(port: LinkPort, changed: (handle: AnyHandle) => Promise<void>) {
+    [this.#port, this.#changed] = [port, changed];
+  }
+
+  /** Merges what is valid, and ignores the rest: the answer that follows says why. */
+  async take(from: PeerId, data: unknown): Promise<void> {
+    const shown = (data ?? {}) as { readonly [Field in keyof Shown]?: unknown };
+    const { group, link } = shown;
+    if (typeof link !== 'string') return;
+    const found = await this.#open(group);
+    if (found === undefined) return;
+    if (shown.signatures === undefined) return this.#takeGrant(found, link, shown.grant);
+    await found.handle.command((core) => this.#admit(core, found, from, link, shown));
+  }
+
+  /** @param path `/link/<group id>/<hash of the token>/<places>/<newest protocol version of the newcomer>` */
+  async answer(from: PeerId, path: string): Promise<Effect> {
+    const [, , id = '', link = '', places, version] = path.split('/');
+    const found = await this.#open(id);
+    if (found === undefined) return refuse('unknown-link');
+    const { saved, handle } = found;
+    // The log may be ahead of the disk, and a welcome must not outlive the grant behind it.
+    await handle.command(() => undefined);
+    const { members } = handle.shell!;
+    const keys = keysOf(members, link);
+    if (keys.length === 0) return refuse('unknown-link');
+    if (!members.mayRead(this.#port.node.our)) return refuse('not-a-member');
+    if (!isSpoken(saved, Number(version))) return refuse('update-hearsay');
+    const { name } = handle;
+    if (members.mayRead(from)) {
+      await this.#changed(handle);
+      const welcome = { name, ...credentialsOf(saved), person: from };
+      const isUser = keys.some(({ users }) => users.includes(from));
+      return fact([], 'link', { name, id, welcome, isUser } satisfies Admitted);
+    }
+    const offer = offerOf(members, link, Number(places), this.#port.node.clock.now());
+    if (typeof offer === 'string') return refuse(offer);
+    const grants = offer.map(({ signed }) => signed);
+    return fact([], 'link', { name, id, context: contextFor(saved, offer[0]!), grants } satisfies Offer);
+  }
+
+  /** Only members and holders of a link know the id of a group. */
+  async #open(id: unknown): Promise<Found | undefined> {
+    const { directory, running } = this.#port;
+    const name = directory.nameOf((group) => idOfGroup(group) === id);
+    if (name === undefined) return undefined;
+    const handle = await running.openForFriends(name);
+    const saved = directory.groups.get(name);
+    return saved !== undefined && idOfGroup(saved) === id && !handle.isEnding ? { saved, handle } : undefined;
+  }
+
+  async #takeGrant({ saved, handle }: Found, link: string, bytes: unknown): Promise<void> {
+    const grant = keyGrantIn(bytes);
+    const nowMs = this.#port.node.clock.now();
+    if (grant?.link !== link || grant.expiresMs <= nowMs || !isGenuine(contextsOf(saved), grant.signed)) return;
+    if (Math.abs(nowMs - (this.#waitedMs.get(handle) ?? -Infinity)) >= CATCH_UP_EVERY_MS) {
+      this.#waitedMs.set(handle, nowMs);
+      await handle.caughtUp(CATCH_UP_MS);
+    }
+    await handle.command((core) => core.members.has(grant.id) || core.bring([grant.signed], []));
+  }
+
+  /** The member rebuilds both statements, so they can only admit the device at the other end of this link. */
+  #admit(
+    core: GroupCore,
+    found: Found,
+    device: PeerId,
+    link: string,
+    shown: Partial<Record<keyof Shown, unknown>>,
+  ): void {
+    const { members, nowMs } = core;
+    const { name, signatures } = shown;
+    const offer = offerOf(members, link, 1, nowMs);
+    const key = typeof offer === 'string' ? undefined : offer.find((one) => one.key === shown.key);
+    if (key === undefined || members.mayRead(device) || !members.mayRead(this.#port.node.our)) return;
+    if (!isPersonName(name) || !Array.isArray(signatures)) return;
+    const left = signatures.filter((one): one is Uint8Array => isBytes(one) && one.length === SIGNATURE_BYTES);
+    const context = contextFor(found.saved, key);
+    const statements = redemption(context, key, { device, name }, () => left.shift() ?? new Uint8Array(0));
+    if (!statements.every((one) => isGenuine([context], one))) return;
+    core.bring(statements, []);
+    // An event that throws saves nothing, so the key stays free.
+    if (!members.mayRead(device)) throw refusalOf('full', found.handle.name);
+  }
+}
+
+/** A key signs under the protocol version of its grant, which may be from before an upgrade. */
+function contextFor(group: SavedGroup, { signed }: KeyGrant): Uint8Array {
+  return contextsOf(group).find((context) => isGenuine([context], signed)) ?? contextOf(group);
+}

@@ -1,0 +1,106 @@
+/**
+ * The part of an invite that lets any member honour it, and the keys that follow from the invite's token. It holds no
+ * secret of the group. `pals/invite.ts` has the rest of the link. Pure.
+ */
+import { concat } from '../../../base/util/concat.ts';
+import { primitives } from '../../../base/crypto/index.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import { ID_BYTES, readHex } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { MAX_PEOPLE } from '../../../pals/invite-table.ts';
+import { parseInvite } from '../../../pals/invite.ts';
+import type { Invite } from '../../../pals/invite.ts';
+import { isAddress, isDialable, parseAddress } from '../../../transport/address/address.ts';
+import { identityFromSeed, peerIdOf } from '../../../transport/identity.ts';
+import type { Identity } from '../../../transport/identity.ts';
+import { isSpoken } from '../../keys/credentials.ts';
+import type { Contact } from '../directory-agent.ts';
+import { bytesOf } from './link-statements.ts';
+
+export interface GroupPart {
+  /** See `idOfGroup`. */
+  readonly id: string;
+  /** The group's protocol version. */
+  readonly rules: number;
+  readonly places: number;
+  /** The signed grant of the first key, for members who have not heard from the inviter since. */
+  readonly grant: Uint8Array;
+  readonly isGuest: boolean;
+  /** The devices to ask, each with at least one address. */
+  readonly members: readonly Contact[];
+}
+
+/** Devices that a link names, the inviter included (our choice). */
+export const MAX_CONTACTS = 5;
+/** Their ids and addresses, in bytes (our choice: the link then fits a QR code that a phone can read). */
+const MAX_CONTACT_BYTES = 800;
+/** The same as in an address record. */
+const MAX_ADDRESSES = 8;
+/** The most that a payload adds to an item. */
+const HEAD_BYTES = 3;
+const KEY_DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/2 link key\0');
+
+/** The keys of a link, one for each place. */
+export function keysFrom(token: Uint8Array, places: number): readonly Identity[] {
+  return Array.from({ length: places }, (_, index) =>
+    identityFromSeed(primitives().sha256(concat([KEY_DOMAIN, token, Uint8Array.of(index)]))),
+  );
+}
+
+/** The first candidates that can be dialled. Each gets its best address before any gets its second. */
+export function contactsAmong(candidates: readonly Contact[]): readonly Contact[] {
+  const contacts = candidates
+    .map(({ id, addresses }) => ({
+      id,
+      all: addresses.map(parseAddress).filter(isDialable),
+      addresses: [] as string[],
+    }))
+    .filter(({ all }) => all.length > 0)
+    .slice(0, MAX_CONTACTS);
+  let room = MAX_CONTACT_BYTES;
+  for (let rank = 0; rank < MAX_ADDRESSES; rank += 1)
+    for (const { all, addresses } of contacts) {
+      const { url } = all[rank] ?? {};
+      const bytes = (url?.length ?? Infinity) + HEAD_BYTES + (addresses.length === 0 ? ID_BYTES + HEAD_BYTES : 0);
+      if (bytes > room) continue;
+      room -= bytes;
+      addresses.push(url!);
+    }
+  return contacts.flatMap(({ id, addresses }) => (addresses.length === 0 ? [] : { id, addresses }));
+}
+
+/** @returns two fields of the invite. Every invite has `addresses`, so they are those of the first member */
+export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite, 'addresses' | 'group'> {
+  const list = members.map((one, i) => [bytesOf(one.id), ...(i === 0 ? [] : one.addresses)]);
+  return { addresses: members[0]?.addresses ?? [], group: { id: bytesOf(id), members: list, ...rest } };
+}
+
+/** @throws HearsayError `HEARSAY_BAD_INVITE` */
+export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | 'group'>): GroupPart {
+  const { id, rules, places, grant, isGuest, members } = (group ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof rules === 'number' && !isSpoken({ rules }))
+    throw bad('This group needs a newer version than yours. Update hearsay, then use the same link again.');
+  const list: readonly unknown[] = Array.isArray(members) ? members.slice(0, MAX_CONTACTS) : [];
+  const contacts = list.flatMap((one, i): readonly Contact[] => {
+    const [key, ...told] = Array.isArray(one) ? (one as readonly unknown[]) : [];
+    // A later version may have other forms of addresses.
+    const known = told.slice(0, MAX_ADDRESSES).filter((each): each is string => typeof each === 'string');
+    const at = i === 0 ? addresses : known.filter(isAddress);
+    return isBytes(key) && key.length === ID_BYTES && at.length > 0 ? [{ id: peerIdOf(key), addresses: at }] : [];
+  });
+  const hasId = isBytes(id) && (id.length === ID_BYTES || id.length === ID_BYTES / 2);
+  const hasPlaces = typeof places === 'number' && Number.isInteger(places) && places >= 1 && places <= MAX_PEOPLE;
+  if (!hasId || !hasPlaces || typeof rules !== 'number' || !isBytes(grant) || contacts.length === 0)
+    throw bad('This invite does not say which group it is for. Ask for a new one.');
+  return { id: readHex(id, 0, id.length), rules, places, grant, isGuest: isGuest === true, members: contacts };
+}
+
+/** Whether a link works while its inviter is offline: any member can honour it, and it names another device. */
+export function namesOthers(link: string): boolean {
+  const invite = parseInvite(link, 0);
+  return invite.group !== undefined && readGroupPart(invite).members.some(({ id }) => id !== invite.inviter);
+}
+
+function bad(message: string): HearsayError {
+  return new HearsayError('HEARSAY_BAD_INVITE', { field: 'link', message });
+}

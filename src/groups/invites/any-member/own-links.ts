@@ -1,0 +1,220 @@
+/**
+ * The inviter's side of links that any member can honour: it makes and withdraws them, and follows their use. The
+ * membership log decides about a link. The node's table of invites mirrors it, for `placesLeft` and for friendships.
+ */
+import { filter, firstValueFrom, merge, skipWhile } from 'rxjs';
+import { primitives } from '../../../base/crypto/index.ts';
+import { expect, HearsayError } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { MAX_PEOPLE, tokenHash } from '../../../pals/invite-table.ts';
+import type { SavedInvite, Which } from '../../../pals/invite-table.ts';
+import { INVITE_LIFE_MS } from '../../../pals/invite.ts';
+import { expectCount } from '../../../pals/invites.ts';
+import { TOKEN_BYTES } from '../../../pals/messages.ts';
+import { idOfGroup } from '../../keys/credentials.ts';
+import type { Contact } from '../directory-agent.ts';
+import type { GroupCore } from '../../core/group-core.ts';
+import type { LinkOptions } from '../../api/handle-port.ts';
+import type { AnyHandle } from '../../lifecycle/open-groups.ts';
+import { refusalOf } from '../../api/refusals.ts';
+import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
+import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, spoiled } from './link-keys.ts';
+import type { LinkKey } from './link-keys.ts';
+import type { LinkPort } from './link-port.ts';
+import { bytesOf, granting, withdrawal } from './link-statements.ts';
+import type { Terms } from './link-statements.ts';
+
+interface Upkeep {
+  /** When it last failed. */
+  failedMs: number;
+  /** The group's grants, as the table of invites last mirrored them. */
+  mirrored: unknown;
+}
+
+/** How long a call waits until the members who are online have its statements, in ms (our choice). */
+const DELIVERY_MS = 2_000;
+/** The pause after upkeep has failed, as on a full disk, in ms (our choice). */
+const RETRY_MS = 60_000;
+
+export class OwnLinks {
+  readonly #port: LinkPort;
+  readonly #followed = new WeakMap<AnyHandle, Upkeep>();
+
+  constructor(port: LinkPort) {
+    this.#port = port;
+  }
+
+  /** @returns the link */
+  async make(handle: AnyHandle, { people: places = 1, device = false, befriend }: LinkOptions): Promise<string> {
+    const [{ node, directory }, { name }] = [this.#port, handle];
+    expect(!device, 'device', 'to be left out with `anyMember`: only you can let in a device of your own', device);
+    expectCount('people', places, MAX_PEOPLE);
+    if (!handle.protocol.revokesGrants) throw refusalOf('old-rules', name);
+    const members = await this.#contacts(handle);
+    const token = primitives().randomBytes(TOKEN_BYTES);
+    const [link, expiresMs] = [tokenHash(token), node.clock.now() + INVITE_LIFE_MS];
+    const keys = keysFrom(token, places).map(({ id }) => id);
+    const saved = directory.groups.get(name);
+    if (saved === undefined) throw refusalOf('not-a-member', name);
+    const id = idOfGroup(saved);
+    const write = (grant: Uint8Array): Promise<string> => {
+      const part = { id, rules: handle.protocol.version, places, grant, isGuest: !befriend, members };
+      return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
+    };
+    // Without an address this throws, before any key takes a place.
+    if (members.length === 0) await write(new Uint8Array(0));
+    const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
+    const invite: SavedInvite = { link, expiresMs, people: places, by: [], group: name, isGuest: !befriend };
+    await node.invites.add({ [link]: invite });
+    this.follow(handle);
+    return write(grant);
+  }
+
+  /** This device first, then the members who are online. */
+  async #contacts(handle: AnyHandle): Promise<readonly Contact[]> {
+    const { our, invites } = this.#port.node;
+    const own = await invites.port.addresses();
+    const online = await firstValueFrom(handle.online$, { defaultValue: new Set<PeerId>() });
+    const { members } = handle.shell!;
+    const others = [...members.members.keys()].filter((device) => device !== our && members.mayRead(device));
+    others.sort((a, b) => Number(online.has(b)) - Number(online.has(a)));
+    const known = others.map((id) => ({ id, addresses: invites.port.addressesOf(id) }));
+    return contactsAmong([{ id: our, addresses: own }, ...known]);
+  }
+
+  /** Grants all keys or none. If expired keys take the room, they end first. @returns the grant of the first key */
+  async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: Terms): Promise<Uint8Array> {
+    const { our, clock } = this.#port.node;
+    let first!: Uint8Array;
+    const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
+      if (!membership.isIn) throw refusalOf('not-a-member', handle.name);
+      // The last removal is for leaving, and a link that cannot be withdrawn must not be made.
+      if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
+      for (const key of keys) {
+        if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
+        membership.say(granting(members, key, terms, nowMs));
+      }
+      const granted = keysIn(members).filter((one) => keys.includes(one.key) && isOpen(one));
+      if (granted.length < keys.length) throw noRoomError(handle.name, keys.length);
+      first = granted.find(({ key }) => key === keys[0])!.signed;
+    };
+    const stale = (): readonly LinkKey[] => expired(keysUnder(handle.shell!.members, our, false), clock.now(), false);
+    await this.#publish(handle, grantAll).catch(async (error: HearsayError) => {
+      if (error.value !== 'full' || stale().length === 0) throw error;
+      await this.#withdraw(handle, stale);
+      await this.#publish(handle, grantAll);
+    });
+    return first;
+  }
+
+  /** Ends the keys of the links that leave the table of invites. Without a token, also those of our other devices. */
+  async takeBack({ token, group, by }: Which): Promise<void> {
+    const { node, directory, running } = this.#port;
+    const link = token && tokenHash(token);
+    const noted = node.invites.all.flatMap((one) => (one.link === undefined ? [] : (one.group ?? [])));
+    const open = running.handles.flatMap(({ name, isEnding }) => (isEnding ? [] : name));
+    for (const name of new Set([...noted, ...open])) {
+      if ((group ?? name) !== name || !directory.groups.has(name)) continue;
+      const handle = await running.openForFriends(name);
+      const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
+      const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
+      if (by === undefined) await this.#withdraw(handle, own);
+      // The removal stands, whatever becomes of this. Members refuse such a link anyway, and upkeep tries again.
+      else await this.#end(handle, () => spoiled(handle.shell!.members, under())).catch(() => undefined);
+      await this.#mirror(handle);
+    }
+  }
+
+  /** First hears the members who are online, since a key ends together with an admission that we have not seen. */
+  async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
+    if (keys().length === 0) return;
+    await (await handle.departures()).unheard([], true);
+    await this.#end(handle, keys);
+  }
+
+  async #end(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
+    if (keys().length > 0) await this.#publish(handle, (core) => end(core, keys(), handle));
+  }
+
+  /** Runs a command that signs statements, and waits for their delivery: the app may end or freeze right after it. */
+  async #publish(handle: AnyHandle, run: (core: GroupCore) => void): Promise<void> {
+    const { our } = this.#port.node;
+    const online = await firstValueFrom(handle.online$, { defaultValue: new Set<PeerId>() });
+    await handle.command((core) => {
+      run(core);
+      core.keepers.run((keeping) => keeping.hurry(core.nowMs, 'roll'));
+    });
+    if (![...online].some((device) => device !== our)) return;
+    // Neighbours have just been told of the statements, and have yet to ask for them.
+    const delivered$ = handle.news$.pipe(
+      filter((news) => news.type === 'sync'),
+      skipWhile(({ isDelivered }) => isDelivered),
+      filter(({ isDelivered }) => isDelivered),
+    );
+    await firstValueFrom(merge(delivered$, handle.after(DELIVERY_MS)));
+  }
+
+  /** Runs {@link tend} now, and whenever the members of the group or our neighbours there change. */
+  follow(handle: AnyHandle): void {
+    if (this.#followed.has(handle)) return;
+    this.#followed.set(handle, { failedMs: -Infinity, mirrored: undefined });
+    handle.news$.subscribe(({ type }) => (type === 'people' || type === 'sync') && void this.tend(handle));
+    void this.tend(handle);
+  }
+
+  /** Notes who has come, and ends the keys of our user that nobody may use any more. Never rejects. */
+  async tend(handle: AnyHandle): Promise<void> {
+    const { our, clock } = this.#port.node;
+    const upkeep = this.#followed.get(handle);
+    if (upkeep === undefined || handle.isClosed || Math.abs(clock.now() - upkeep.failedMs) < RETRY_MS) return;
+    const due = (): readonly LinkKey[] => {
+      const { members } = handle.shell!;
+      const keys = keysUnder(members, our, false);
+      return [...new Set([...spoiled(members, keys), ...expired(keys, clock.now(), members.mayAdd())])];
+    };
+    try {
+      const { grants } = handle.shell!.members;
+      if (grants !== upkeep.mirrored) await this.#mirror(handle);
+      upkeep.mirrored = grants;
+      if (due().length > 0) await handle.command((core) => core.membership.isInStep && end(core, due(), handle));
+    } catch {
+      upkeep.failedMs = clock.now();
+    }
+  }
+
+  /** Befriends each user of a link once, and brings the table of invites up to date. */
+  async #mirror(handle: AnyHandle): Promise<void> {
+    const { invites, pals } = this.#port.node;
+    const ours = (): readonly SavedInvite[] =>
+      invites.all.filter(({ link, group }) => link !== undefined && group === handle.name);
+    const newUsers = ({ link, by }: SavedInvite): readonly PeerId[] =>
+      keysOf(handle.shell!.members, link!).flatMap(({ users }) => users.filter((device) => !by.includes(device)));
+    const seen = new Set(ours().flatMap(newUsers));
+    const friends = ours().flatMap((invite) => (invite.isGuest === true ? [] : newUsers(invite)));
+    for (const device of friends) if (handle.shell!.members.isIn(device)) await pals.meet(device);
+    const changed = ours().flatMap((invite) => {
+      const by = [...new Set([...invite.by, ...newUsers(invite).filter((device) => seen.has(device))])];
+      const people = by.length + freeKeys(handle.shell!.members, invite.link!).length;
+      const isSame = by.length === invite.by.length && people === invite.people;
+      return isSame ? [] : [[invite.link!, { ...invite, by, people }] as const];
+    });
+    if (changed.length > 0) await invites.add(Object.fromEntries(changed));
+  }
+}
+
+/** Signs the end of these keys, or throws and changes nothing. */
+function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[], handle: AnyHandle): void {
+  if (keys.length === 0) return;
+  if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
+  membership.say(withdrawal(members, keys, nowMs));
+  if (keysIn(members).some((one) => isOpen(one) && keys.some(({ id }) => id === one.id)))
+    throw handle.refusal('not-yours');
+}
+
+function noRoomError(name: string, places: number): HearsayError {
+  return new HearsayError('HEARSAY_OVERLOADED', {
+    field: 'people',
+    message: `There is no room in "${name}" for ${places} more. Each open place of such a link counts as a device that you have let in. Free some with uninvite(), or invite without \`anyMember\`.`,
+    value: 'full',
+  });
+}

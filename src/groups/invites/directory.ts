@@ -1,0 +1,112 @@
+/** The groups that we are in, and questions to friends about theirs: the agent `groups`, for the rest of this room. */
+import { filter, from, ignoreElements, map, merge, Subject, throwIfEmpty } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Agent } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { SavedInvite } from '../../pals/invite-table.ts';
+import type { Invites } from '../../pals/invites.ts';
+import { isNewer } from '../keys/credentials.ts';
+import { ANSWERS_PATH, directoryAgent, GROUPS } from './directory-agent.ts';
+import type {
+  Answer,
+  Attempts,
+  DirectoryCommand,
+  DirectoryPort,
+  GroupChange,
+  SavedFarewell,
+  SavedGroup,
+} from './directory-agent.ts';
+import type { GroupApp } from './group-app.ts';
+
+export interface DirectoryHost {
+  readonly invites: Invites;
+  /** The part of the store that keeps release 9ff840f away from groups that it would misread. */
+  readonly schema: { readonly hasNewestSchema: boolean; raiseSchema(): Promise<void> };
+  run(name: string, agent: Agent): Promise<GroupApp>;
+}
+
+export class Directory {
+  #app!: GroupApp;
+  #schema!: DirectoryHost['schema'];
+  /** Names of new groups that are not on disk. The agent shows them at once, and for a while after a failed write. */
+  readonly #unsaved = new Set<string>();
+  readonly #changes = new Subject<void>();
+  /** Emits when there is another group, or one less. */
+  readonly changes$: Observable<void> = this.#changes.asObservable();
+
+  /** @param folder the id of the node's directory, if it has one */
+  async start(
+    { invites, schema, run }: DirectoryHost,
+    newcomers: Omit<DirectoryPort, 'invite'>,
+    folder: string | undefined,
+  ): Promise<void> {
+    this.#schema = schema;
+    this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
+    // A restored backup has written its groups before the node starts.
+    if ([...this.groups.values()].some(this.#needsNewestSchema)) await schema.raiseSchema();
+    const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
+    if (Object.keys(earlier).length > 0) {
+      await invites.add(earlier);
+      await this.command({ type: 'moved' });
+    }
+    if (folder !== undefined) await this.command({ type: 'folder', id: folder });
+  }
+
+  /** By the names that we gave them. */
+  get groups(): ReadonlyMap<string, SavedGroup> {
+    const all = this.#app.peek('/groups') as ReadonlyMap<string, SavedGroup>;
+    return this.#unsaved.size === 0 ? all : new Map([...all].filter(([name]) => !this.#unsaved.has(name)));
+  }
+
+  /** Groups that this device has left, and whose members have yet to hear of that. */
+  get farewells(): readonly SavedFarewell[] {
+    return this.#app.peek('/farewells') as readonly SavedFarewell[];
+  }
+
+  get attempts(): Attempts {
+    return this.#app.peek('/attempts') as Attempts;
+  }
+
+  /** Frees the name of a group that was left, and keeps the group among the {@link farewells}. */
+  async sayFarewell(name: string): Promise<void> {
+    await this.command({ type: 'farewell', name });
+    this.#changes.next();
+  }
+
+  /** @returns our name for the first group that is like that */
+  nameOf(fits: (group: SavedGroup) => boolean): string | undefined {
+    return [...this.groups].find(([, group]) => fits(group))?.[0];
+  }
+
+  /** @param group `undefined` if we have left it */
+  async save(name: string, group: SavedGroup | undefined): Promise<void> {
+    if (group !== undefined && this.#needsNewestSchema(group)) await this.#schema.raiseSchema();
+    if (!this.groups.has(name)) this.#unsaved.add(name);
+    await this.command({ type: 'group', name, group });
+    this.#unsaved.delete(name);
+    this.#changes.next();
+  }
+
+  readonly #needsNewestSchema = (group: SavedGroup): boolean => isNewer(group) && !this.#schema.hasNewestSchema;
+
+  /** Changes some fields of a group, if we are still in it, and leaves the others as they are by then. */
+  change(name: string, change: GroupChange): Promise<void> {
+    return this.command({ type: 'change', name, change });
+  }
+
+  command(command: DirectoryCommand): Promise<void> {
+    return this.#app.poke('command', command);
+  }
+
+  /** Subscribes to a path of a friend's directory. @param shown goes ahead, in a poke */
+  ask(peer: PeerId, path: string, shown?: object): Observable<Answer> {
+    const answers = this.#app.watch(ANSWERS_PATH).pipe(
+      map(({ data }) => data as Answer),
+      filter((answer) => answer.peer === peer && answer.path === path),
+      throwIfEmpty(() => new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' })),
+    );
+    // `merge` subscribes to the answers before it asks, so that none is missed.
+    return merge(answers, from(this.command({ type: 'ask', peer, path, shown })).pipe(ignoreElements()));
+  }
+}

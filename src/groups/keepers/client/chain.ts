@@ -1,0 +1,65 @@
+/**
+ * How a member stores shared data: as a chain of items. Each names the one before it by its hash, and is a difference
+ * or the whole. Now and then the whole takes the place of all others. Pure.
+ *
+ *     item  form 1 (0 is a difference, 1 the whole) · hash of the item before 16, zeros if there is none · content
+ */
+import { concat } from '../../../base/util/concat.ts';
+import { readHex, writeHex } from '../../../base/ids.ts';
+
+export interface Item {
+  /** The hash of the item before, in hex. `undefined` for the first one. */
+  readonly before: string | undefined;
+  readonly isWhole: boolean;
+  readonly content: Uint8Array;
+}
+
+export interface Chain {
+  /** The items that add up to the newest state, in order. */
+  readonly items: readonly Item[];
+  /** The hashes of the items that no other one names. More than one if two devices wrote side by side. */
+  readonly ends: readonly string[];
+  /** The hashes of items that are needed, and not there. */
+  readonly missing: readonly string[];
+}
+
+const HASH_BYTES = 16;
+const CONTENT_AT: number = 1 + HASH_BYTES;
+const NO_HASH: string = '0'.repeat(2 * HASH_BYTES);
+
+export function writeItem({ before, isWhole, content }: Item): Uint8Array {
+  const head = new Uint8Array(CONTENT_AT);
+  head[0] = isWhole ? 1 : 0;
+  if (before !== undefined) writeHex(before, head, 1, HASH_BYTES);
+  return concat([head, content]);
+}
+
+/** @returns `undefined` for other bytes, such as an item of a later version */
+export function readItem(bytes: Uint8Array): Item | undefined {
+  if (bytes.length < CONTENT_AT || bytes[0]! > 1) return undefined;
+  const before = readHex(bytes, 1, HASH_BYTES);
+  return {
+    before: before === NO_HASH ? undefined : before,
+    isWhole: bytes[0] === 1,
+    content: bytes.subarray(CONTENT_AT),
+  };
+}
+
+/** Follows the hashes from the newest items back to the newest whole one. @param items by their hashes, in any order */
+export function readChain(items: ReadonlyMap<string, Item>): Chain {
+  const named = new Set([...items.values()].map(({ before }) => before));
+  const ends = [...items.keys()].filter((hash) => !named.has(hash));
+  const found = new Map<string, Item>();
+  const missing = new Set<string>();
+  for (const end of ends) {
+    const way = new Map<string, Item>();
+    for (let hash: string | undefined = end; hash !== undefined && !found.has(hash) && !way.has(hash);) {
+      const item = items.get(hash);
+      if (item === undefined) missing.add(hash);
+      else way.set(hash, item);
+      hash = item === undefined || item.isWhole ? undefined : item.before;
+    }
+    for (const [hash, item] of [...way].reverse()) found.set(hash, item);
+  }
+  return { items: [...found.values()], ends, missing: [...missing] };
+}

@@ -1,0 +1,57 @@
+/**
+ * Keepers that only a departed member had named. Its entries of the map end with its membership, and a letter can bring
+ * that news ahead of the shelf that holds its last messages and statements. So this device reads such a keeper's
+ * shelves to their end, also after a restart, and uploads nothing there. Pure.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+
+type Addresses = readonly string[];
+type Former = readonly [keeper: PeerId, addresses: Addresses, sinceMs: number];
+
+export interface FormerKeepersPort {
+  readonly saved: ReadonlyMap<string, unknown>;
+  now(): number;
+  save(key: string, value: unknown): void;
+}
+
+const KEY = 'keeper-former';
+/** As many as a device uses of the keepers that members name. */
+const MAX_FORMER = 8;
+/** How long we try to reach one, in ms: as long as it holds a shelf that nobody visits. */
+const LIFE_MS: number = 30 * 24 * 60 * 60 * 1000;
+
+export class FormerKeepers {
+  readonly #port: FormerKeepersPort;
+  #all: readonly Former[];
+  /** The keepers that the map named at the last {@link beside}. */
+  #named: ReadonlyMap<PeerId, Addresses> = new Map();
+
+  constructor(port: FormerKeepersPort) {
+    this.#port = port;
+    this.#all = (port.saved.get(KEY) as readonly Former[] | undefined) ?? [];
+  }
+
+  has(keeper: PeerId): boolean {
+    return this.#all.some(([id]) => id === keeper);
+  }
+
+  /** @param named the keepers that the map names now @returns these, and then the former ones */
+  beside(named: ReadonlyMap<PeerId, Addresses>): readonly (readonly [PeerId, Addresses])[] {
+    const nowMs = this.#port.now();
+    const known = [...this.#all, ...[...this.#named].map(([id, addresses]): Former => [id, addresses, nowMs])];
+    this.#named = named;
+    this.#set(known.filter(([id, , sinceMs]) => !named.has(id) && nowMs < sinceMs + LIFE_MS).slice(-MAX_FORMER));
+    return [...named, ...this.#all.map(([id, addresses]) => [id, addresses] as const)];
+  }
+
+  /** This keeper has nothing more for us. */
+  forget(keeper: PeerId): void {
+    this.#set(this.#all.filter(([id]) => id !== keeper));
+  }
+
+  #set(all: readonly Former[]): void {
+    if (all.length === this.#all.length && all.every((one, i) => one === this.#all[i])) return;
+    this.#all = all;
+    this.#port.save(KEY, all.length === 0 ? undefined : all);
+  }
+}

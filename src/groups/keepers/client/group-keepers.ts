@@ -1,0 +1,375 @@
+/**
+ * How friends who are not in a group help its core, and members do with what their apps do not open: whom it asks, and
+ * what it wants of them.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { tipOf } from '../server/tip.ts';
+import type { Post, Put } from '../server/wire.ts';
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { mix32 } from '../../../base/random.ts';
+import type { FormerKeepers } from './former-keepers.ts';
+import type { Keeper } from '../../group.ts';
+import type * as KeeperCode from './keeper-code.ts';
+import type { Keeping } from './keeping.ts';
+import { KeyMail } from '../../keys/key-mail.ts';
+import type { News } from '../../core/news.ts';
+import type { Membership } from '../../membership/membership.ts';
+import type { Redacted, Redaction, Uploads } from '../redaction/uploads.ts';
+import { UNREDACTED } from '../../core/saved-group.ts';
+import type { Keyring } from '../../keys/seal.ts';
+import type { Progress } from './shelf.ts';
+import type { Replica, Sync } from '../../sync/sync.ts';
+import type { ToldKeepers } from './told-keepers.ts';
+
+/** Something for a keeper. It leaves once the event is on disk. */
+export type KeeperWish =
+  /** Others say that this keeper, who is no friend of ours, is at these addresses. */
+  | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
+  | { readonly type: 'follow'; readonly keeper: PeerId; readonly shelf: string; readonly isInside: boolean }
+  | { readonly type: 'unfollow' | 'close' | 'drop'; readonly keeper: PeerId; readonly shelf: string }
+  | { readonly type: 'ask'; readonly keeper: PeerId; readonly shelf: string; readonly chain: string }
+  | {
+      readonly type: 'read';
+      readonly keeper: PeerId;
+      readonly shelf: string;
+      readonly chain: string;
+      readonly after: number;
+    }
+  | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put }
+  | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
+  | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
+
+export interface GroupKeepersPort {
+  readonly our: PeerId;
+  readonly members: Membership;
+  readonly ring: Keyring;
+  readonly saved: ReadonlyMap<string, unknown>;
+  /** Whether a take-back erases the content of a message. */
+  readonly isErasing: boolean;
+  readonly sync: Pick<Sync, 'neighbours' | 'lacks'>;
+  /** Names of shared data that our app has open, as replicas. */
+  readonly shared: ReadonlySet<string>;
+  /** Keepers of whom members told us. */
+  readonly told: ToldKeepers;
+  now(): number;
+  /** What follows from the current event. */
+  outcome(): {
+    readonly wishes: KeeperWish[];
+    readonly saves: (readonly [key: string, value: unknown])[];
+    readonly news: News[];
+    isErasure?: boolean;
+  };
+  /** Something new came from a keeper. */
+  merged(): void;
+}
+
+/** `neighbours` have other shared data open than before, or members have `told` of a keeper in the map. */
+type ReviewReason = 'neighbours' | 'told';
+
+/** Replicas that all others wait for. */
+const FIRST = ['roll', 'more'];
+/** Where a member saves its place in each chain. `null`: it has to read everything again. */
+const PLACES = 'keeper/';
+/** In place of a keeper, for a number that all members can make. */
+const NOBODY = '0'.repeat(64) as PeerId;
+/** Friends whom we ask to keep for the group (our choice). */
+const MAX_ASKED = 16;
+/** Keepers that are friends of other members (our choice: twice as many as keep for one group). */
+const MAX_TOLD = 8;
+/** Members who keep what they do not open themselves (our choice: a household). */
+const MAX_MEMBERS = 8;
+const REASONS = {
+  lost: 'no longer has everything that this device put there. It gets it again',
+  changed: 'gave something else than members put there. This device reads it again later',
+} as const;
+const TOO_LARGE =
+  'the new key of this group needs a statement that is too large for keepers. Members get it when they are online together';
+
+export class GroupKeepers {
+  readonly #port: GroupKeepersPort;
+  #keeping: Keeping | undefined;
+  /** Set together with `#keeping`. */
+  #former: FormerKeepers | undefined;
+  /** Set together with `#keeping`, if the group erases. */
+  #uploads: Uploads | undefined;
+  readonly #replicas = new Map<string, Replica>();
+  /** Our places in the keepers' chains, as the disk had them at the start. */
+  readonly #places: ReadonlyMap<string, Progress | undefined>;
+  #log: Replica | undefined;
+  #friends: readonly PeerId[] = [];
+  /** Whether we ask anybody to keep for the group. */
+  isAsking = false;
+  /** Whether something is on its way that members who are online keep. */
+  isReading = false;
+  readonly #mail: KeyMail;
+  /** The keepers and the secrets, as they were when the mail last noted their shelves. */
+  #shelves = '';
+  /** What the app knows. */
+  #told = '[]';
+  /** Where friends of others are, as we last said it. */
+  readonly #found = new Map<PeerId, string>();
+  /** The reasons for a {@link review} that has yet to run. */
+  readonly #due = new Set<ReviewReason>();
+
+  constructor(port: GroupKeepersPort) {
+    this.#port = port;
+    const { ring, saved } = port;
+    const keys = [...saved.keys()].filter((key) => key.startsWith(PLACES));
+    this.#places = new Map(
+      keys.map((key) => [key.slice(PLACES.length), (saved.get(key) as Progress | null) ?? undefined]),
+    );
+    this.#mail = new KeyMail(
+      {
+        our: port.our,
+        members: port.members,
+        ring,
+        now: () => port.now(),
+        save: (key, value) => void port.outcome().saves.push([key, value]),
+        post: (keeper, post) => void port.outcome().wishes.push({ type: 'post', keeper, post }),
+        tooLarge: () => port.outcome().news.push({ type: 'event', event: { name: 'too-large', reason: TOO_LARGE } }),
+      },
+      saved,
+      keys.length > 0,
+    );
+  }
+
+  /** Whether this group has a use for keepers now, and {@link attach} has not been called. */
+  get needsCode(): boolean {
+    return this.#keeping === undefined && (this.isAsking || this.#port.shared.size > 0);
+  }
+
+  /** No keeper is asked before this call and a {@link review}. @param code loaded on demand in a page */
+  attach(code: Pick<typeof KeeperCode, 'FormerKeepers' | 'Keeping' | 'Uploads'>): void {
+    if (this.#keeping !== undefined) return;
+    const port = this.#port;
+    const { ring } = port;
+    const wish = (one: KeeperWish): void => void port.outcome().wishes.push(one);
+    const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
+    const former = (this.#former = new code.FormerKeepers({ ...port, save }));
+    if (port.isErasing)
+      this.#uploads = new code.Uploads(
+        {
+          our: port.our,
+          now: () => port.now(),
+          save,
+          shelfAt: (keeper) => this.shelfAt(keeper),
+          redact: (job) => wish({ type: 'redact', keeper: job.keeper, job }),
+        },
+        port.saved,
+      );
+    this.#keeping = new code.Keeping(
+      {
+        our: port.our,
+        isInside: (keeper) => this.#isInside(keeper),
+        mayBegin: (keeper) => this.#isInside(keeper) || this.#friends.includes(keeper),
+        isFormer: (keeper) => former.has(keeper) && !this.#isInside(keeper) && !this.#friends.includes(keeper),
+        exhausted: (keeper) => {
+          former.forget(keeper);
+          this.reviewSoon('told');
+        },
+        wants: (keeper, name) =>
+          !this.#isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
+        shelf: (keeper) => (this.#isInside(keeper) ? ring.shelfInside(keeper) : ring.shelf(keeper)),
+        merged: () => port.merged(),
+        hashOf: tipOf,
+        sealErasable: (name, item, upload) => (name === 'log' ? this.#uploads?.seal(item, upload) : undefined),
+        encode: (value) => encodePayload(value, Infinity),
+        decode: dataIn,
+        follow: (keeper, shelf) => wish({ type: 'follow', keeper, shelf, isInside: this.#isInside(keeper) }),
+        unfollow: (keeper, shelf) => wish({ type: 'unfollow', keeper, shelf }),
+        close: (keeper, shelf) => wish({ type: 'close', keeper, shelf }),
+        ask: (keeper, shelf, chain) => wish({ type: 'ask', keeper, shelf, chain }),
+        read: (keeper, shelf, chain, after) => wish({ type: 'read', keeper, shelf, chain, after }),
+        put: (keeper, put) => wish({ type: 'put', keeper, put }),
+        remember: (key, place) => save(PLACES + key, place ?? null),
+        forget: (key) => save(PLACES + key, undefined),
+        accuse: (keeper, what) => {
+          // Our letters may be lost, too.
+          if (what === 'lost') this.returned(keeper);
+          const reason = `a friend who keeps for this group ${REASONS[what]}`;
+          port.outcome().news.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
+        },
+      },
+      FIRST,
+      this.#places,
+    );
+    for (const [name, replica] of this.#replicas) this.#keeping.add(name, replica);
+  }
+
+  /** Whether some keeper has everything that we have, and we have read what is there. */
+  get hasAll(): boolean {
+    return this.#keepers.some(({ hasAll }) => hasAll);
+  }
+
+  add(name: string, replica: Replica): void {
+    if (name === 'log') this.#log = replica;
+    this.#replicas.set(name, replica);
+    this.#keeping?.add(name, replica);
+  }
+
+  remove(name: string): void {
+    this.#replicas.delete(name);
+    this.run((keeping) => keeping.remove(name, this.#port.now()));
+  }
+
+  /** Call it in the event that drops the content of a message. The content then leaves our disk, and the keepers'. */
+  erased(author: PeerId, number: number): void {
+    const outcome = this.#port.outcome();
+    outcome.isErasure = true;
+    if (this.#uploads === undefined) outcome.saves.push([`${UNREDACTED}${author}/${number}`, true]);
+    else this.#uploads.erased(author, number);
+  }
+
+  /** A wish of the type `redact` is over. */
+  redacted(job: Redaction, how: Redacted): void {
+    this.run(() => this.#uploads?.redacted(job, how));
+  }
+
+  /** The id of the group's shelf at a keeper. */
+  shelfAt(keeper: PeerId): string | undefined {
+    return this.#port.ring.shelf(keeper)?.id;
+  }
+
+  /** The group was left: what others keep here for it goes, too, and the store purges its files. */
+  wipe(): void {
+    const { our, ring, outcome } = this.#port;
+    outcome().isErasure = true;
+    outcome().wishes.push({ type: 'drop', keeper: our, shelf: ring.shelfInside(our).id });
+  }
+
+  /** One event. */
+  run(act: (keeping: Keeping) => void): void {
+    // Members may keep shared data for us, so we are not caught up before we could ask them.
+    if (this.#keeping === undefined) return void (this.isReading = this.#port.shared.size > 0);
+    act(this.#keeping);
+    this.isReading = this.#keeping.isReading;
+    const ids = [...this.#keeping.keepers.keys()];
+    const shelves = `${ids.join()} ${this.#port.members.secrets.join()}`;
+    if (shelves !== this.#shelves) for (const id of ids) this.#mail.noteShelf(id, true);
+    this.#shelves = shelves;
+    this.#mail.look({ keeping: ids, answering: this.#keeping.answering, isClosed: this.#keeping.isClosed });
+    this.#uploads?.look(this.#keeping.answering, (keeper) => this.#keeping!.isPutting(keeper, 'log'));
+    const keepers = this.#keepers;
+    const told = JSON.stringify(keepers);
+    if (told !== this.#told) this.#port.outcome().news.push({ type: 'keepers', keepers });
+    this.#told = told;
+    if (this.#port.told.hasNews) this.#port.told.tell(ids.filter((id) => this.#friends.includes(id)));
+  }
+
+  /**
+   * A keeper does not have everything before it has our letters: without them, nobody finds the new shelf. Our user
+   * should also stay for a redaction.
+   */
+  get #keepers(): readonly Keeper[] {
+    return [...(this.#keeping?.keepers ?? [])].map(([id, hasAll]) => ({
+      id,
+      hasAll: hasAll && !this.#mail.isWaiting(id) && this.#uploads?.isBusy(id) !== true,
+    }));
+  }
+
+  /** Call it after this device has made a secret. Members who are away find the next shelf by its letters. */
+  writeSecrets(): void {
+    this.#mail.writeSecrets();
+  }
+
+  /** Call it after this device has left. */
+  writeGoodbye(): void {
+    this.#mail.writeGoodbye();
+  }
+
+  /**
+   * Call it after a restore from a backup. The group may have a newer secret since, and so another shelf. Then members
+   * no longer look at the one that we know.
+   */
+  askForSecrets(): void {
+    this.#mail.askForSecrets();
+  }
+
+  /** @param letter its content, once that is merged */
+  answer(letter: readonly Uint8Array[]): void {
+    this.#mail.answer(letter);
+    // Our user may close the app before the next tick.
+    this.run(() => undefined);
+  }
+
+  /** A friend says where it can be dialled, so that other members find it. */
+  introduced(keeper: PeerId, addresses: unknown): void {
+    // After an upgrade, this device numbers its entries of the map in the topic of v3 alone.
+    if (this.#port.members.hasMoved !== true) this.#port.told.introduced(keeper, addresses);
+  }
+
+  /** A keeper refused a letter, or was gone before it got one. */
+  returned(keeper: PeerId): void {
+    this.#mail.returned(keeper);
+  }
+
+  /** @param friends the peers that our user added */
+  befriend(friends: readonly PeerId[]): void {
+    this.#friends = friends;
+    this.review();
+  }
+
+  reviewSoon(reason: ReviewReason): void {
+    this.#due.add(reason);
+  }
+
+  /** Call it after each event. A change at the neighbours matters only once our app shares something. */
+  reviewIfDue(): void {
+    if (!this.#due.has('told') && !(this.#due.has('neighbours') && this.#port.shared.size > 0)) return;
+    this.#due.clear();
+    this.review();
+  }
+
+  /**
+   * Call it when the members, the secrets, or what neighbours have open have changed. All members prefer the same
+   * friends.
+   */
+  review(): void {
+    const { our, members, ring, sync, shared, now } = this.#port;
+    const inside = [...members.members.values()].filter(({ isIn }) => isIn);
+    // Whoever leaves still has to say so there.
+    const isOurs = members.members.has(our) && !members.isRemoved(our);
+    const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksLastWords());
+    const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
+    // Each shelf costs some hashes, and people may have thousands of friends.
+    const seed = parseInt(ring.shelf(NOBODY)?.id.slice(0, 8) ?? '0', 16);
+    const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
+    ranked.sort((a, b) => a.rank - b.rank);
+    const told = isNeeded ? this.#findTold() : [];
+    this.isAsking = ranked.length + told.length > 0;
+    const helpers = sync.neighbours.filter(
+      (peer) => isNeeded && members.mayRead(peer) && [...shared].some((name) => sync.lacks(peer, name)),
+    );
+    const asked = [
+      ...(isNeeded ? [our] : []),
+      ...helpers.slice(0, MAX_MEMBERS),
+      ...ranked.slice(0, MAX_ASKED).map(({ peer }) => peer),
+      ...told,
+    ];
+    this.run((keeping) => keeping.use(asked, now()));
+  }
+
+  /** Whether a device that is out wrote messages that count, and that have not come yet. A keeper may have them. */
+  #lacksLastWords(): boolean {
+    const gone = [...this.#port.members.members.values()].filter(({ isIn }) => !isIn);
+    return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;
+  }
+
+  /** Keepers who are no friends of ours. */
+  #findTold(): readonly PeerId[] {
+    const { told, outcome } = this.#port;
+    const all = this.#former?.beside(told.all) ?? [...told.all];
+    const others = all.filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
+    return others.slice(0, MAX_TOLD).map(([keeper, addresses]) => {
+      const text = addresses.join();
+      if (this.#found.get(keeper) !== text) outcome().wishes.push({ type: 'find', keeper, addresses });
+      this.#found.set(keeper, text);
+      this.#mail.noteShelf(keeper, false);
+      return keeper;
+    });
+  }
+
+  #isInside(keeper: PeerId): boolean {
+    return keeper === this.#port.our || this.#port.members.isIn(keeper);
+  }
+}

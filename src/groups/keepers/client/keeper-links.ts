@@ -1,0 +1,194 @@
+/**
+ * How the groups of a node talk to friends who keep for them. Shell. A friend with an older version refuses the first
+ * question, and hears no other until it accepts that one.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { isPersonName } from '../../../marks/names.ts';
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/port.ts';
+import { ShelfLinks } from './shelf-links.ts';
+import type { ShelfEvents } from './shelf-links.ts';
+import { isLetter, POST, RELEASE, TOOK } from '../server/wire.ts';
+import type { Post } from '../server/wire.ts';
+
+/**
+ * Gets each letter for this device.
+ * @param took call it once its content is on disk. The keeper drops the letter then
+ * @returns whether it could open it
+ */
+export type ReadsLetters = (bytes: Uint8Array, took: () => void) => boolean;
+
+/** Letters that nobody here could open yet, of each keeper: as many as one keeps for a device. */
+const MAX_UNOPENED = 64;
+
+/** What we know of a keeper whom groups follow. Only one group asks until it has said that it keeps. */
+interface Gate {
+  readonly followers: Set<() => void>;
+  isOpen: boolean;
+  /** Its letters for us, from then on. */
+  letters: RemoteWatch | undefined;
+  asks: (() => void) | undefined;
+  /** Whether the keeper has told its name or its addresses, as it does to friends. */
+  isIntroduced?: boolean;
+  readonly waiting: Set<() => void>;
+}
+
+/** Learns where a peer is. */
+interface LinksByAddress {
+  told(peer: PeerId, addresses: readonly string[]): void;
+}
+
+export class KeeperLinks extends ShelfLinks {
+  readonly #friends = new Set<PeerId>();
+  readonly #listeners = new Set<() => void>();
+  readonly #gates = new Map<PeerId, Gate>();
+  readonly #links: LinksByAddress | undefined;
+  /** What they are called. */
+  readonly #names = new Map<PeerId, string>();
+  readonly #our: PeerId;
+  readonly #readers = new Set<ReadsLetters>();
+  /** By keeper and number. Their group may open later. */
+  readonly #unopened = new Map<PeerId, Map<number, Uint8Array>>();
+
+  /**
+   * @param topic of the agent `keeper` on the wire
+   * @param links finds keepers who are no friends of ours
+   */
+  constructor(our: PeerId, peers: RemoteAgents, topic: string, links?: LinksByAddress) {
+    super(peers, topic);
+    this.#links = links;
+    this.#our = our;
+  }
+
+  /** The peers that our user added. */
+  get friends(): readonly PeerId[] {
+    return [...this.#friends];
+  }
+
+  /** Members say that a keeper whom we do not know is at these addresses. */
+  find(keeper: PeerId, addresses: readonly string[]): void {
+    this.#links?.told(keeper, addresses);
+  }
+
+  /** What a friend who keeps is called, if it said so. */
+  nameOf(friend: PeerId): string | undefined {
+    return this.#names.get(friend);
+  }
+
+  /** Calls back when the friends change. @returns ends that */
+  onFriends(changed: () => void): () => void {
+    this.#listeners.add(changed);
+    return () => void this.#listeners.delete(changed);
+  }
+
+  palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
+    // A keeper tells its name only to friends, so one that has just added us is asked again.
+    const gate = type === 'near' ? this.#gates.get(peer) : undefined;
+    if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
+    if (type !== 'meet' && type !== 'part') return;
+    if (type === 'meet') this.#friends.add(peer);
+    else this.#friends.delete(peer);
+    for (const changed of [...this.#listeners]) changed();
+  }
+
+  /** @returns ends it */
+  override follow(keeper: PeerId, shelf: string, events: ShelfEvents): () => void {
+    const gate = this.#gates.get(keeper) ?? {
+      followers: new Set(),
+      isOpen: false,
+      letters: undefined,
+      asks: undefined,
+      waiting: new Set(),
+    };
+    this.#gates.set(keeper, gate);
+    let end: (() => void) | undefined;
+    const start = (): void => {
+      gate.asks ??= start;
+      if (end !== undefined) {
+        end();
+        events.lost();
+      }
+      end = super.follow(keeper, shelf, {
+        told: (state) => {
+          gate.isIntroduced ||= (state.name ?? state.addresses) !== undefined;
+          if (isPersonName(state.name)) this.#names.set(keeper, state.name);
+          events.told(state);
+        },
+        lost: () => events.lost(),
+        refused: () => events.refused(),
+        linked: () => {
+          events.linked();
+          gate.letters ??= this.#getLetters(keeper);
+          gate.isOpen = true;
+          for (const next of gate.waiting) if (gate.waiting.delete(next)) next();
+        },
+      });
+    };
+    gate.followers.add(start);
+    if (gate.isOpen || gate.asks === undefined) start();
+    else gate.waiting.add(start);
+    return () => {
+      gate.waiting.delete(start);
+      end?.();
+      if (gate.followers.delete(start) && gate.followers.size === 0) this.#leave(keeper, gate);
+      if (gate.asks !== start) return;
+      gate.asks = undefined;
+      // Another group asks in its place.
+      const [next] = gate.waiting;
+      if (next !== undefined && gate.waiting.delete(next)) next();
+    };
+  }
+
+  /** No group needs the keeper. Otherwise we would go on dialling it. */
+  #leave(keeper: PeerId, { letters }: Gate): void {
+    letters?.end();
+    this.#gates.delete(keeper);
+    this.#unopened.delete(keeper);
+    this.#names.delete(keeper);
+  }
+
+  post(keeper: PeerId, post: Post, done: (refused: string | undefined) => void): void {
+    this.poke(keeper, POST, post, done);
+  }
+
+  /** Deletes the shelf of a file. Keepers of release 9ff840f refuse that as `forbidden`. */
+  release(keeper: PeerId, shelf: string, done: (refused: string | undefined) => void): void {
+    this.poke(keeper, RELEASE, shelf, done);
+  }
+
+  poke(keeper: PeerId, mark: string, data: unknown, done: (refused: string | undefined) => void): void {
+    this.peers.poke(keeper, this.topic, mark, encodePayload(data), done);
+  }
+
+  /** Letters for this device, also those that came before. @returns ends that */
+  onLetters(reads: ReadsLetters): () => void {
+    this.#readers.add(reads);
+    for (const [keeper, letters] of this.#unopened)
+      for (const [number, bytes] of [...letters]) if (reads(bytes, this.#took(keeper, number))) letters.delete(number);
+    return () => void this.#readers.delete(reads);
+  }
+
+  #getLetters(keeper: PeerId): RemoteWatch {
+    const letters = new Map<number, Uint8Array>();
+    this.#unopened.set(keeper, letters);
+    return this.peers.watch(keeper, this.topic, `/letters/${this.#our}`, {
+      acked: () => letters.clear(),
+      fact: (_mark, payload) => {
+        const letter = dataIn(payload);
+        if (!isLetter(letter)) return;
+        const { number, bytes } = letter;
+        for (const reads of [...this.#readers]) if (reads(bytes, this.#took(keeper, number))) return;
+        letters.set(number, bytes);
+        keepNewest(letters, MAX_UNOPENED);
+      },
+      rumors: () => undefined,
+      lost: () => undefined,
+      kicked: () => undefined,
+    });
+  }
+
+  #took(keeper: PeerId, number: number): () => void {
+    return () => this.poke(keeper, TOOK, [number], () => undefined);
+  }
+}

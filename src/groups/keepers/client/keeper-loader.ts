@@ -1,0 +1,16 @@
+/**
+ * Loads the code with which groups use keepers. Shell. A page that has just created or joined a group fetches it at the
+ * first need, or with the prefetch. Until then the group behaves as if no keeper had answered yet.
+ */
+import { BehaviorSubject } from 'rxjs';
+import { lazily } from '../../../base/util/lazily.ts';
+import type * as code from './keeper-code.ts';
+
+/** `undefined` until the code has loaded, for whichever group or by the prefetch. */
+export const keeperCode$: BehaviorSubject<typeof code | undefined> = /* @__PURE__ */ new BehaviorSubject<
+  typeof code | undefined
+>(undefined);
+
+export const loadKeeperCode: () => Promise<void> = /* @__PURE__ */ lazily(async () =>
+  keeperCode$.next(await import('./keeper-code.ts')),
+);

@@ -1,0 +1,31 @@
+/** Says in plain words whether friends get our messages while this device is offline, and what would help. Pure. */
+import type { Group, Keeper } from '../../group.ts';
+
+/** @returns `undefined` if nobody else is in these groups */
+export function offlineText(...groups: readonly Pick<Group, 'keepers' | 'people'>[]): string | undefined {
+  const shared = groups.filter(({ people }) => people.some(({ me }) => !me));
+  const best = shared.map(({ keepers }) => bestOf(keepers));
+  const [first] = best;
+  if (shared.length === 0) return undefined;
+  if (first === undefined || best.includes(undefined))
+    return 'Your friends only get your messages while somebody who has them is online. A friend who runs hearsay all day could keep them.';
+  const late = best.find((keeper) => keeper?.hasAll === false);
+  if (late !== undefined) return `${computerOf(late)} does not have everything yet.`;
+  const isOne = best.every((keeper) => keeper?.id === first.id);
+  const kept = `${isOne ? `${computerOf(first)} keeps` : 'The computers of your friends keep'} your messages`;
+  const [file, ...others] = best.flatMap((keeper) => keeper?.notKept ?? []);
+  if (file === undefined) return `${kept}. You can go offline.`;
+  return others.length === 0
+    ? `${kept}, but not ${file.name}. Your friends only get that file while somebody who has it is online.`
+    : `${kept}, but not ${others.length + 1} of your files. Your friends only get those while somebody who has them is online.`;
+}
+
+/** Of the keepers that have all messages, the one that lacks the fewest files. */
+function bestOf(keepers: readonly Keeper[]): Keeper | undefined {
+  const lacking = ({ notKept = [] }: Keeper): number => notKept.length;
+  return keepers.filter(({ hasAll }) => hasAll).sort((a, b) => lacking(a) - lacking(b))[0] ?? keepers[0];
+}
+
+function computerOf({ name }: Keeper): string {
+  return name === undefined ? "A friend's computer" : `${name}'s computer`;
+}

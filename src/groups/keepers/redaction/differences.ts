@@ -1,0 +1,37 @@
+/** Finds messages in a difference of the log (`replicas.ts` has its format), and blanks their content. */
+import { concat } from '../../../base/util/concat.ts';
+import { encodePayload } from '../../../marks/payload.ts';
+import { DETACHED_MESSAGES } from '../../messages/erasure/detached-messages.ts';
+import { idOf } from '../../messages/log.ts';
+import type { Entry } from '../../messages/log.ts';
+import { AUTHOR_BYTES, headerOf } from '../../keys/seal.ts';
+import { listOf } from '../../messages/wire.ts';
+
+/** The messages that have a content to erase. */
+export function erasableIn(difference: Uint8Array): readonly Entry[] {
+  return erasable(listOf(difference)).filter((entry) => entry !== undefined);
+}
+
+/**
+ * Overwrites the salt and the content of these messages with zeros. All other bytes stay where they are, so each part
+ * of the difference can be replaced by itself. Readers count such a message as a gap until they have its take-back.
+ */
+export function blanked(difference: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
+  const list = listOf(difference);
+  const blank = erasable(list).map((entry, i) => {
+    if (entry === undefined || !ids.has(idOf(entry.author, entry.number))) return list[i]!;
+    return Uint8Array.from(list[i]!).fill(0, headerOf(entry.signed).length - AUTHOR_BYTES);
+  });
+  return blank.every((one, i) => one === list[i]) ? difference : encodePayload(blank, Infinity);
+}
+
+/** @returns for each element of the list its message, unless it is an author, or a message without such a content */
+function erasable(list: readonly Uint8Array[]): readonly (Entry | undefined)[] {
+  let author: Uint8Array = new Uint8Array(0);
+  return list.map((one) => {
+    if (one.length === AUTHOR_BYTES) return void (author = one);
+    const signed = concat([author, one]);
+    const entry = headerOf(signed).length < signed.length ? DETACHED_MESSAGES.entryOf(signed) : undefined;
+    return entry?.takeBack === undefined ? entry : undefined;
+  });
+}

@@ -1,0 +1,94 @@
+/**
+ * One redaction: reads a stretch of a chain back from a keeper, and replaces those of our own items that hold content
+ * which was taken back. Every other message in them stays, also if only the keeper has it. Shell.
+ */
+import { concat } from '../../../base/util/concat.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { KeeperLinks } from '../client/keeper-links.ts';
+import { REPLACE } from '../server/wire.ts';
+import { readItem } from '../client/chain.ts';
+import { chainWith } from '../../keys/shelf-seal.ts';
+import { blanked } from './differences.ts';
+import { openOwn, sealOwn } from './own-items.ts';
+import type { OwnItem } from './own-items.ts';
+import type { Redacted, Redaction } from './uploads.ts';
+
+type Links = Pick<KeeperLinks, 'read' | 'poke'>;
+
+/** One of our items, with its part of a difference. */
+interface Part extends OwnItem {
+  readonly number: number;
+  /** How many parts the difference has. */
+  readonly of: number;
+  /** The end of `item`. */
+  readonly bytes: Uint8Array;
+}
+
+interface Stretch {
+  /** Our parts, by the number of the item with which their difference began. */
+  readonly differences: ReadonlyMap<number, readonly Part[]>;
+  /** The last item that came. */
+  readonly last: number;
+  readonly bytes: number;
+}
+
+/** Never settles if the link is lost while it reads. */
+export async function redact(links: Links, our: PeerId, job: Redaction): Promise<Redacted> {
+  const { keeper, shelf } = job;
+  const chain = chainWith(job.key);
+  const stretch = await readStretch(links, our, job);
+  let { bytes } = stretch;
+  for (const parts of stretch.differences.values()) {
+    const isWhole = parts.length === parts[0]!.of;
+    // Its upload may still be going on.
+    if (!isWhole && job.isCurrent && parts.at(-1)!.number === stretch.last) return { result: 'failed', bytes };
+    const before = concat(parts.map((part) => part.bytes));
+    // Nobody can read a difference that was cut or broken off, so all of it goes.
+    const after = isWhole ? blanked(before, new Set(job.ids)) : new Uint8Array(before.length);
+    for (const { number, salt, tip, item } of changedIn(parts, after)) {
+      const replacement = { shelf, chain: chain.id, number, salt, item: sealOwn(chain, our, { item, tip }) };
+      bytes += item.length;
+      const refused = await new Promise((resolve) => links.poke(keeper, REPLACE, replacement, resolve));
+      if (refused !== undefined) return { result: refused === 'forbidden' ? 'unsupported' : 'failed', bytes };
+    }
+  }
+  return { result: stretch.differences.size === 0 ? 'gone' : 'done', bytes };
+}
+
+async function readStretch(links: Links, our: PeerId, job: Redaction): Promise<Stretch> {
+  const { keeper, shelf, key, from, to } = job;
+  const chain = chainWith(key);
+  const differences = new Map<number, Part[]>();
+  let [last, bytes] = [from - 1, 0];
+  while (last < to) {
+    const after = last;
+    const [items, end] = await new Promise<readonly [readonly Uint8Array[], number]>((resolve) =>
+      links.read(keeper, shelf, chain.id, after, (...answer) => resolve(answer)),
+    );
+    for (const [i, sealed] of items.entries()) {
+      bytes += sealed.length;
+      const number = end - items.length + 1 + i;
+      const own = number > after && number <= to ? openOwn(chain, our, sealed) : undefined;
+      const content = own && readItem(own.item)?.content;
+      if (own === undefined || content === undefined) continue;
+      const [index = 0, of = 0] = content;
+      const first = number - index;
+      // Differences that begin elsewhere belong to another stretch, which has all of their parts.
+      if (first < from || first > job.lastFirst) continue;
+      differences.set(first, [...(differences.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
+    }
+    if (end <= after) break;
+    last = end;
+  }
+  return { differences, last, bytes };
+}
+
+/** The parts that differ in this version of their difference, with their new items. */
+function changedIn(parts: readonly Part[], difference: Uint8Array): readonly Part[] {
+  let at = 0;
+  return parts.flatMap((part) => {
+    const bytes = difference.subarray(at, (at += part.bytes.length));
+    if (bytes.every((byte, i) => byte === part.bytes[i])) return [];
+    return { ...part, bytes, item: concat([part.item.subarray(0, part.item.length - bytes.length), bytes]) };
+  });
+}

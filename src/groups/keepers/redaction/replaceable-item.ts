@@ -1,0 +1,33 @@
+/**
+ * An item of a chain that its uploader can replace in place. Pure.
+ *
+ *     form 2 · tip 16 · an item as in chain.ts
+ *
+ * The tip is zeros at first. A replacement has the tip of the first version there, which the next item names.
+ */
+import { concat } from '../../../base/util/concat.ts';
+import { readHex, writeHex } from '../../../base/ids.ts';
+
+const FORM = 2;
+const TIP_BYTES = 16;
+const NO_TIP: string = '0'.repeat(2 * TIP_BYTES);
+
+export interface Unwrapped {
+  readonly item: Uint8Array;
+  /** Set in a replacement. It counts in place of the item's own hash. */
+  readonly tip?: string | undefined;
+}
+
+export function wrap({ item, tip = NO_TIP }: Unwrapped): Uint8Array {
+  const head = new Uint8Array(1 + TIP_BYTES);
+  head[0] = FORM;
+  writeHex(tip, head, 1, TIP_BYTES);
+  return concat([head, item]);
+}
+
+/** Other forms come back as they are. */
+export function unwrap(bytes: Uint8Array): Unwrapped {
+  if (bytes[0] !== FORM || bytes.length <= TIP_BYTES) return { item: bytes };
+  const tip = readHex(bytes, 1, TIP_BYTES);
+  return { item: bytes.subarray(1 + TIP_BYTES), tip: tip === NO_TIP ? undefined : tip };
+}

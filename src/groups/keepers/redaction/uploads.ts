@@ -1,0 +1,216 @@
+/**
+ * Erasure at keepers. Each device redacts the items of the log that it uploaded itself, and a keeper lets nobody else
+ * replace them. So one member does the work, and a removed member cannot touch the uploads of others.
+ *
+ * This is the index of those uploads, which says where a message may be. It outlives a restart and a new group key.
+ * It also schedules the redactions (`redact.ts`), one at a time for each keeper. Synchronous.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { TokenBucket } from '../../../base/util/token-bucket.ts';
+import { idOf } from '../../messages/log.ts';
+import { UNREDACTED } from '../../core/saved-group.ts';
+import type { Upload } from '../client/shelf.ts';
+import { erasableIn } from './differences.ts';
+import { sealOwn } from './own-items.ts';
+
+/** Followed by a shelf and the number of a span: a {@link Span}. */
+const SPANS = 'keeper-uploads/';
+/** Items of a chain that share one entry of the index (our choice: 100 KiB of short messages to read back). */
+const SPAN_ITEMS = 256;
+/** Past it, the oldest is forgotten (our choice: as many as four keepers hold when short messages fill them). */
+const MAX_SPANS = 1_024;
+/** Traffic for redactions with one keeper: at once, and then an hour (our choice: 100 MiB a day at worst). */
+const BURST_BYTES: number = 16 * 2 ** 20;
+const HOURLY_BYTES: number = 4 * 2 ** 20;
+/** Each redaction counts as this much more, so that small ones have a bound, too (our choice). */
+const BASE_BYTES: number = 32 * 1024;
+/** How long a redaction may take, and the pause after one that failed, in ms (both our choice). */
+const PATIENCE_MS = 120_000;
+const AGAIN_MS = 30_000;
+
+/** Our uploads that began within {@link SPAN_ITEMS} items of one chain. */
+interface Span {
+  readonly keeper: PeerId;
+  readonly shelf: string;
+  /** Of the chain. The group may have another one by now. */
+  readonly key: Uint8Array;
+  /** The numbers of the first item, of the last one that begins a difference, and of the last one. */
+  readonly from: number;
+  readonly lastFirst: number;
+  readonly to: number;
+  readonly atMs: number;
+  /** The lowest and the highest number of each author's messages in them. */
+  readonly authors: Readonly<Record<string, readonly [number, number]>>;
+  /** Messages that were taken back, and whose content may be there. */
+  readonly ids: readonly string[];
+}
+
+export interface Redaction extends Span {
+  /** Whether the group still uploads to this shelf. */
+  readonly isCurrent: boolean;
+}
+
+export interface Redacted {
+  /** `gone`: the keeper has none of these items any more. `unsupported`: it runs release 9ff840f. */
+  readonly result: 'done' | 'gone' | 'failed' | 'unsupported';
+  /** Read and written. */
+  readonly bytes: number;
+}
+
+export interface UploadsPort {
+  readonly our: PeerId;
+  now(): number;
+  save(key: string, value: unknown): void;
+  /** The id of the group's present shelf at a keeper. */
+  shelfAt(keeper: PeerId): string | undefined;
+  /** Call {@link Uploads.redacted}, unless the link is lost. */
+  redact(job: Redaction): void;
+}
+
+interface Schedule {
+  readonly budget: TokenBucket;
+  /** When the present redaction or pause began, and how long it lasts at most. */
+  sinceMs: number;
+  waitMs: number;
+  running: Redaction | undefined;
+}
+
+export class Uploads {
+  readonly #port: UploadsPort;
+  /** By their keys on disk, oldest first. */
+  readonly #spans: Map<string, Span>;
+  /** The keys of the spans that have `ids`. */
+  readonly #due: Set<string>;
+  /** The keys of erasures from before this code had loaded. */
+  readonly #early: string[];
+  readonly #schedules = new Map<PeerId, Schedule>();
+
+  constructor(port: UploadsPort, saved: ReadonlyMap<string, unknown>) {
+    this.#port = port;
+    const keys = [...saved.keys()];
+    const spans = keys.filter((key) => key.startsWith(SPANS)).map((key) => [key, saved.get(key) as Span] as const);
+    this.#spans = new Map(spans.sort(([, a], [, b]) => a.atMs - b.atMs));
+    this.#due = new Set(spans.flatMap(([key, { ids }]) => (ids.length > 0 ? key : [])));
+    this.#early = keys.filter((key) => key.startsWith(UNREDACTED));
+  }
+
+  /** Encrypts an item of the log. With the first part of a difference, it notes where its messages will be. */
+  seal(item: Uint8Array, upload: Upload): Uint8Array {
+    if (upload.part === 0) this.#note(upload);
+    return sealOwn(upload.chain, this.#port.our, { item });
+  }
+
+  /** The content of this message has to leave every keeper to which we gave it. */
+  erased(author: string, number: number): void {
+    const id = idOf(author as PeerId, number);
+    for (const [key, span] of this.#spans) {
+      const [low = Infinity, high = 0] = span.authors[author] ?? [];
+      if (low <= number && number <= high && !span.ids.includes(id))
+        this.#set(key, { ...span, ids: [...span.ids, id] });
+    }
+  }
+
+  /** Whether a redaction at that keeper runs, or only waits for an upload to end. */
+  isBusy(keeper: PeerId): boolean {
+    return (
+      this.#nextFor(keeper) !== undefined &&
+      (this.#schedules.get(keeper)?.running !== undefined || !this.#waits(keeper))
+    );
+  }
+
+  /**
+   * Begins the redactions that are due.
+   * @param answering the keepers that have a link now
+   * @param isUploading an upload to that keeper may still hold the content, so it goes first
+   */
+  look(answering: readonly PeerId[], isUploading: (keeper: PeerId) => boolean): void {
+    for (const key of this.#early.splice(0)) {
+      const [, author = '', number] = key.split('/');
+      this.erased(author, Number(number));
+      this.#port.save(key, undefined);
+    }
+    // A keeper that comes back may have been updated.
+    for (const [keeper, schedule] of this.#schedules)
+      if (!answering.includes(keeper) && (schedule.running !== undefined || schedule.waitMs === Infinity))
+        Object.assign(schedule, { running: undefined, waitMs: schedule.budget.take(0, this.#port.now()) });
+    for (const keeper of answering) {
+      const span = this.#nextFor(keeper);
+      if (span === undefined || this.#waits(keeper) || isUploading(keeper)) continue;
+      const job = { ...span, isCurrent: span.shelf === this.#port.shelfAt(keeper) };
+      this.#charge(keeper, BASE_BYTES, PATIENCE_MS).running = job;
+      this.#port.redact(job);
+    }
+  }
+
+  redacted(job: Redaction, { result, bytes }: Redacted): void {
+    const pauseMs = { done: 0, gone: 0, failed: AGAIN_MS, unsupported: Infinity }[result];
+    this.#charge(job.keeper, bytes, pauseMs).running = undefined;
+    const key = keyOf(job.shelf, job.from);
+    const span = this.#spans.get(key);
+    if (span === undefined) return;
+    // A span that keeps failing must not hold up the others.
+    if (this.#due.delete(key)) this.#due.add(key);
+    if (pauseMs > 0) return;
+    const isGone = result === 'gone' && !job.isCurrent;
+    const done = new Set(job.ids);
+    this.#set(key, isGone ? undefined : { ...span, ids: span.ids.filter((id) => !done.has(id)) });
+  }
+
+  #note({ keeper, shelf, chain, number, parts, difference }: Upload): void {
+    const entries = erasableIn(difference);
+    if (entries.length === 0) return;
+    const key = keyOf(shelf, number);
+    const { from = number, lastFirst = 0, to = 0, ids = [], ...known } = this.#spans.get(key) ?? { authors: {} };
+    const authors: Record<string, readonly [number, number]> = { ...known.authors };
+    for (const entry of entries) {
+      const [low = Infinity, high = 0] = authors[entry.author] ?? [];
+      authors[entry.author] = [Math.min(low, entry.number), Math.max(high, entry.number)];
+    }
+    this.#set(key, {
+      keeper,
+      shelf,
+      key: chain.key,
+      from: Math.min(from, number),
+      lastFirst: Math.max(lastFirst, number),
+      to: Math.max(to, number + parts - 1),
+      atMs: this.#port.now(),
+      authors,
+      ids,
+    });
+    const [oldest] = this.#spans.keys();
+    if (this.#spans.size > MAX_SPANS) this.#set(oldest!, undefined);
+  }
+
+  #set(key: string, span: Span | undefined): void {
+    if (span === undefined) this.#spans.delete(key);
+    else this.#spans.set(key, span);
+    if (span !== undefined && span.ids.length > 0) this.#due.add(key);
+    else this.#due.delete(key);
+    this.#port.save(key, span);
+  }
+
+  #nextFor(keeper: PeerId): Span | undefined {
+    return [...this.#due].map((key) => this.#spans.get(key)!).find((span) => span.keeper === keeper);
+  }
+
+  #waits(keeper: PeerId): boolean {
+    const { sinceMs = 0, waitMs = 0 } = this.#schedules.get(keeper) ?? {};
+    // A clock that was set back ends the wait, too.
+    return Math.abs(this.#port.now() - sinceMs) < waitMs;
+  }
+
+  /** Takes bytes from a keeper's budget. Its next redaction waits for the budget, and at least that long. */
+  #charge(keeper: PeerId, bytes: number, leastMs: number): Schedule {
+    const nowMs = this.#port.now();
+    const budget = this.#schedules.get(keeper)?.budget ?? new TokenBucket(HOURLY_BYTES / 3_600, BURST_BYTES, nowMs);
+    const waitMs = Math.max(leastMs, budget.take(bytes, nowMs));
+    const schedule: Schedule = { budget, sinceMs: nowMs, waitMs, running: undefined };
+    this.#schedules.set(keeper, schedule);
+    return schedule;
+  }
+}
+
+/** @param number of the item with which a difference begins */
+function keyOf(shelf: string, number: number): string {
+  return `${SPANS}${shelf}/${Math.floor(number / SPAN_ITEMS)}`;
+}

@@ -1,0 +1,282 @@
+/**
+ * The agent by which a node keeps sealed data for its friends' groups. Every node runs it. What it keeps is on disk
+ * only, and in RAM there is a list of it.
+ */
+import * as z from 'zod/mini';
+import { fact, refuse, wait } from '../../../base/agent.ts';
+import type { Agent, Bowl, Effect } from '../../../base/agent.ts';
+import { isPeerId } from '../../../base/ids.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { Letters } from './letters.ts';
+import type { LetterLimits, WaitingLetter } from './letters.ts';
+import { Shelves } from './shelves.ts';
+import type { Change, Outcome, Saved, ShelfLimits } from './shelves.ts';
+import { tipOf } from './tip.ts';
+import { isUploadedBy } from './uploader.ts';
+import {
+  CLOSE,
+  DROP,
+  MAX_ITEM_BYTES,
+  MAX_LETTER_BYTES,
+  MAX_SUMMARY_BYTES,
+  POST,
+  PUT,
+  RELEASE,
+  REPLACE,
+  TOOK,
+} from './wire.ts';
+import type { Kept, Letter, Post, Put, Replacement, ShelfState } from './wire.ts';
+
+/** Everything that is kept for others, apart from the node's own data. */
+export interface KeeperDisk {
+  load(): Promise<readonly Saved[]>;
+  /** @returns `undefined` for what is not there */
+  read(keys: readonly string[]): Promise<readonly unknown[]>;
+  /** All or nothing. @param isErasure everything that was deleted or overwritten until now must leave the files */
+  write(changes: readonly Change[], isErasure: boolean): Promise<void>;
+}
+
+export interface KeeperPort {
+  readonly disk: KeeperDisk;
+  /** Whether this peer may begin shelves, and write letters. */
+  isFriend(peer: PeerId): boolean;
+  /** The devices of whoever has this one, which share their room. */
+  devicesOf?(friend: PeerId): readonly PeerId[];
+  /** Whether this peer may use that shelf. By default, whoever knows it may. */
+  mayUse?(peer: PeerId, shelf: string): boolean;
+  /** What friends get to know of us. */
+  about?(): Pick<ShelfState, 'name' | 'addresses'>;
+  readonly limits?: Partial<ShelfLimits>;
+}
+
+const DAY_MS: number = 24 * 60 * 60 * 1000;
+/** Our choice: a month's holidays. */
+const MONTH_MS: number = 30 * DAY_MS;
+export const SHELF_LIMITS: ShelfLimits = Object.freeze({
+  maxBytes: 32 * 2 ** 20,
+  maxShelves: 1_000,
+  // All of them fit one payload.
+  maxChains: 512,
+  unusedMs: MONTH_MS,
+  replacedMs: DAY_MS,
+});
+/** At most 16 MiB, and mostly a tenth of that. */
+const LETTER_LIMITS: LetterLimits = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096 };
+
+const ID = /^[0-9a-f]{32}$/;
+const id = z.string().check(z.regex(ID));
+const upTo = (max: number): z.ZodMiniType<Uint8Array> =>
+  z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length <= max));
+const chainId = z.string().check(z.regex(/^[0-9a-f]{16}$/));
+const put = z.object({
+  shelf: id,
+  chain: chainId,
+  after: z.union([id, z.literal('')]),
+  item: upTo(MAX_ITEM_BYTES),
+  summary: upTo(MAX_SUMMARY_BYTES),
+  mark: z.string().check(z.maxLength(32)),
+  whole: z.int().check(z.minimum(0)),
+  beside: z.optional(id),
+}) satisfies z.ZodMiniType<Put, unknown>;
+const replacement = z.object({
+  shelf: id,
+  chain: chainId,
+  number: z.int(),
+  salt: id,
+  item: upTo(MAX_ITEM_BYTES),
+}) satisfies z.ZodMiniType<Replacement, unknown>;
+const post = z.object({
+  to: z.custom<PeerId>(isPeerId),
+  bytes: upTo(MAX_LETTER_BYTES),
+  shelf: z.string().check(z.maxLength(32)),
+}) satisfies z.ZodMiniType<Post, unknown>;
+const numbers = z.array(z.int()).check(z.maxLength(LETTER_LIMITS.maxWaiting));
+
+export function keeperAgent(port: KeeperPort): Agent {
+  let keeper = new Keeper(port);
+  const start = (bowl: Bowl): Promise<readonly Effect[]> => (keeper = new Keeper(port)).begin(bowl);
+  return {
+    open:
+      port.mayUse === undefined
+        ? { pokes: [PUT, CLOSE, POST, TOOK, RELEASE, REPLACE], paths: ['/shelf', '/letters'] }
+        : { pokes: [PUT], paths: ['/shelf'] },
+    onInit: start,
+    onLoad: start,
+    // The list may say what the disk did not take.
+    onFail: (_error, bowl) => keeper.begin(bowl),
+    onWake: (_wire, bowl) => keeper.tidy(bowl),
+    onPeek: () => keeper.kept,
+    onPoke: ({ mark, data }, bowl) => keeper.poked(mark, data, bowl),
+    onWatch: (path, bowl) => keeper.watched(path, bowl),
+    onLeave: (path) => keeper.left(path),
+  };
+}
+
+class Keeper {
+  readonly #port: KeeperPort;
+  readonly #limits: ShelfLimits;
+  #shelves: Shelves;
+  #letters = new Letters(LETTER_LIMITS);
+  /** The paths of the shelves that somebody follows, once for each who does. */
+  readonly #followed: string[] = [];
+  /** Devices that took a letter. They may answer it, although the only shelf that they can name has expired. */
+  readonly #readers = new Set<PeerId>();
+  /** Items were deleted or replaced since the last purge, or may have been in an earlier run. */
+  #hasRemains = false;
+
+  constructor(port: KeeperPort) {
+    this.#port = port;
+    this.#limits = { ...SHELF_LIMITS, ...port.limits };
+    this.#shelves = new Shelves(this.#limits);
+  }
+
+  get kept(): Kept {
+    const { friends, count, bytes } = this.#shelves;
+    return { friends, shelves: count, bytes };
+  }
+
+  async begin(bowl: Bowl): Promise<readonly Effect[]> {
+    const saved = await this.#port.disk.load();
+    this.#shelves = new Shelves(this.#limits, saved, (device) => {
+      const [first = device] = [...(this.#port.devicesOf?.(device as PeerId) ?? [])].sort();
+      return first;
+    });
+    const letters = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as WaitingLetter] : []));
+    this.#letters = new Letters(LETTER_LIMITS, letters);
+    const effects = await this.tidy(bowl);
+    // Only now, or every start would rewrite all shelves.
+    this.#hasRemains = saved.length > 0;
+    return effects;
+  }
+
+  /** Also purges: no member can redact an item that we have dropped. */
+  async tidy({ now }: Bowl): Promise<readonly Effect[]> {
+    // Some follow a shelf for longer than a month.
+    const used = this.#followed.flatMap((path) => this.#shelves.use(path.slice('/shelf/'.length), now));
+    await this.#write([...used, ...this.#shelves.tidy(now)], true);
+    return [wait('/tidy', DAY_MS)];
+  }
+
+  async poked(mark: string, data: unknown, bowl: Bowl): Promise<Effect | readonly Effect[]> {
+    switch (mark) {
+      case PUT: {
+        const given = put.safeParse(data).data;
+        return given === undefined ? refuse('bad-form') : this.#put(given, bowl);
+      }
+      case CLOSE: {
+        const given = id.safeParse(data).data;
+        return given === undefined ? refuse('bad-form') : this.#done(this.#shelves.close(given));
+      }
+      case RELEASE: {
+        const given = id.safeParse(data).data;
+        const changes = given === undefined ? 'bad-form' : this.#shelves.release(bowl.src, given);
+        if (typeof changes === 'string') return refuse(changes);
+        await this.#write(changes, true);
+        return [];
+      }
+      case REPLACE: {
+        const given = replacement.safeParse(data).data;
+        return given === undefined ? refuse('bad-form') : this.#replace(given, bowl);
+      }
+      case DROP:
+        await this.#write(this.#shelves.drop(String(data)));
+        return [];
+      case POST: {
+        const given = post.safeParse(data).data;
+        return given === undefined ? refuse('bad-form') : this.#post(given, bowl);
+      }
+      default: {
+        const given = numbers.safeParse(data).data;
+        if (given === undefined) return refuse('bad-form');
+        const taken = this.#letters.take(bowl.src, given);
+        if (taken.length > 0) keepNewest(this.#readers.add(bowl.src), LETTER_LIMITS.maxLetters);
+        await this.#write(taken);
+        return [];
+      }
+    }
+  }
+
+  async watched(path: string, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
+    const [, kind, name = '', chain, number] = path.split('/');
+    if (kind === 'letters' && name === src)
+      return this.#letters.for(src).map((letter) => fact([], 'letter', received(letter)));
+    if (kind !== 'shelf' || !ID.test(name)) return refuse('no-such-path');
+    if (!this.#mayUse(src, name)) return refuse('forbidden');
+    if (chain === undefined) {
+      await this.#write(this.#shelves.use(name, now));
+      this.#followed.push(path);
+      const about = this.#port.isFriend(src) ? this.#port.about?.() : undefined;
+      return fact([], 'shelf', { ...this.#shelves.state(name), ...about });
+    }
+    if (number !== undefined) return this.#itemsAfter(name, chain, Number(number));
+    const [summary = new Uint8Array(0)] = await this.#port.disk.read([`summary/${name}/${chain}`]);
+    return fact([], 'summary', summary);
+  }
+
+  left(path: string): undefined {
+    const place = this.#followed.indexOf(path);
+    if (place >= 0) this.#followed.splice(place, 1);
+    return undefined;
+  }
+
+  #put(given: Put, { src, now }: Bowl): Effect | Promise<readonly Effect[]> {
+    if (!this.#mayUse(src, given.shelf)) return refuse('forbidden');
+    const tip = tipOf(given.item);
+    const isFriend = (peer: PeerId): boolean => this.#port.isFriend(peer);
+    const outcome = this.#shelves.put(src, this.#port.mayUse === undefined ? isFriend : undefined, given, tip, now);
+    return typeof outcome === 'string' ? refuse(outcome) : this.#done(outcome);
+  }
+
+  /** The length stays, so no share of the room changes. */
+  async #replace(
+    { shelf, chain, number, salt, item }: Replacement,
+    { src }: Bowl,
+  ): Promise<Effect | readonly Effect[]> {
+    const key = `item/${shelf}/${chain}/${number}`;
+    const [before] = await this.#port.disk.read([key]);
+    if (!isBytes(before) || !isUploadedBy(before, src, salt)) return refuse('not-yours');
+    if (item.length !== before.length) return refuse('bad-form');
+    this.#hasRemains = true;
+    await this.#write([{ key, value: item }], true);
+    return [];
+  }
+
+  async #post({ to, bytes, shelf }: Post, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
+    if (!this.#port.isFriend(src) && !this.#shelves.has(shelf) && !this.#readers.has(src)) return refuse('forbidden');
+    const { letter, changes } = this.#letters.post(src, to, bytes, now);
+    await this.#write(changes);
+    return fact([`/letters/${to}`], 'letter', received(letter));
+  }
+
+  async #itemsAfter(shelf: string, chain: string, number: number): Promise<readonly Effect[]> {
+    const found = this.#shelves.after(shelf, chain, number);
+    const items = await this.#port.disk.read(found.map((each) => `item/${shelf}/${chain}/${each}`));
+    return [
+      ...items.flatMap((item) => (item === undefined ? [] : fact([], 'item', item))),
+      fact([], 'end', found.at(-1) ?? number),
+    ];
+  }
+
+  async #done({ changes, news }: Outcome): Promise<readonly Effect[]> {
+    await this.#write(changes);
+    return news.map(({ shelf, state }) => fact([`/shelf/${shelf}`], 'shelf', state));
+  }
+
+  #mayUse(peer: PeerId, shelf: string): boolean {
+    return this.#port.mayUse?.(peer, shelf) ?? true;
+  }
+
+  /** @param purges whether the remains of items must leave the files, if there are any */
+  async #write(changes: readonly Change[], purges = false): Promise<void> {
+    this.#hasRemains ||= changes.some(({ key, value }) => value === undefined && key.startsWith('item/'));
+    const isErasure = purges && this.#hasRemains;
+    if (changes.length > 0 || isErasure) await this.#port.disk.write(changes, isErasure);
+    if (isErasure) this.#hasRemains = false;
+  }
+}
+
+function received({ number, by, bytes }: WaitingLetter): Letter {
+  return { number, by, bytes };
+}

@@ -1,0 +1,46 @@
+/** What a keeper keeps, in the database of its node. Tabs never load this. */
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import type { Store } from '../../../store/store.ts';
+import type { Agent } from '../../../base/agent.ts';
+import { keeperAgent } from './keeper-agent.ts';
+import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
+import type { MemberShelves } from './member-shelves.ts';
+
+/** The names under which it is saved. No agent has them, so nothing of it stays in RAM. */
+const KEPT = 'hearsay/kept';
+const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
+
+/** These are bytes, and all others are data. */
+const isBytes = (key: string): boolean => key.startsWith('item/') || key.startsWith('summary/');
+
+export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'about' | 'devicesOf'>): Agent {
+  return keeperAgent({ disk: keeperDisk(store), ...friends });
+}
+
+/** The same for members of our own groups. */
+export function keeperForMembers(store: Store, shelves: Pick<MemberShelves, 'mayUse'>): Agent {
+  const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
+  return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, shelf) => shelves.mayUse(peer, shelf) });
+}
+
+export function keeperDisk(store: Pick<Store, 'readAgent' | 'readValues' | 'append'>, name: string = KEPT): KeeperDisk {
+  return {
+    load: async () => {
+      const { saved = new Map<string, Uint8Array>() } = (await store.readAgent(name)) ?? {};
+      return [...saved].map(([key, bytes]) => ({
+        key,
+        value: isBytes(key) ? undefined : dataIn(bytes),
+        bytes: bytes.length,
+      }));
+    },
+    read: (keys) => store.readValues(name, keys),
+    write: (changes, isErasure) =>
+      new Promise((resolve, reject) => {
+        const saves = changes.map(({ key, value }) => ({
+          key,
+          value: isBytes(key) ? (value as Uint8Array | undefined) : value === undefined ? value : encodePayload(value),
+        }));
+        store.append({ agent: name, saves, isErasure }, (error) => (error === undefined ? resolve() : reject(error)));
+      }),
+  };
+}

@@ -1,0 +1,91 @@
+/**
+ * Letters that wait at a keeper: a few bytes for one device, which takes them out. Pure.
+ *
+ * Letters do not expire, since a device may return after years. Counts bound them: the writer with the most letters
+ * loses the oldest one, so nobody can push out those of others. It is one for the receiver who has most of that
+ * writer's, so each device keeps its newest.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Change } from './shelves.ts';
+
+export interface LetterLimits {
+  /** From one writer: a new secret for each device of some large groups. */
+  readonly maxWritten: number;
+  /** For one receiver. */
+  readonly maxWaiting: number;
+  /** In all. */
+  readonly maxLetters: number;
+}
+
+export interface WaitingLetter {
+  /** Rises with each letter, also after a restart with none. */
+  readonly number: number;
+  readonly to: PeerId;
+  readonly by: PeerId;
+  readonly atMs: number;
+  readonly bytes: Uint8Array;
+}
+
+export class Letters {
+  readonly #limits: LetterLimits;
+  /** By number, oldest first. */
+  readonly #letters: Map<number, WaitingLetter>;
+  #last = 0;
+
+  constructor(limits: LetterLimits, saved: readonly WaitingLetter[] = []) {
+    this.#limits = limits;
+    this.#letters = new Map(
+      [...saved].sort((a, b) => a.number - b.number).map((letter) => [letter.number, letter] as const),
+    );
+    for (const number of this.#letters.keys()) this.#last = number;
+  }
+
+  for(to: PeerId): readonly WaitingLetter[] {
+    return [...this.#letters.values()].filter((letter) => letter.to === to);
+  }
+
+  /** Puts a letter there, and drops old ones if there are too many. */
+  post(
+    by: PeerId,
+    to: PeerId,
+    bytes: Uint8Array,
+    nowMs: number,
+  ): { readonly letter: WaitingLetter; readonly changes: readonly Change[] } {
+    const { maxWritten, maxWaiting, maxLetters } = this.#limits;
+    this.#last = Math.max(this.#last + 1, nowMs);
+    const letter: WaitingLetter = { number: this.#last, to, by, atMs: nowMs, bytes };
+    this.#letters.set(letter.number, letter);
+    const changes: Change[] = [{ key: `letter/${letter.number}`, value: letter }];
+    const written = [...this.#letters.values()].filter((one) => one.by === by);
+    if (written.length > maxWritten) changes.push(this.#drop(surplus(written)));
+    const waiting = this.for(to);
+    if (waiting.length > maxWaiting) changes.push(this.#drop(surplus(waiting)));
+    if (this.#letters.size > maxLetters) changes.push(this.#drop(surplus([...this.#letters.values()])));
+    return { letter, changes };
+  }
+
+  /** Only the receiver takes letters out. */
+  take(to: PeerId, numbers: readonly number[]): readonly Change[] {
+    const taken = numbers.flatMap((number) => this.#letters.get(number) ?? []).filter((letter) => letter.to === to);
+    return taken.map((letter) => this.#drop(letter));
+  }
+
+  #drop({ number }: WaitingLetter): Change {
+    this.#letters.delete(number);
+    return { key: `letter/${number}`, value: undefined };
+  }
+}
+
+/** The letter that goes first, of these. */
+function surplus(letters: readonly WaitingLetter[]): WaitingLetter {
+  return ofMost(ofMost(letters, 'by'), 'to')[0]!;
+}
+
+/** The letters of the writer, or the receiver, who has most of these. */
+function ofMost(letters: readonly WaitingLetter[], role: 'by' | 'to'): readonly WaitingLetter[] {
+  const counts = new Map<PeerId, number>();
+  for (const letter of letters) counts.set(letter[role], (counts.get(letter[role]) ?? 0) + 1);
+  const most = Math.max(...counts.values());
+  const first = letters.find((letter) => counts.get(letter[role]) === most)!;
+  return letters.filter((letter) => letter[role] === first[role]);
+}

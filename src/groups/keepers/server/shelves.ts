@@ -1,0 +1,459 @@
+/**
+ * The shelves that a keeper has for groups of its friends, with chains of items that it cannot read. Pure.
+ *
+ * Only members know the id of a shelf, so it is the right to use it. But only friends of the keeper can begin one, and
+ * it counts against their share of the room.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { FILE_CHAIN } from './wire.ts';
+import type { ChainState, Put, ShelfState } from './wire.ts';
+
+export interface ShelfLimits {
+  /** Of everything. Past it, the person who takes up most loses the oldest files, and then the oldest messages. */
+  readonly maxBytes: number;
+  /** Past it, the friend with the most shelves loses the oldest file. Without one, a new shelf is refused. */
+  readonly maxShelves: number;
+  /** On one shelf. */
+  readonly maxChains: number;
+  /** A shelf that nobody uses for so long goes. */
+  readonly unusedMs: number;
+  /**
+   * How long items stay that a newer one replaces. So a member who was just removed cannot take away what the others
+   * have not read.
+   */
+  readonly replacedMs: number;
+}
+
+/** A value on the keeper's disk. `undefined` deletes it. */
+export interface Change {
+  readonly key: string;
+  readonly value: unknown;
+}
+
+/** The same with its size, as it is on disk. Of items, the size is enough. */
+export interface Saved extends Change {
+  readonly bytes: number;
+}
+
+/** What follows from an event: first for the disk, then for those who watch a shelf. */
+export interface Outcome {
+  readonly changes: readonly Change[];
+  readonly news: readonly { readonly shelf: string; readonly state: ShelfState }[];
+}
+
+type PersonOf = (device: string) => string;
+
+interface Chain {
+  readonly name: string;
+  /** Who put the first item there. */
+  readonly by: PeerId;
+  /** The number of the last item. */
+  last: number;
+  tip: string;
+  mark: string;
+  /** The items from this number on add up to everything, and since when. */
+  whole: number;
+  wholeMs: number;
+  summaryBytes: number;
+  /** The size of each item that is still there, by number, oldest first. */
+  readonly items: Map<number, number>;
+  itemBytes: number;
+  /** The same without what was replaced. */
+  neededBytes: number;
+}
+
+interface Shelf {
+  readonly id: string;
+  /** The friend who began it, or its own id if members did. */
+  by: string;
+  usedMs: number;
+  isClosed: boolean;
+  readonly chains: Map<string, Chain>;
+}
+
+type SavedShelf = readonly [by: string, usedMs: number, isClosed: boolean];
+type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
+
+const DAY_MS: number = 24 * 60 * 60 * 1000;
+/** What a shelf, a chain or an item takes besides its bytes, in RAM and on disk (our choice, generous). */
+const AROUND_BYTES = 128;
+/** Items that a reader gets at once, and the bytes after which there are no more (our choice: a tenth of a second). */
+const MAX_READ = 4_096;
+const MAX_READ_BYTES: number = 2 ** 20;
+
+export class Shelves {
+  readonly #limits: ShelfLimits;
+  readonly #shelves = new Map<string, Shelf>();
+  #bytes = 0;
+  /** The same by the devices that began the shelves. */
+  readonly #shares = new Map<string, number>();
+  readonly #personOf: PersonOf;
+  /** What the current event has changed. */
+  #changes: Change[] = [];
+  readonly #changed = new Map<Chain, Shelf>();
+
+  /**
+   * @param saved everything on disk, in any order: keys, values and their sizes
+   * @param personOf names whoever has a device. All devices of a person have one share
+   */
+  constructor(limits: ShelfLimits, saved: readonly Saved[] = [], personOf: PersonOf = (device) => device) {
+    this.#limits = limits;
+    this.#personOf = personOf;
+    const kinds: Readonly<Record<string, Saved[]>> = { shelf: [], chain: [], summary: [], item: [] };
+    for (const one of saved) kinds[one.key.slice(0, one.key.indexOf('/'))]?.push(one);
+    const { shelf: shelves = [], chain: chains = [], summary: summaries = [], item: items = [] } = kinds;
+    for (const { key, value } of shelves) this.#add(key.split('/')[1]!, value as SavedShelf);
+    for (const { key, value } of chains) {
+      const [, id, name] = key.split('/');
+      this.#begin(this.#shelves.get(id!)!, name!, value as SavedChain);
+    }
+    for (const { key, bytes } of summaries) this.#summarize(...this.#at(key), bytes);
+    this.#restore(items);
+  }
+
+  /** There may be a hundred thousand small ones, and the start of the node waits for this. */
+  #restore(items: readonly Saved[]): void {
+    const byChain = new Map<string, (readonly [number: number, bytes: number])[]>();
+    for (const { key, bytes } of items) {
+      const end = key.lastIndexOf('/');
+      const chain = key.slice(0, end);
+      const found = byChain.get(chain) ?? [];
+      if (found.length === 0) byChain.set(chain, found);
+      found.push([Number(key.slice(end + 1)), bytes]);
+    }
+    for (const [key, found] of byChain) {
+      const [shelf, chain] = this.#at(key);
+      for (const [number, bytes] of found.sort(([a], [b]) => a - b)) this.#keep(shelf, chain, number, bytes);
+    }
+  }
+
+  /** The chain that a key on disk is about. */
+  #at(key: string): readonly [Shelf, Chain] {
+    const [, id, name] = key.split('/');
+    const shelf = this.#shelves.get(id!)!;
+    return [shelf, shelf.chains.get(name!)!];
+  }
+
+  get count(): number {
+    return this.#shelves.size;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** How many friends have a shelf here. */
+  get friends(): number {
+    return this.#sharesOfPeople().size;
+  }
+
+  has(id: string): boolean {
+    return this.#shelves.has(id);
+  }
+
+  state(id: string): ShelfState {
+    const { isClosed = false, chains = new Map<string, Chain>() } = this.#shelves.get(id) ?? {};
+    return { isClosed, chains: statesOf(chains.values()) };
+  }
+
+  /** Somebody follows a shelf, so it stays. */
+  use(id: string, nowMs: number): readonly Change[] {
+    const shelf = this.#shelves.get(id);
+    if (shelf === undefined || Math.abs(nowMs - shelf.usedMs) < DAY_MS) return [];
+    shelf.usedMs = nowMs;
+    return [saved(shelf)];
+  }
+
+  /**
+   * @param isFriend whether that friend can have shelves. Without it, whoever puts something can begin one
+   * @param tip the hash of the item
+   * @returns why we refuse it, or what follows
+   */
+  put(
+    src: PeerId,
+    isFriend: ((peer: PeerId) => boolean) | undefined,
+    put: Put,
+    tip: string,
+    nowMs: number,
+  ): string | Outcome {
+    const known = this.#shelves.get(put.shelf);
+    const owner = (known ?? this.#shelves.get(put.beside ?? ''))?.by;
+    const hasOwner = owner !== undefined && isFriend?.(owner as PeerId) !== false;
+    const by = hasOwner ? owner : isFriend === undefined ? put.shelf : src;
+    if (isFriend?.(by as PeerId) === false) return 'forbidden';
+    const before = known?.chains.get(put.chain);
+    const refusal = this.#refusalOf(known, before, put.after);
+    if (refusal !== undefined) return refusal;
+    this.#changes = [...this.use(put.shelf, nowMs)];
+    if (known === undefined && this.#shelves.size >= this.#limits.maxShelves && !this.#freeShelf()) return 'full';
+    const shelf = known ?? this.#add(put.shelf, [by, nowMs, false]);
+    if (known === undefined) this.#changes.push(saved(shelf));
+    else if (shelf.by !== by) this.#give(shelf, by);
+    this.#write(shelf, before ?? this.#begin(shelf, put.chain, [0, '', '', 1, nowMs, src]), put, tip, nowMs);
+    while (this.#bytes > this.#limits.maxBytes) this.#makeRoom();
+    return { changes: this.#changes, news: this.#takeNews() };
+  }
+
+  #refusalOf(shelf: Shelf | undefined, chain: Chain | undefined, after: string): string | undefined {
+    if (shelf?.isClosed === true) return 'closed';
+    if ((chain?.tip ?? '') !== after) return 'behind';
+    return chain === undefined && (shelf?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
+  }
+
+  /** From now on, members can only read what is there. */
+  close(id: string): Outcome {
+    const shelf = this.#shelves.get(id);
+    if (shelf === undefined || shelf.isClosed) return { changes: [], news: [] };
+    shelf.isClosed = true;
+    return { changes: [saved(shelf)], news: [{ shelf: id, state: { isClosed: true, chains: {} } }] };
+  }
+
+  /** Deletes a shelf. */
+  drop(id: string): readonly Change[] {
+    this.#changes = [];
+    const shelf = this.#shelves.get(id);
+    if (shelf !== undefined) this.#remove(shelf);
+    this.#changed.clear();
+    return this.#changes;
+  }
+
+  /** Deletes a file for the person who put it there. Others know its shelf too, also members who were removed since. */
+  release(src: PeerId, id: string): 'not-yours' | readonly Change[] {
+    const chains = [...(this.#shelves.get(id)?.chains.values() ?? [])];
+    const isTheirs = ({ name, by }: Chain): boolean =>
+      name === FILE_CHAIN && this.#personOf(by) === this.#personOf(src);
+    if (!chains.every(isTheirs)) return 'not-yours';
+    return chains.length === 0 ? [] : this.drop(id);
+  }
+
+  /** @returns the numbers of the items after that one, or of all if we never had it */
+  after(id: string, name: string, number: number): readonly number[] {
+    const chain = this.#shelves.get(id)?.chains.get(name);
+    const found: number[] = [];
+    let room = MAX_READ_BYTES;
+    for (const [each, bytes] of chain?.items ?? []) {
+      if (each <= number && number <= chain!.last) continue;
+      if (room <= 0 || found.length >= MAX_READ) break;
+      found.push(each);
+      room -= bytes;
+    }
+    return found;
+  }
+
+  /** Drops what nobody uses, and what was replaced long ago. */
+  tidy(nowMs: number): readonly Change[] {
+    this.#changes = [];
+    for (const shelf of [...this.#shelves.values()]) {
+      if (shelf.usedMs + this.#limits.unusedMs < nowMs) this.#remove(shelf);
+      for (const chain of shelf.chains.values()) {
+        if (chain.wholeMs + this.#limits.replacedMs >= nowMs) continue;
+        for (const number of [...chain.items.keys()]) if (number < chain.whole) this.#drop(shelf, chain, number);
+      }
+    }
+    this.#changed.clear();
+    return this.#changes;
+  }
+
+  #remove(shelf: Shelf): void {
+    for (const chain of [...shelf.chains.values()]) this.#end(shelf, chain);
+    this.#shelves.delete(shelf.id);
+    this.#resize(shelf, -AROUND_BYTES);
+    this.#changes.push({ key: `shelf/${shelf.id}`, value: undefined });
+  }
+
+  #write(shelf: Shelf, chain: Chain, { item, summary, mark, whole }: Put, tip: string, nowMs: number): void {
+    const place = `${shelf.id}/${chain.name}`;
+    if (item.length > 0) {
+      chain.last += 1;
+      chain.tip = tip;
+      this.#keep(shelf, chain, chain.last, item.length);
+      this.#changes.push({ key: `item/${place}/${chain.last}`, value: item });
+    }
+    if (summary.length > 0) {
+      this.#summarize(shelf, chain, summary.length);
+      this.#changes.push({ key: `summary/${place}`, value: summary });
+    }
+    if (whole > 0) {
+      Object.assign(chain, { whole: Math.max(1, chain.last + 1 - whole), wholeMs: nowMs, neededBytes: 0 });
+      for (const [number, bytes] of chain.items) if (number >= chain.whole) chain.neededBytes += bytes;
+    }
+    chain.mark = mark;
+    const toSave: SavedChain = [chain.last, chain.tip, chain.mark, chain.whole, chain.wholeMs, chain.by];
+    this.#changes.push({ key: `chain/${place}`, value: toSave });
+    this.#changed.set(chain, shelf);
+  }
+
+  /**
+   * Drops something of the friend who takes up most, and there of the person who has put most: the oldest file, or else
+   * the oldest item of the largest chain. Shelves that a new secret has closed come first, since their items are older.
+   */
+  #makeRoom(): void {
+    const [most] = [...this.#sharesOfPeople()].reduce((a, b) => (b[1] > a[1] ? b : a));
+    const shelves = [...this.#shelves.values()].filter(({ by }) => this.#personOf(by) === most);
+    const all = shelves.flatMap((shelf) => [...shelf.chains.values()].map((chain) => ({ shelf, chain })));
+    if (all.length === 0) return this.#remove(shelves[0]!);
+    const chains = heaviest(
+      all,
+      ({ chain }) => this.#personOf(chain.by),
+      ({ chain }) => bytesOf(chain),
+    );
+    const file = oldestFile(chains.map(({ shelf }) => shelf));
+    if (file !== undefined) return this.#dropFile(file);
+    const closed = chains.filter(({ shelf }) => shelf.isClosed);
+    const { shelf, chain } = (closed.length > 0 ? closed : chains).reduce((a, b) =>
+      bytesOf(b.chain) > bytesOf(a.chain) ? b : a,
+    );
+    const [oldest] = chain.items.keys();
+    if (oldest === undefined) this.#end(shelf, chain);
+    else this.#drop(shelf, chain, oldest);
+  }
+
+  /** A file goes whole. Its shelf stays, closed and empty, so that its writer does not put it again. */
+  #dropFile(shelf: Shelf): void {
+    this.#end(shelf, shelf.chains.get(FILE_CHAIN)!);
+    shelf.isClosed = true;
+    this.#changes.push(saved(shelf));
+  }
+
+  /** Many small files must not keep groups from beginning shelves. @returns whether a shelf went */
+  #freeShelf(): boolean {
+    const all = [...this.#shelves.values()];
+    const most = heaviest(
+      all,
+      ({ by }) => this.#personOf(by),
+      () => 1,
+    );
+    const shelf = all.find(({ chains }) => chains.size === 0) ?? oldestFile(most);
+    if (shelf !== undefined) this.#remove(shelf);
+    return shelf !== undefined;
+  }
+
+  #sharesOfPeople(): ReadonlyMap<string, number> {
+    const shares = new Map<string, number>();
+    for (const [device, bytes] of this.#shares) {
+      const person = this.#personOf(device);
+      shares.set(person, (shares.get(person) ?? 0) + bytes);
+    }
+    return shares;
+  }
+
+  #takeNews(): Outcome['news'] {
+    const shelves = new Set(this.#changed.values());
+    const news = [...shelves].map((shelf) => {
+      const chains = [...this.#changed].flatMap(([chain, { id }]) => (id === shelf.id ? [chain] : []));
+      return { shelf: shelf.id, state: { isClosed: shelf.isClosed, chains: statesOf(chains) } };
+    });
+    this.#changed.clear();
+    return news;
+  }
+
+  /** Whoever began it is no friend any more, so it counts against another one. */
+  #give(shelf: Shelf, by: string): void {
+    const bytes = [...shelf.chains.values()].reduce((sum, chain) => sum + bytesOf(chain), AROUND_BYTES);
+    this.#resize(shelf, -bytes);
+    shelf.by = by;
+    this.#resize(shelf, bytes);
+    this.#changes.push(saved(shelf));
+  }
+
+  #add(id: string, [by, usedMs, isClosed]: SavedShelf): Shelf {
+    const shelf: Shelf = { id, by, usedMs, isClosed, chains: new Map() };
+    this.#shelves.set(id, shelf);
+    this.#resize(shelf, AROUND_BYTES);
+    return shelf;
+  }
+
+  #begin(shelf: Shelf, name: string, [last, tip, mark, whole, wholeMs, by]: SavedChain): Chain {
+    const chain: Chain = {
+      name,
+      by,
+      last,
+      tip,
+      mark,
+      whole,
+      wholeMs,
+      summaryBytes: 0,
+      items: new Map(),
+      itemBytes: 0,
+      neededBytes: 0,
+    };
+    shelf.chains.set(name, chain);
+    this.#resize(shelf, AROUND_BYTES);
+    return chain;
+  }
+
+  #end(shelf: Shelf, chain: Chain): void {
+    for (const number of [...chain.items.keys()]) this.#drop(shelf, chain, number);
+    shelf.chains.delete(chain.name);
+    this.#resize(shelf, -AROUND_BYTES - chain.summaryBytes);
+    const place = `${shelf.id}/${chain.name}`;
+    this.#changes.push({ key: `chain/${place}`, value: undefined }, { key: `summary/${place}`, value: undefined });
+    // For those who follow it, it begins anew.
+    Object.assign(chain, { last: 0, tip: '', mark: '' });
+    this.#changed.set(chain, shelf);
+  }
+
+  #keep(shelf: Shelf, chain: Chain, number: number, bytes: number): void {
+    chain.items.set(number, bytes);
+    chain.itemBytes += bytes;
+    if (number >= chain.whole) chain.neededBytes += bytes;
+    this.#resize(shelf, AROUND_BYTES + bytes);
+  }
+
+  #drop(shelf: Shelf, chain: Chain, number: number): void {
+    const bytes = chain.items.get(number)!;
+    chain.items.delete(number);
+    chain.itemBytes -= bytes;
+    if (number >= chain.whole) chain.neededBytes -= bytes;
+    this.#resize(shelf, -AROUND_BYTES - bytes);
+    this.#changes.push({ key: `item/${shelf.id}/${chain.name}/${number}`, value: undefined });
+    this.#changed.set(chain, shelf);
+  }
+
+  #summarize(shelf: Shelf, chain: Chain, bytes: number): void {
+    this.#resize(shelf, bytes - chain.summaryBytes);
+    chain.summaryBytes = bytes;
+  }
+
+  #resize({ by }: Shelf, bytes: number): void {
+    this.#bytes += bytes;
+    const share = (this.#shares.get(by) ?? 0) + bytes;
+    if (share > 0) this.#shares.set(by, share);
+    else this.#shares.delete(by);
+  }
+}
+
+function saved({ id, by, usedMs, isClosed }: Shelf): Change {
+  const value: SavedShelf = [by, usedMs, isClosed];
+  return { key: `shelf/${id}`, value };
+}
+
+/** The items of the person whose items weigh most. */
+function heaviest<T>(items: readonly T[], personOf: (item: T) => string, weightOf: (item: T) => number): readonly T[] {
+  const weights = new Map<string, number>();
+  const people = items.map(personOf);
+  for (const [i, person] of people.entries()) weights.set(person, (weights.get(person) ?? 0) + weightOf(items[i]!));
+  const most = Math.max(...weights.values());
+  const person = people.find((one) => weights.get(one) === most);
+  return items.filter((_, i) => people[i] === person);
+}
+
+/** Files that release 9ff840f saved have no time of their own. Among them, the last use counts. */
+function oldestFile(shelves: readonly Shelf[]): Shelf | undefined {
+  const sinceMs = ({ chains }: Shelf): number => chains.get(FILE_CHAIN)!.wholeMs;
+  const files = shelves.filter(({ chains }) => chains.has(FILE_CHAIN));
+  return files.sort((a, b) => sinceMs(a) - sinceMs(b) || a.usedMs - b.usedMs)[0];
+}
+
+function statesOf(chains: Iterable<Chain>): ShelfState['chains'] {
+  return Object.fromEntries(
+    [...chains].map(({ name, last, tip, mark, whole, items, neededBytes }) => {
+      const [first = last + 1] = items.keys();
+      return [name, [last, tip, mark, neededBytes, first > whole]] as const satisfies readonly [string, ChainState];
+    }),
+  );
+}
+
+function bytesOf({ itemBytes, summaryBytes, items }: Chain): number {
+  return itemBytes + summaryBytes + AROUND_BYTES * (items.size + 1);
+}

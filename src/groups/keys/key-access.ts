@@ -1,0 +1,167 @@
+/**
+ * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2 and v3).
+ *
+ * A key can arrive ahead of the removal that caused it, in a letter from a keeper. So each `secret` statement lists the
+ * grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member, so nodes that
+ * ignore `out` agree with us about the members.
+ */
+import { readHex, writeHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { personAt } from '../membership/places.ts';
+import type { Census, Place } from '../membership/places.ts';
+import { CREATION } from '../membership/v2/statements.ts';
+import type { NewSecret, Removal, Said } from '../membership/v2/statements.ts';
+
+/** Bytes of a grant's id that `out` holds. A member who wants to match another grant needs 2^64 signatures. */
+const TAG_BYTES = 8;
+
+export interface Secrets {
+  /** All `secret` statements that count. */
+  readonly counted: readonly Said<NewSecret>[];
+  /** The ones that make the key now. */
+  readonly current: readonly Said<NewSecret>[];
+}
+
+/** The rules that differ between the versions of the group protocol. */
+export interface KeyRules {
+  /** The stored removals of a grant by people with authority over it, whether they count or not. */
+  removalsOf(grant: string): readonly Said<Removal>[];
+  /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
+  isOverruled?(grant: string): boolean;
+  /** Whether the author of a current secret may have known that this grant is gone, although it names no removal. */
+  isWithheld?(place: Place): boolean;
+  /** Ids of grants that do not count, although their devices may have been welcomed. */
+  readonly refused?: readonly string[];
+}
+
+export class KeyAccess {
+  /**
+   * Open grants that a removal should have ended, each with that removal. It stopped counting because its author was
+   * removed in turn, or a node signed the grant on its own before it had heard of the removal.
+   */
+  readonly undone: ReadonlyMap<Place, Said<Removal>>;
+  /** Devices that would be out if those removals counted: their targets, and those whom these let in afterwards. */
+  readonly suspended: readonly PeerId[];
+  /** Open grants that the current key excludes, although their removal, which may keep nothing, has not arrived. */
+  readonly #announced: ReadonlySet<Place>;
+  /** Those of them whose removal may never arrive, since it was overruled. The next key includes them again. */
+  readonly #overruled: readonly Place[];
+  readonly #places: readonly Place[];
+  /** Tags of grants that the key of a link signed and that do not count. Their devices may have been welcomed. */
+  readonly #voided: readonly string[];
+  readonly #readers: ReadonlySet<PeerId>;
+  /** True if somebody who is out may still have every part of the current key, or it excludes somebody who is back. */
+  readonly isStale: boolean;
+
+  /** @param witnessed ids of grants that this device has seen ended */
+  constructor(rules: KeyRules, census: Census, secrets: Secrets, witnessed: ReadonlySet<string>) {
+    const { places } = census;
+    const open = places.filter(({ ends }) => ends.length === 0);
+    // The target of a removal could otherwise name the same secret again, without `out`.
+    const isInUse = ({ statement }: Said<NewSecret>): boolean =>
+      secrets.current.some((one) => one.statement.hash === statement.hash);
+    const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
+    // A removed member can sign removals at will. They matter only if this device or a key's author saw them count.
+    const doubtful = open.filter((place) => named.has(tagOf(place)) || witnessed.has(place.add));
+    const isByOtherPerson = (place: Place, { statement }: Said): boolean =>
+      !places.some((one) => one.add === statement.place && personAt(one) === personAt(place));
+    this.undone = new Map([
+      ...open.flatMap((place) => overtaken(place, census)),
+      ...doubtful.flatMap((place) => {
+        const removal = rules.removalsOf(place.add).find((one) => isByOtherPerson(place, one));
+        return removal === undefined ? [] : [[place, removal] as const];
+      }),
+    ]);
+    this.#announced = new Set(
+      doubtful.filter((place) => namedNow.has(tagOf(place)) && rules.removalsOf(place.add).length === 0),
+    );
+    this.#overruled = [...this.#announced].filter(({ add }) => rules.isOverruled?.(add) === true);
+    this.#places = places;
+    this.#voided = [...new Set([...voidedIn(census), ...(rules.refused ?? [])])].map(voidTagOf);
+    const isAnnounced = (place: Place): boolean =>
+      lineOf(place).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
+    const devicesOf = (some: readonly Place[]): Set<PeerId> => new Set(some.map(({ device }) => device));
+    this.#readers = devicesOf(open.filter((place) => !this.#isUndone(place) && !isAnnounced(place)));
+    this.suspended = [...devicesOf(open.filter((place) => this.#isUndone(place) && !this.#readers.has(place.device)))];
+    const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
+    const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
+    this.isStale = this.#overruled.length > 0 || [...out, ...this.#voided].some((tag) => !excluded.has(tag));
+  }
+
+  /** Whether that device may get keys, messages and shared data. */
+  mayRead(device: PeerId): boolean {
+    return this.#readers.has(device);
+  }
+
+  /**
+   * The `out` field of a new secret. A false announcement cannot last: its victim gets no key, makes one, and leaves
+   * its own grants out.
+   * @param by the grant of the secret's author
+   */
+  outFor(by: Place | undefined): Uint8Array | undefined {
+    const cleared = new Set([...lineOf(by), ...this.#overruled]);
+    const places = [...this.#ended, ...[...this.#announced].filter((place) => !cleared.has(place))];
+    const out = [...places.map(tagOf), ...this.#voided];
+    const bytes = new Uint8Array(out.length * TAG_BYTES);
+    for (const [i, tag] of out.entries()) writeHex(tag, bytes, i * TAG_BYTES, TAG_BYTES);
+    return out.length === 0 ? undefined : bytes;
+  }
+
+  /** The key of a link never had a secret, so its end needs no new one. */
+  get #ended(): readonly Place[] {
+    return this.#places.filter((place) => !isLinkKey(place) && (place.ends.length > 0 || this.undone.has(place)));
+  }
+
+  /** A removal also ends the grants that its target signed, unless it keeps them. */
+  #isUndone(place: Place): boolean {
+    return (
+      this.undone.has(place) ||
+      lineOf(place).some((one) => this.undone.get(one.under!)?.statement.keeps.includes(one.add) === false)
+    );
+  }
+}
+
+/** The grant with a removal of its device that its signer had not heard of, if no user asked for the grant. */
+function overtaken(place: Place, { places, counted }: Census): readonly (readonly [Place, Said<Removal>])[] {
+  const add = counted.get(place.add)?.statement;
+  if (add?.type !== 'add' || add.knew === undefined) return [];
+  const ended = places.filter(({ device, ends }) => device === place.device && ends.length > 0);
+  const [last] = ended.flatMap(({ ends }) => ends).sort((a, b) => b.statement.upTo - a.statement.upTo);
+  return ended.length > add.knew ? [[place, last!]] : [];
+}
+
+export function isLinkKey({ isKey, home }: Place): boolean {
+  return isKey && home === undefined;
+}
+
+/** The last bytes of the id, which announce no removal: such a grant may yet come to count. */
+function voidTagOf(id: string): string {
+  return id.slice(-2 * TAG_BYTES);
+}
+
+function voidedIn({ places, counted, stored }: Census): readonly string[] {
+  const keys = new Set(places.filter(isLinkKey).map(({ add }) => add));
+  return [...(keys.size === 0 ? [] : stored.values())]
+    .filter(({ id, statement }) => statement.type === 'add' && keys.has(statement.place) && !counted.has(id))
+    .map(({ id }) => id);
+}
+
+/** A grant, the grant of its signer, and so on up to the creator. */
+export function lineOf(place: Place | undefined): readonly Place[] {
+  const line: Place[] = [];
+  for (let one = place; one !== undefined; one = one.under) line.push(one);
+  return line;
+}
+
+function tagOf({ add }: Place): string {
+  return add === CREATION ? '0'.repeat(2 * TAG_BYTES) : add.slice(0, 2 * TAG_BYTES);
+}
+
+function tagsIn(secrets: readonly Said<NewSecret>[]): ReadonlySet<string> {
+  const tags = new Set<string>();
+  for (const { statement } of secrets) {
+    const { out = new Uint8Array(0) } = statement;
+    for (let at = 0; at + TAG_BYTES <= out.length; at += TAG_BYTES) tags.add(readHex(out, at, TAG_BYTES));
+  }
+  return tags;
+}

@@ -1,0 +1,58 @@
+/** Copies a group into the one that takes its name. `say-waiting.ts` says the copied messages there. */
+import { firstValueFrom } from 'rxjs';
+import { WAITING, waitingIn } from './bring-along.ts';
+import { Changes, isFinal } from '../messages/changes.ts';
+import { discardFiles } from '../attachments/discarded-files.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import { idOf } from '../history/history.ts';
+import type { Waiting } from '../history/history.ts';
+import type { News } from '../core/news.ts';
+import { protocolOf } from '../protocol.ts';
+import { hashOfMessage } from '../keys/seal.ts';
+
+/** Where a group notes the one whose content it has, in the same commit. */
+const COPIED = 'copied';
+
+/** Copies everything from one running group to another, once, also if the node ends meanwhile. */
+export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void> {
+  const note = { [COPIED]: from.name };
+  const isCopied = to.saved(COPIED)[COPIED] === from.name;
+  if (to.succeeds(from)) {
+    if (!isCopied) await to.adopt(from, note);
+    if (!protocolOf(from).isUpgradable) return;
+    // Open documents would carry changes both ways, past the removals and roles of v3.
+    await Promise.all([from.command((core) => core.unshareAll()), from.commandEarlier((core) => core.unshareAll())]);
+  }
+  if (isCopied || to.succeeds(from)) return;
+  const news = (await firstValueFrom(from.news$)) as Extract<News, { type: 'all' }>;
+  // Decoded anew, since the app may have changed the objects in its history.
+  const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);
+  const entries = stored.sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
+  const changes = new Changes();
+  for (const entry of entries) changes.add(entry);
+  const texts = entries.flatMap<Omit<Waiting, 'key'>>(
+    ({ author, number, data, at, changes: changed, signed, takeBack, origin = hashOfMessage(signed) }) => {
+      const last = changes.latest([idOf(author, number), origin], () => true);
+      if (changed !== undefined) return [];
+      // Another device, or a restored backup, may have the message and not its take-back.
+      if (takeBack !== undefined || (last !== undefined && isFinal(last)))
+        return protocolOf(to).hasEdits ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
+      return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
+    },
+  );
+  // This group may have replaced another one, whose messages still wait.
+  const waiting = waitingIn(from);
+  // App entries carry their own ids, by which readers skip a second copy.
+  const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
+  const all = [...waiting.map(({ key: _key, ...rest }) => rest), ...texts, ...calls];
+  const values = {
+    ...from.saved(''),
+    ...Object.fromEntries(waiting.map(({ key }) => [key, undefined])),
+    ...Object.fromEntries(all.map((text, i) => [WAITING + String(i).padStart(9, '0'), text])),
+    ...note,
+  };
+  await to.command((core) => {
+    core.save(values);
+    discardFiles(core, entries, all);
+  });
+}

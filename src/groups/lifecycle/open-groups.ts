@@ -1,0 +1,91 @@
+/** The open groups, by name. A caller who asks for one that opens or closes waits, and gets one that is alive. */
+import type { GroupHandle } from '../api/group-handle.ts';
+
+// Callers know what the messages of their group are.
+// eslint-disable-next-line @typescript-eslint/no-explicit-any
+export type AnyHandle = GroupHandle<any>;
+
+interface OpenGroup {
+  readonly opened: Promise<AnyHandle>;
+  handle?: AnyHandle;
+  /** While it closes. */
+  closing?: Promise<unknown>;
+}
+
+export class OpenGroups {
+  readonly #places = new Map<string, OpenGroup>();
+  /** By handle, since the name may belong to a successor already. */
+  readonly #closing = new WeakMap<AnyHandle, Promise<unknown>>();
+
+  /** Also those that still close. */
+  get handles(): readonly AnyHandle[] {
+    return [...this.#places.values()].flatMap(({ handle }) => handle ?? []);
+  }
+
+  /** Whether one is open, or opens now. If it closes, the answer comes after that. */
+  async has(name: string): Promise<boolean> {
+    await this.closed(name);
+    return this.#places.has(name);
+  }
+
+  /** Resolves once that group has closed, or failed to. `undefined` unless it closes now. */
+  closed(name: string): Promise<unknown> | undefined {
+    return this.#places.get(name)?.closing?.catch(() => undefined);
+  }
+
+  /** Whether that group has closed, or closes now. */
+  isEnding(handle: AnyHandle): boolean {
+    return handle.isClosed || this.#closing.has(handle);
+  }
+
+  /** The open group, or the one that opens now. @param open starts one if there is none */
+  get(name: string, open: () => Promise<AnyHandle>): Promise<AnyHandle> {
+    const place = this.#places.get(name);
+    if (place?.closing === undefined) return place?.opened ?? this.set(name, open());
+    const { handle, closing } = place;
+    const over = closing.catch(() => undefined);
+    // It stays open if it could not be left.
+    return this.set(
+      name,
+      over.then(() => (handle?.isClosed === false ? handle : open())),
+    );
+  }
+
+  /** From now on, everybody gets this one. @param handle if it is known already */
+  set(name: string, opened: Promise<AnyHandle>, handle?: AnyHandle): Promise<AnyHandle> {
+    const place: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
+    this.#places.set(name, place);
+    opened.then(
+      (found) => {
+        place.handle = found;
+        // It may have begun to close before it had this place.
+        const closing = this.#closing.get(found);
+        if (closing !== undefined) this.closes(found, closing);
+      },
+      () => this.#forget(name, place),
+    );
+    return opened;
+  }
+
+  /** The group closes, and has closed once the promise settles. */
+  closes(handle: AnyHandle, closing: Promise<unknown>): void {
+    const found = this.#places.get(handle.name);
+    const place = found?.handle === handle ? found : undefined;
+    this.#closing.set(handle, closing);
+    if (place !== undefined) place.closing = closing;
+    const over = (): void => {
+      // A `close` may follow a `leave` that fails.
+      if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
+      if (!handle.isClosed) this.#closing.delete(handle);
+      if (place === undefined) return;
+      if (handle.isClosed) this.#forget(handle.name, place);
+      else delete place.closing;
+    };
+    closing.then(over, over);
+  }
+
+  /** Only this place: by now, another group may have the name. */
+  #forget(name: string, place: OpenGroup): void {
+    if (this.#places.get(name) === place) this.#places.delete(name);
+  }
+}

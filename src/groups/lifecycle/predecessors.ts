@@ -1,0 +1,67 @@
+/** Runs the groups whose place another one takes, until it has all that they hold, and then deletes them. */
+import { copyGroup } from './copy-group.ts';
+import { topicOf } from '../keys/credentials.ts';
+import type { Predecessor } from '../invites/directory-agent.ts';
+import type { Directory } from '../invites/directory.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import { stayBehind } from './moving.ts';
+import type { AnyHandle } from './open-groups.ts';
+
+export class Predecessors {
+  readonly #name: string;
+  readonly #directory: Directory;
+  readonly #runGroup: (group: Predecessor) => Promise<GroupShell>;
+
+  /** @param name our name for the successor */
+  constructor(name: string, directory: Directory, runGroup: (group: Predecessor) => Promise<GroupShell>) {
+    [this.#name, this.#directory, this.#runGroup] = [name, directory, runGroup];
+  }
+
+  /** Copies the predecessor into `app`, and lets the handle follow that. Closes `app` if the copy fails. */
+  async replace(handle: AnyHandle, before: Predecessor, app: GroupShell): Promise<void> {
+    const old = handle.shell ?? (await this.#run(before));
+    try {
+      if (before.isCopied !== true) await copyGroup(old, app);
+    } catch (error) {
+      await app.close();
+      if (handle.shell === undefined) await old.close();
+      throw error;
+    }
+    await handle.followShell(app);
+    // If the node ends meanwhile, the next start does it again.
+    this.#forget(old, app).catch(() => undefined);
+  }
+
+  async #run(group: Predecessor): Promise<GroupShell> {
+    const shell = await this.#runGroup(group);
+    if (group.before === undefined) return shell;
+    const old = await this.#run(group.before).catch(async (error: unknown) => {
+      await shell.close();
+      throw error;
+    });
+    this.#forget(old, shell).catch(() => undefined);
+    return shell;
+  }
+
+  /** Nobody waits for this, since it may begin while the directory is letting somebody in. */
+  async #forget(old: GroupShell, app: GroupShell): Promise<void> {
+    if (app.succeeds(old)) {
+      app.earlier = old;
+      await stayBehind(old, app);
+      app.earlier = undefined;
+    }
+    await old.commandEarlier((core) => core.wipe());
+    await old.command((core) => core.wipe());
+    await old.close();
+    // By now, the group may have moved on.
+    const { before } = this.#directory.groups.get(this.#name) ?? {};
+    if (before !== undefined) await this.#directory.change(this.#name, { before: without(old.name, before) });
+  }
+}
+
+/** The predecessors that are newer than the one with that topic. */
+function without(topic: string, { before, ...group }: Predecessor): Predecessor | undefined {
+  if (topicOf(group) === topic) return undefined;
+  const rest = before && without(topic, before);
+  return { ...group, ...(rest && { before: rest }) };
+}

@@ -1,0 +1,338 @@
+/** The groups that run. It starts each when somebody needs it, and lets a friend's group take the place of ours. */
+import { isCodeLocal } from '#platform';
+import { Subject } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Agent } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { FilesPlace } from '../files/port.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import type { Invites } from '../../pals/invites.ts';
+import { isBelow, NEWEST_RULES, successorOf, topicOf } from '../keys/credentials.ts';
+import { withEarlier } from '../invites/directory-agent.ts';
+import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { Directory } from '../invites/directory.ts';
+import type { Farewells } from './farewells.ts';
+import type { Person } from '../group.ts';
+import type { GroupApp } from '../invites/group-app.ts';
+import type { LinkOptions } from '../api/handle-port.ts';
+import type { Keep } from '../messages/kept-messages.ts';
+import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
+import { OpenGroups } from './open-groups.ts';
+import type { AnyHandle } from './open-groups.ts';
+import { noGroupError } from '../api/refusals.ts';
+
+/** Load this before changing anything, since a page's host may be unreachable. */
+const load = /* @__PURE__ */ lazily(async () => {
+  const code = await import('../group-code.ts');
+  // Where it costs no download, leaving and removing never wait for their code.
+  if (isCodeLocal) await code.loadChangeCode();
+  return code;
+});
+const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-code.ts'));
+type Code = Awaited<ReturnType<typeof load>>;
+
+export interface RunningPort extends GroupShellPort {
+  /** What our user wants to be called. */
+  readonly name: string;
+  /** The protocol version of the groups that this node creates. */
+  readonly groupProtocol: number;
+  readonly invites: Invites;
+  readonly files: FilesPlace;
+  run(name: string, agent: Agent): Promise<GroupApp>;
+}
+
+/** The part of `node.me` that groups need. */
+export interface OwnDevices {
+  /** The devices that are linked to this one, itself included. */
+  readonly inside: readonly PeerId[];
+  /** The same with those that were removed. */
+  readonly all: readonly PeerId[];
+  /** Our user leaves a group with these devices. Resolves once the other devices can learn that. */
+  leaves(name: string, devices: readonly PeerId[]): Promise<void>;
+  /** The same for a private group that this device replaces with another one. */
+  merges(name: string): Promise<void>;
+}
+
+type MakeLink = (handle: AnyHandle, options: LinkOptions) => Promise<string>;
+
+export class RunningGroups {
+  readonly #port: RunningPort;
+  readonly #directory: Directory;
+  readonly #makeLink: MakeLink;
+  readonly #open = new OpenGroups();
+  /** Groups that we opened for a friend, and not for the app. They keep everything until the app says how much. */
+  readonly #unclaimed = new WeakSet<AnyHandle>();
+  #isClosed = false;
+  /** Settle when a {@link visit} is over, by topic. */
+  readonly #visits = new Map<string, Promise<unknown>>();
+  /** Settle when an {@link enter} is over, by group id. */
+  readonly #entering = new Map<string, Promise<unknown>>();
+  /** Settle when a {@link move} is over, by name. */
+  readonly #moves = new Map<string, Promise<unknown>>();
+  #farewells: Farewells | undefined;
+  /** Set by `node.me` once this device has others, or a backup. */
+  own: OwnDevices | undefined;
+  readonly #opened = new Subject<AnyHandle>();
+  /** Emits each handle when it begins to follow a group. */
+  readonly opened$: Observable<AnyHandle> = this.#opened.asObservable();
+  /** Emits the handle of each group whose link our user has just accepted. */
+  readonly accepted$: Subject<AnyHandle> = new Subject<AnyHandle>();
+
+  /** @param makeLink makes a link that any member can honour */
+  constructor(port: RunningPort, directory: Directory, makeLink: MakeLink) {
+    this.#makeLink = makeLink;
+    this.#port = port;
+    this.#directory = directory;
+  }
+
+  get handles(): readonly AnyHandle[] {
+    return this.#open.handles;
+  }
+
+  /** Those in all open groups. */
+  get people(): readonly Person[] {
+    return this.#open.handles.flatMap(({ people }) => people);
+  }
+
+  /** Goes on telling the groups that this device left while it was offline. */
+  async resumeFarewells(): Promise<void> {
+    if (this.#directory.farewells.length === 0) return;
+    const code = await loadEnding();
+    if (this.#isClosed) return;
+    const run = async (group: SavedGroup): Promise<GroupShell> => {
+      const shell = await code.runGroup(this.#port, group, this.#everything);
+      shell.earlier = group.before && (await run(group.before).catch(() => undefined));
+      return shell;
+    };
+    this.#farewells ??= new code.Farewells({
+      our: this.#port.our,
+      clock: this.#port.clock,
+      directory: this.#directory,
+      run,
+    });
+    this.#farewells.resume();
+  }
+
+  /** Waits until a member has heard that this device left that group. @returns `false` if none has by then */
+  async farewellEnded(id: string, withinMs: number): Promise<boolean> {
+    await this.resumeFarewells();
+    return (await this.#farewells?.ended(id, withinMs)) ?? true;
+  }
+
+  /** Runs a group that has no name here yet, for as long as `look` takes. It can only be opened after that. */
+  visit<T>(group: SavedGroup, look: (shell: GroupShell) => Promise<T>): Promise<T> {
+    const topic = topicOf(group);
+    const visit = async (): Promise<T> => {
+      const shell = await (await load()).runGroup(this.#port, group, this.#everything, this.#isOwn);
+      try {
+        return await look(shell);
+      } finally {
+        await shell.close();
+      }
+    };
+    const visiting = visit().finally(() => this.#visits.delete(topic));
+    this.#visits.set(topic, Promise.allSettled([visiting]));
+    return visiting;
+  }
+
+  /** Gives a group its name here. A link and another device of our user may both bring it, so they take turns. */
+  async enter<T>(id: string, save: () => Promise<T>): Promise<T> {
+    while (this.#entering.has(id)) await this.#entering.get(id);
+    const saved = save().finally(() => this.#entering.delete(id));
+    this.#entering.set(id, Promise.allSettled([saved]));
+    return saved;
+  }
+
+  readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
+
+  /** For a group that the app has not opened: it loses no messages that the app may want. */
+  get #everything(): Keep {
+    return { messages: Number.MAX_SAFE_INTEGER, bytes: Math.floor(this.#port.limits.maxSavedBytes / 2) };
+  }
+
+  /** Whether our user is in that group. */
+  async has(name: string): Promise<boolean> {
+    return (await this.#open.has(name)) || this.#directory.groups.has(name);
+  }
+
+  /** Whether that group has closed, or closes now. */
+  isEnding(handle: AnyHandle): boolean {
+    return this.#open.isEnding(handle);
+  }
+
+  /**
+   * Opens a group for the app, or makes it. Another caller may close it meanwhile: see {@link isEnding}.
+   * @param isKeepGiven whether the app chose `keep` itself
+   */
+  async open(name: string, keep: Keep, isKeepGiven: boolean): Promise<AnyHandle> {
+    if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
+    const handle = await this.#open.get(name, () => this.#start(name, keep));
+    if (this.isEnding(handle)) return handle;
+    if (this.#directory.groups.get(name)?.isHidden === true) await this.#directory.change(name, { isHidden: false });
+    if (this.#unclaimed.delete(handle) || isKeepGiven) await handle.command((core) => core.keep(keep));
+    return handle;
+  }
+
+  /** Opens a group that the app may not have opened. It loses no messages by that. */
+  async openForFriends(name: string): Promise<AnyHandle> {
+    // If the group was left, an opening that fails must not take its place: the app may be making a new one.
+    const closed = this.#open.closed(name);
+    if (closed !== undefined) await closed;
+    if (!this.#directory.groups.has(name)) throw noGroupError(name);
+    let isOurs = false;
+    const handle = await this.#open.get(name, () => {
+      isOurs = true;
+      return this.#start(name, this.#everything, false);
+    });
+    if (isOurs) this.#unclaimed.add(handle);
+    return handle;
+  }
+
+  /**
+   * Gives the name to a friend's group. A group of ours that has the name, and that nobody else was ever in, comes
+   * along: the same line of code may have made it before the link was there.
+   */
+  async replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
+    await (this.#directory.groups.has(name) ? loadEnding() : load());
+    if (this.#directory.groups.has(name)) await this.own?.merges(name);
+    return this.#replace(name, group, keep);
+  }
+
+  /** Takes a group to that protocol version, one version at a time. Callers take turns. */
+  async move(name: string, version: number): Promise<void> {
+    while (this.#moves.has(name)) await this.#moves.get(name);
+    const moving = this.#move(name, Math.min(version, NEWEST_RULES)).finally(() => this.#moves.delete(name));
+    this.#moves.set(name, Promise.allSettled([moving]));
+    return moving;
+  }
+
+  async #move(name: string, version: number): Promise<void> {
+    const due = (): SavedGroup | undefined => {
+      const group = this.#directory.groups.get(name);
+      return group !== undefined && isBelow(group, version) ? group : undefined;
+    };
+    while (due() !== undefined) {
+      await loadEnding();
+      const handle = await this.openForFriends(name);
+      const group = due();
+      // A group that is being left has its goodbye in this topic. One that is closing moves at its next start.
+      if (group === undefined || handle.isEnding) return;
+      (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.kept)).release();
+    }
+  }
+
+  async #replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
+    const code = await load();
+    const old = this.#directory.groups.get(name);
+    const early = old && (await this.openForFriends(name));
+    const handle = early ?? this.#handle(name, code);
+    const before = old && withEarlier(old);
+    handle.hold();
+    const saved = this.#directory.save(name, { ...group, ...(before && { before }) });
+    const follow = async (): Promise<AnyHandle> => {
+      try {
+        await saved;
+        return await this.#follow(handle, keep);
+      } catch (error) {
+        handle.release();
+        // Nothing has changed, and the link is still good.
+        await this.#directory.save(name, old).catch(() => undefined);
+        if (early !== undefined) void this.#open.set(name, Promise.resolve(early), early);
+        throw error;
+      }
+    };
+    return this.#open.set(name, follow(), handle);
+  }
+
+  /** The user has another name. Groups that do not run learn of it here, and not only when the app opens them. */
+  async renamed(): Promise<void> {
+    const tell = async (name: string): Promise<void> =>
+      (await this.openForFriends(name)).command((core) => core.tick());
+    // One that cannot be opened, or written to, learns of it at its next start.
+    await Promise.allSettled(Array.from(this.#directory.groups.keys(), tell));
+  }
+
+  /** Before {@link close}: documents save what changed. @returns `undefined` if there are none */
+  finish(): Promise<unknown> | undefined {
+    const unsaved = this.#open.handles.flatMap((handle) => handle.finish() ?? []);
+    return unsaved.length === 0 ? undefined : Promise.all(unsaved);
+  }
+
+  /**
+   * Says goodbye in all groups before this returns, so the node may refuse commands from then on. It also ends their
+   * agents.
+   */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#farewells?.close();
+    await Promise.all(this.#open.handles.map((handle) => handle.end()));
+  }
+
+  async #start(name: string, keep: Keep, mayCreate: boolean = true): Promise<AnyHandle> {
+    const code = await load();
+    // The group may have been left while the caller waited.
+    if (!mayCreate && !this.#directory.groups.has(name)) throw noGroupError(name);
+    const { our: creator, groupProtocol: rules } = this.#port;
+    if (!this.#directory.groups.has(name))
+      await this.#directory.save(name, { creator, secret: this.#port.newSecret(), rules });
+    return this.#follow(this.#handle(name, code), keep);
+  }
+
+  #handle(name: string, { GroupHandle }: Code): AnyHandle {
+    const handle: AnyHandle = new GroupHandle(name, {
+      our: this.#port.our,
+      name: this.#port.name,
+      clock: this.#port.clock,
+      invites: this.#port.invites,
+      files: this.#port.files,
+      keepers: this.#port.keepers,
+      linkForAnyMember: (options) => this.#makeLink(handle, options),
+      closes: (closing) => this.#open.closes(handle, closing),
+      leaves: async (group, devices) => this.own?.leaves(group, devices),
+      isAwaited: (group) => this.#directory.groups.get(group)?.isAwaited === true,
+      remembers: (group, past) => this.#directory.command({ type: 'past', name: group, past }),
+      moves: (version) => this.move(name, version),
+      left: async (group, isHeard) => {
+        await this.#port.invites.leave(group);
+        await (isHeard ? this.#directory.save(group, undefined) : this.#directory.sayFarewell(group));
+        await this.resumeFarewells();
+      },
+    });
+    return handle;
+  }
+
+  /** Connects a handle to the group that is saved under its name. First, all of the one before it comes along. */
+  async #follow(handle: AnyHandle, keep: Keep): Promise<AnyHandle> {
+    const { runGroup } = await load();
+    const { name } = handle;
+    const group = this.#directory.groups.get(name)!;
+    const { before } = group;
+    const ending = before && (await loadEnding());
+    // A directory that is letting somebody in saves nothing until this is done, so nothing here may wait for it.
+    await this.#visits.get(topicOf(group));
+    const app = await runGroup(this.#port, group, keep, this.#isOwn);
+    if (group.isRestored === true) await this.#restored(handle, app);
+    if (before === undefined) await handle.followShell(app);
+    else
+      await new ending!.Predecessors(name, this.#directory, (one) => runGroup(this.#port, one, keep)).replace(
+        handle,
+        before,
+        app,
+      );
+    if (this.#isClosed) await handle.end();
+    else this.#opened.next(handle);
+    return handle;
+  }
+
+  /** Our next messages must not take the numbers of those that we lack. */
+  async #restored(handle: AnyHandle, app: GroupShell): Promise<void> {
+    await app.command((core) => core.restored());
+    handle.warn({
+      name: 'restored',
+      reason:
+        'this node runs on a copy of its directory, such as a backup. What came after the copy was made is missing until a member who has it is online',
+    });
+    this.#directory.change(handle.name, { isRestored: undefined }).catch(() => undefined);
+  }
+}

@@ -1,0 +1,216 @@
+/** Removes people from a group, and leaves it: which devices go, who should be heard first, and who has heard of it. */
+import { filter, firstValueFrom, map, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { claimantOf, isUnanswered } from './grants.ts';
+import type { Grant } from './grants.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { GroupEvent, Keeper, Person } from '../group.ts';
+import type { HandlePort } from '../api/handle-port.ts';
+import { goodbyeTaken$, stayOut } from '../lifecycle/leaving.ts';
+import type { Past } from './membership.ts';
+import { refusalOf } from '../api/refusals.ts';
+import { RoleChanges } from '../roles/role-changes.ts';
+
+/** The part of a group's handle that departures need. */
+export interface DeparturesHost {
+  readonly name: string;
+  readonly shell: GroupShell | undefined;
+  readonly people: readonly Person[];
+  readonly keepers: readonly Keeper[];
+  readonly keepers$: Observable<unknown>;
+  /** The devices that are online: now, and after each change. */
+  readonly online$: Observable<ReadonlySet<PeerId>>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  caughtUp(withinMs: number): Promise<void>;
+  warn(event: GroupEvent): void;
+  /** Emits after this time, or when the group closes. */
+  after(delayMs: number): Observable<void>;
+}
+
+/** How long a removal waits for members to come online, and then for their news, in ms (our choice). */
+export const CATCH_UP_MS = 2_000;
+/** The polling interval while a removal waits to be in step, in ms (our choice). */
+const LOOK_MS = 50;
+/** How long `leave` waits for somebody to take the goodbye, in ms (our choice). Then a farewell takes over. */
+const GOODBYE_MS = 2_000;
+
+export class Departures {
+  readonly #group: DeparturesHost;
+  readonly #port: HandlePort;
+  #online: ReadonlySet<PeerId> = new Set();
+
+  constructor(group: DeparturesHost, port: HandlePort) {
+    [this.#group, this.#port] = [group, port];
+    group.online$.subscribe((online) => (this.#online = online));
+  }
+
+  /** All devices and backup keys of the person who has these devices. */
+  devicesWith(devices: readonly PeerId[]): readonly PeerId[] {
+    const { grants } = this.#group.shell!.members;
+    return [...new Set(devices.flatMap((device) => devicesWith(device, grants)))];
+  }
+
+  /**
+   * @param isPerson whether the other devices and the backup keys of their owner go, too
+   * @param isUrgent whether to go ahead while members are offline
+   */
+  async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean): Promise<void> {
+    const group = this.#group;
+    const devicesNow = (): readonly PeerId[] => (isPerson ? this.devicesWith(shown) : shown);
+    await group.command((core) => core.membership.expectRemovable(devicesNow()));
+    const unheard = await this.unheard(shown, isUrgent);
+    if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
+    if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
+    let devices = shown;
+    await group.command((core) => core.remove((devices = devicesNow())));
+    await this.#port.invites.takeBack(undefined, { group: group.name, by: devices });
+  }
+
+  /**
+   * Catches up with the members who are online, before a removal.
+   * @param isUrgent waits for nobody to come online
+   * @returns the names of the people who may have seen more of these devices than this one has
+   */
+  async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
+    const group = this.#group;
+    const others = (): readonly Person[] =>
+      group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
+    const absent = (): readonly string[] =>
+      devices.every((one) => this.#online.has(one)) ? [] : others().flatMap(({ online, name }) => (online ? [] : name));
+    // A keeper may have more than this device, but it need not have all that an absent member has.
+    const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
+    const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0 && !isReading()));
+    if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
+    if (!this.#online.has(this.#port.our)) return absent();
+    await group.caughtUp(CATCH_UP_MS);
+    const isInStep = others().length === 0 || (await this.#isInStep());
+    await this.#poll(devices);
+    return isInStep ? absent() : others().map(({ name }) => name);
+  }
+
+  /**
+   * A round trip to these devices, since no summary announces a broadcast that is still on its way. Their latest
+   * statements are announced ahead of the answer. A device that does not answer only delays the caller.
+   */
+  async #poll(devices: readonly PeerId[]): Promise<void> {
+    const group = this.#group;
+    const { neighbours } = group.shell!.topic;
+    const isRelayed = devices.some((one) => this.#online.has(one) && !neighbours.includes(one));
+    const asked = neighbours.filter((peer) => isRelayed || devices.includes(peer));
+    if (asked.length === 0) return;
+    // If the group takes no command, the caller's own one says why.
+    await group.command((core) => core.poll(asked)).catch(() => undefined);
+    await group.caughtUp(CATCH_UP_MS);
+  }
+
+  /** Members show a restored device their messages only once they have its grant, which takes a few round trips. */
+  async #isInStep(): Promise<boolean> {
+    for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
+      let isInStep = false;
+      // A failed command proves nothing, so it counts as not in step.
+      await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => undefined);
+      if (isInStep || waitedMs >= CATCH_UP_MS) return isInStep;
+      await firstValueFrom(this.#group.after(LOOK_MS));
+    }
+  }
+
+  warnUnheard(device: PeerId, people: readonly string[]): void {
+    const reason = `the removal deletes messages and invites that only these members have seen: ${people.join(', ')}`;
+    const person = this.#group.people.find(({ devices }) => devices.includes(device))?.id ?? device;
+    this.#group.warn({ name: 'unheard', person, reason });
+  }
+
+  /**
+   * Signs this device's goodbye.
+   * @param successor becomes the owner in the same event, so that members get both together
+   * @returns whether somebody has it, or nobody needs it
+   */
+  async sayGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
+    const group = this.#group;
+    const { our } = this.#port;
+    const isIn = (): boolean => group.people.some(({ me }) => me);
+    const devicesNow = (): readonly PeerId[] => {
+      const all = this.devicesWith([our]);
+      const isLast = all.every((device) => device === our || group.shell!.members.isSpare(device));
+      return isEverywhere || isLast ? all : [our];
+    };
+    const expectAllowed = ({ membership, roles }: GroupCore): void => {
+      membership.expectRemovable(devicesNow());
+      if (successor) new RoleChanges(roles!).expectSuccessor(successor);
+    };
+    if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
+    // A refused call must not hide the group on our other devices.
+    if (isIn() || successor) await group.command(expectAllowed);
+    const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
+    const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
+    if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
+    // Catching up may have changed the devices and the roles.
+    if (isIn() && devicesNow().length > 1) await group.command(expectAllowed);
+    if (unheard.length > 0) this.warnUnheard(our, unheard);
+    await this.#port.leaves(group.name, devicesNow());
+    await group.command((core) => {
+      if (successor) new RoleChanges(core.roles!).setRole(successor, 'owner');
+      if (core.membership.isIn) core.remove(devicesNow());
+    });
+    const { members } = group.shell!;
+    // Nobody can bring us back to a group that never had another device.
+    if (group.people.length === 0 && members.members.size === 1) return true;
+    // A grant that is on its way needs a goodbye, too.
+    if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
+      // Members may have seen numbers that the removal deleted, so a new invite must not use them again.
+      await this.#remember(members.members.get(our)!.upTo);
+      return true;
+    }
+    const out = stayOut(group.shell!, our);
+    const taken = group.people.length === 0 ? Promise.resolve(true) : this.isGoodbyeTaken(GOODBYE_MS);
+    const isTaken = await taken.finally(() => out.unsubscribe());
+    await this.#remember();
+    return isTaken;
+  }
+
+  /** Saves what this device needs if it returns. @param known the last message number that members can tell it */
+  async #remember(known: number = -1): Promise<void> {
+    let past!: Past;
+    await this.#group.command((core) => void ({ past } = core));
+    if (past.number > known) await this.#port.remembers(this.#group.name, past);
+  }
+
+  /** Waits until a member has this device's goodbye. @returns `false` if none has by then */
+  async isGoodbyeTaken(withinMs: number): Promise<boolean> {
+    const shell = this.#group.shell!;
+    const taken$ = goodbyeTaken$(shell, this.#port.clock).pipe(
+      filter((taker) => taker === 'member'),
+      map(() => true),
+    );
+    return firstValueFrom(merge(taken$, this.#group.after(withinMs).pipe(map(() => false))));
+  }
+}
+
+/** @param people names of those who may have messages or grants that a removal would delete */
+function unheardError(name: string, people: readonly string[]): HearsayError {
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'id',
+    message: `Not everybody in "${name}" is online: ${people.join(', ')}. Messages and invites of the removed devices that only they have seen would be deleted. Try again later, or go ahead all the same with { now: true }.`,
+    value: people,
+  });
+}
+
+/**
+ * All devices and backup keys that have to go so that the owner of this device has no access: those with a grant of
+ * the same person, under any of that person's admissions. A bare claim counts only for a device without another grant,
+ * or a member could have others removed along with it.
+ */
+function devicesWith(device: PeerId, grants: readonly Grant[]): readonly PeerId[] {
+  const open = grants.filter(({ isOpen }) => isOpen);
+  const answered = new Set(open.filter((grant) => !isUnanswered(grant)).map((grant) => grant.device));
+  const binding = open.filter((grant) => !isUnanswered(grant) || !answered.has(grant.device));
+  const devices = new Set([device]);
+  for (const one of devices) {
+    const people = binding.filter((grant) => grant.device === one).map(claimantOf);
+    for (const grant of binding) if (people.includes(claimantOf(grant))) devices.add(grant.device);
+  }
+  return [...devices];
+}

@@ -1,0 +1,311 @@
+/**
+ * The part of a group's core that changes its membership log and its keys: it signs this device's statements, merges
+ * those of others, and rotates the key. `membership.ts` decides what the statements mean.
+ */
+import { assert } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
+import type { GroupEvent } from '../group.ts';
+import { letterKeyOf, openLetter } from '../keys/letters.ts';
+import type { Entry } from '../messages/log.ts';
+import type { Member, Membership, Profile } from './membership.ts';
+import type { Outcome } from '../core/outcome.ts';
+import { peopleIn } from './people.ts';
+import { Renewal } from '../keys/renewal.ts';
+import type { Since } from '../keys/renewal.ts';
+import { LETTERS, RENEWAL } from '../core/saved-group.ts';
+import type { Keyring } from '../keys/seal.ts';
+import type { Sync } from '../sync/sync.ts';
+import { listOf } from '../messages/wire.ts';
+
+export interface GroupMembersPort {
+  readonly our: PeerId;
+  readonly profile: Profile;
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly members: Membership;
+  readonly ring: Keyring;
+  readonly sync: Pick<Sync, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
+  readonly keepers: GroupKeepers;
+  now(): number;
+  /** Collects the effects of the current event. */
+  outcome(): Outcome;
+  sign(body: unknown): Uint8Array;
+  isGenuine(signed: Uint8Array): boolean;
+  newSecret(): Uint8Array;
+  /** The number of the last message that this device has of an author. */
+  lastMessageOf(device: PeerId): number;
+  /** The members changed. @param inside the neighbours who were members @returns the messages that stopped counting */
+  changed(inside: readonly PeerId[]): readonly Entry[];
+  /** This device has signed its profile or a confirmation. */
+  introduced(): void;
+}
+
+export class GroupMembers {
+  readonly #port: GroupMembersPort;
+  readonly #members: Membership;
+  readonly #renewal: Renewal;
+  /** The secret and the public half of this device's key for letters. */
+  #letters: Uint8Array | undefined;
+  #letterKey: Uint8Array | undefined;
+  /** Whether this device was a member, and not suspended, after the last merge. */
+  isIn: boolean;
+  /** Counts the changes of the members and the secrets. After each, more of what others broadcast may be readable. */
+  keyChanges = 0;
+
+  /** Call it after the saved statements are in `port.members`. */
+  constructor(port: GroupMembersPort) {
+    this.#port = port;
+    this.#members = port.members;
+    this.#letters = port.saved.get(LETTERS) as Uint8Array | undefined;
+    this.#renewal = new Renewal(port.our, port.saved.get(RENEWAL) as Since | undefined);
+    this.isIn = this.#isActive(port.our);
+  }
+
+  /** Whether a neighbour takes this device for a member, and all that it has is here. */
+  get isInStep(): boolean {
+    return this.#port.sync.isCaughtUp && this.#port.sync.hasSummary('secrets');
+  }
+
+  /** Call it every few seconds. */
+  tick(): void {
+    this.introduce();
+    this.#renew();
+  }
+
+  /** @param before devices that came by the same link. If one of them was removed, the link lets in nobody else */
+  letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
+    if (this.#isActive(device)) return;
+    if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
+    this.#grant(device, isOwn, name, false);
+  }
+
+  /** Signs a grant for another device of our user, without the user's word. A removal of the device prevails. */
+  claim(device: PeerId, name: string): void {
+    this.#grant(device, true, name, true);
+  }
+
+  #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
+    if (!this.isIn || !this.#members.mayAdd(isOwn)) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
+    if (!isOwn && this.#members.roles?.mayInvite === false) return this.#refuse('may-not-invite');
+    this.say(this.#members.letIn(device, isOwn, name, this.#port.now(), isAutomatic));
+  }
+
+  /** Why this device cannot remove these, if it cannot. The last removal that it can sign is kept for leaving. */
+  refusalToRemove(devices: readonly PeerId[]): string | undefined {
+    if (!this.isIn) return 'not-a-member';
+    if (new Set([...devices, this.#port.our]).size > this.#members.removalsLeft) return 'no-removals-left';
+    return devices.every((one) => this.#members.mayRemove(one)) ? undefined : 'not-yours';
+  }
+
+  /** Refuses the current event unless this device can remove these. */
+  expectRemovable(devices: readonly PeerId[]): void {
+    const refusal = this.refusalToRemove(devices);
+    if (refusal !== undefined) this.#refuse(refusal);
+  }
+
+  /**
+   * Removes devices, perhaps this one. If it stays, the key rotates.
+   * @param unseen ids of statements that the devices signed for backups, which go on working
+   */
+  remove(devices: readonly PeerId[], unseen: readonly string[]): void {
+    const { our, keepers, now, lastMessageOf } = this.#port;
+    const refusal = this.refusalToRemove(devices);
+    if (refusal !== undefined) return this.#refuse(refusal);
+    // After its own removal, a device can sign nothing.
+    const inOrder = [...devices].sort((a, b) => Number(a === our) - Number(b === our));
+    const last = new Map(inOrder.map((device) => [device, lastMessageOf(device)] as const));
+    this.#sayWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
+    assert(!devices.some((device) => this.#members.isIn(device)), 'a removal that was allowed ends its devices');
+    if (this.isIn) return;
+    keepers.writeGoodbye();
+    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
+  }
+
+  /** Ends the grant of a backup that nobody has used. The backup holds the key, so the key rotates. */
+  revoke(grant: string): void {
+    if (!this.isIn) return this.#refuse('not-a-member');
+    if (this.#members.removalsLeft <= 1) return this.#refuse('no-removals-left');
+    if (this.say(this.#members.revoke(grant))) this.rotate();
+  }
+
+  /**
+   * Call it before this device encrypts anything new. A device that leaves cannot make the next key, so the first
+   * member to write, or to tick, does. If all did at once, a large group would get hundreds.
+   */
+  rotateIfStale(): void {
+    const { our, ring } = this.#port;
+    if (this.isIn && this.#members.isKeyStale && ring.current !== undefined && this.#members.mayRead(our))
+      this.rotate();
+  }
+
+  /**
+   * Reads a letter with secrets and the statements that name them. Without secrets, its writer asks for them.
+   * @returns whether it is for this device
+   */
+  opens(letter: Uint8Array): boolean {
+    const { ring, sync, keepers, isGenuine } = this.#port;
+    const content = this.#letters && openLetter(this.#letters, letter, ring.letterTag);
+    if (content === undefined) return false;
+    const list = listOf(content);
+    const isNews = list.filter((one) => ring.add(one)).length > 0;
+    if (!this.merge(list.filter((one) => isGenuine(one))) && isNews) this.useSecrets();
+    sync.changed();
+    keepers.answer(list);
+    return true;
+  }
+
+  /** @param statements with verified signatures @returns whether any was new */
+  merge(statements: readonly Uint8Array[]): boolean {
+    const { our, sync, outcome } = this.#port;
+    const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
+    const { members: before, suspended, hasMoved } = this.#members;
+    const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter(
+      (one) => !this.#members.has(this.#members.idOf(one)),
+    );
+    if (!this.#members.merge([...statements, ...goodbyes])) return false;
+    this.#save('roll', [...this.#members.signed(false).values(), ...this.#members.signed(true).values()]);
+    this.useSecrets();
+    const dropped = this.#port.changed(inside);
+    outcome().news.push({ type: 'people', people: peopleIn(this.#members) });
+    if (hasMoved === false && this.#members.hasMoved === true) outcome().news.push({ type: 'moved' });
+    const wasIn = this.isIn;
+    this.isIn = this.#isActive(our);
+    if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
+    if (this.isIn) this.#reportLosses(before, dropped);
+    if (this.isIn && !wasIn) this.introduce();
+    this.#reportUndone(this.#members.suspended.filter((device) => !suspended.includes(device)));
+    return true;
+  }
+
+  /** Takes those secrets from the group's earlier topic that a statement names, and that this device lacks. */
+  bringSecrets(secrets: readonly Uint8Array[]): void {
+    const { ring, sync } = this.#port;
+    if (!ring.addNamed(secrets, this.#members.secrets)) return;
+    this.useSecrets();
+    sync.changed();
+  }
+
+  /** Signs that the group goes on under protocol v3, unless a member has. */
+  announceUpgrade(): void {
+    const { keepers, now } = this.#port;
+    if (!this.isIn || this.#members.hasMoved !== false) return;
+    this.say(this.#members.upgrade!());
+    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
+  }
+
+  useSecrets(): void {
+    const { ring, keepers } = this.#port;
+    const { secrets } = this.#members;
+    ring.use(secrets);
+    this.keyChanges += 1;
+    this.#save('secrets', ring.secrets(secrets));
+    keepers.review();
+  }
+
+  #isActive(device: PeerId): boolean {
+    return this.#members.isIn(device) && !this.#members.suspended.includes(device);
+  }
+
+  /** A removal keeps only the messages and grants that its author had seen. */
+  #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[]): void {
+    const counts = new Map<PeerId, number>();
+    for (const { author } of dropped) {
+      const person = before.get(author)?.person ?? author;
+      counts.set(person, (counts.get(person) ?? 0) + 1);
+    }
+    for (const [person, count] of counts)
+      this.#warn({
+        name: 'revoked',
+        person,
+        reason: `a removal deleted ${count} of this person's messages, because its author had not seen them`,
+      });
+    for (const { device, person, isIn } of before.values())
+      if (isIn && !this.#members.members.has(device))
+        this.#warn({
+          name: 'revoked',
+          person,
+          reason: 'a device of this person is out, because its admission stopped counting. It needs a new invite',
+        });
+  }
+
+  #reportUndone(devices: readonly PeerId[]): void {
+    if (devices.length === 0 || !this.isIn) return;
+    for (const person of new Set(devices.map((device) => this.#members.members.get(device)!.person)))
+      this.#warn({
+        name: 'removal-undone',
+        person,
+        reason:
+          'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
+      });
+    // Repeats the removal, if this device has the right.
+    this.introduce();
+    // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
+    if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
+  }
+
+  /** Signs statements, and merges each before it takes the next. @returns whether any was new */
+  say(statements: Iterable<object>): boolean {
+    let isNews = false;
+    for (const statement of statements) isNews = this.merge([this.#port.sign(statement)]) || isNews;
+    if (isNews) this.#port.sync.changed();
+    return isNews;
+  }
+
+  /** Members who are away get the new secret in letters. */
+  #sayWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
+    const { ring, keepers, newSecret } = this.#port;
+    const before = this.#members.secrets.join();
+    const makeSecret = (): string => {
+      const secret = newSecret();
+      ring.add(secret);
+      return ring.hashOf(secret);
+    };
+    this.say(make(makeSecret));
+    if (this.#members.secrets.join() !== before) keepers.writeSecrets();
+  }
+
+  /** Replaces the key. Call it only while this device is a member. */
+  rotate(): void {
+    this.#sayWithSecret((makeSecret) => this.#members.renew(makeSecret));
+    assert(
+      !this.#members.isKeyStale || !this.#members.mayRead(this.#port.our),
+      'a new key excludes everybody who is out',
+    );
+  }
+
+  /** Rotates the key monthly, and when no member who is online has it. */
+  #renew(): void {
+    const { ring, sync, keepers, now } = this.#port;
+    const { secrets, members } = this.#members;
+    const since = this.#renewal.look(secrets.join(), now());
+    if (since !== undefined) this.#save(RENEWAL, since);
+    const isShared = [...members.values()].filter(({ isIn }) => isIn).length > 1;
+    if (!isShared || !this.isIn) return;
+    if (this.#renewal.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
+  }
+
+  /** Signs what others should know about this device, and do not. */
+  introduce(): void {
+    const { profile, saved, keepers, now, newSecret } = this.#port;
+    // Each device has a key for letters of its own, and says so first of all.
+    const isFromBackup = this.#letters === undefined && saved.has('roll');
+    const key = (): Uint8Array => {
+      if (this.#letters === undefined) this.#save(LETTERS, (this.#letters = newSecret()));
+      return (this.#letterKey ??= letterKeyOf(this.#letters));
+    };
+    if (this.say(this.#members.introduce(profile, now(), key))) this.#port.introduced();
+    if (isFromBackup) keepers.askForSecrets();
+  }
+
+  #save(key: string, value: unknown): void {
+    this.#port.outcome().saves.push([key, value]);
+  }
+
+  #refuse(reason: string): void {
+    this.#port.outcome().refused ??= reason;
+  }
+
+  #warn(event: GroupEvent): void {
+    this.#port.outcome().news.push({ type: 'event', event });
+  }
+}

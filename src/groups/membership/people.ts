@@ -1,0 +1,47 @@
+/** Puts the devices of a group together to people. Pure. */
+import type { PeerId } from '../../base/ids.ts';
+import { claimantOf, isUnanswered } from './grants.ts';
+import type { KnownPerson } from '../core/news.ts';
+import type { Membership, Role } from './membership.ts';
+
+/** The roles, from the highest. */
+export const RANKS: readonly Role[] = ['owner', 'admin', 'member', 'reader'];
+
+/** Everybody who is, or was, in the group. A suspended device shows as out, which it is about to be. */
+export function peopleIn(roll: Membership): readonly KnownPerson[] {
+  const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
+  const claimed = claimedIn(roll);
+  const { suspended } = roll;
+  const isActive = (device: PeerId): boolean => roll.isIn(device) && !suspended.includes(device);
+  for (const { device, person: own } of roll.members.values()) {
+    if (roll.isSpare(device)) continue;
+    const person = claimed.get(device) ?? own;
+    const found = people.get(person) ?? { isIn: false, devices: [] };
+    people.set(person, found);
+    found.isIn ||= isActive(device);
+    found.devices.push(device);
+  }
+  return [...people].map(([id, { isIn, devices }]) => {
+    const reassigned = devices.map((device) => roll.members.get(device)!).filter(({ former }) => former);
+    const inside = devices.filter(isActive);
+    // A device that joined by itself, and was claimed later, keeps the role that it had.
+    const roles = inside.map((device) => roll.roles?.roleOf(device));
+    const role = RANKS.find((one) => roles.includes(one));
+    return { id, name: roll.nameOf(id), isIn, role, devices, inside, reassigned };
+  });
+}
+
+/**
+ * Devices that somebody let in as their own and that have been offline since, each with that person. A device that has
+ * spoken decides for itself, so nobody can claim the messages of another.
+ */
+function claimedIn(roll: Membership): ReadonlyMap<PeerId, PeerId> {
+  const { grants } = roll;
+  const isSilent = (device: PeerId): boolean =>
+    !roll.hasSpoken(device) && grants.every((grant) => grant.device !== device || isUnanswered(grant));
+  return new Map(
+    grants
+      .filter((grant) => isUnanswered(grant) && isSilent(grant.device))
+      .map((grant) => [grant.device, grants.find(({ id }) => id === claimantOf(grant))!.device]),
+  );
+}

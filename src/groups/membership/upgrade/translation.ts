@@ -1,0 +1,83 @@
+/**
+ * Translates the statements of group protocol v1 and v2 into those of v3, whose evaluation then decides about them. In
+ * the creator's reign, and without a charter, that gives the members that v2 found. Pure.
+ *
+ * A translated statement keeps its id of 16 bytes. On the wire of v3, 16 zero bytes follow it.
+ */
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { earlierIn, removalsIn } from '../v1/earlier-members.ts';
+import type { Roll } from '../v1/roll.ts';
+import { bodyOf } from '../../keys/seal.ts';
+import { CREATION } from '../v2/statements.ts';
+import type { Add, Removal, Said } from '../v2/statements.ts';
+import { groupBy } from '../v3/grant-tree.ts';
+
+/** @param roll the statements of v1 @param statements those of v2. The result does not depend on their order */
+export function translated(roll: Roll, statements: Iterable<Said>): readonly Said[] {
+  const all = [
+    ...earlierIn(roll).said.filter((one) => !isRemoval(one)),
+    // Each by itself, since a removal of v3 may keep one and cut another.
+    ...roll.statements.flatMap((one) => removalsIn(roll.places, [one])),
+    ...statements,
+  ];
+  const byId = new Map(all.map((one) => [one.id, one]));
+  const byPlace = groupBy(all, ({ statement }) => statement.place);
+  /** In v3 a removal also ends the keys that its target has signed, so it has to keep what those have signed. */
+  const withDependents = (id: string): readonly string[] => {
+    const one = byId.get(id);
+    if (one === undefined) return [id];
+    const isKey = isAdd(one) && one.statement.isKey === true;
+    return [one, ...((isKey && byPlace.get(id)) || [])].flatMap(idsOf);
+  };
+  return all.flatMap((one): readonly Said[] => {
+    if (isRemoval(one)) return partsOf(one, one.statement.keeps.flatMap(withDependents));
+    return isAdd(one) ? [grantOf(one), ...impliedAgreement(one, byPlace.get(one.id) ?? [])] : [one];
+  });
+}
+
+/**
+ * v2 lets a claimed device invite before it has agreed, and v3 does not. So that its guests stay, using the grant
+ * counts as agreeing. @param under the statements that name the grant as their place
+ */
+function impliedAgreement({ id, statement: { isOwn, device, count } }: Said<Add>, under: readonly Said[]): Said[] {
+  const said = under.filter(({ by, statement }) => isOwn && by === device && statement.count > count);
+  const add = said.some(({ statement }) => statement.type === 'agree') ? undefined : said.find(isAdd);
+  return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
+}
+
+/** The rules of v2 do not read the `link` of a key. Those of v3 do. */
+function grantOf(add: Said<Add>): Said {
+  const { link } = add.statement.isKey === true ? (bodyOf(add.signed) as { readonly link?: unknown }) : {};
+  return { ...add, statement: { ...add.statement, reign: CREATION, ...(isBytes(link) && { link }) } };
+}
+
+/** A removal of v3 ends one grant, and its author needs the authority for that one. */
+function partsOf(removal: Said<Removal>, kept: readonly string[]): readonly Said<Removal>[] {
+  const { place, count, device, upTo } = removal.statement;
+  const [ends, ids] = [endsOf(removal), idsOf(removal)];
+  const shared = { type: 'remove', place, count, keeps: [...kept, ...ids], upTo, knew: ends.length - 1 } as const;
+  return ends.map((grant, i) => ({
+    ...removal,
+    id: ids[i]!,
+    statement: { ...shared, ends: [grant], isRevocation: device === grant.repeat(2) },
+  }));
+}
+
+/** The ids of the translations of a statement. Each further grant that a removal ends lends its id to one. */
+function idsOf(one: Said): readonly string[] {
+  const others = isRemoval(one) ? endsOf(one).slice(1) : [];
+  return [one.id, ...others.map((grant) => one.id + (grant === CREATION ? 'f'.repeat(one.id.length) : grant))];
+}
+
+/** A removal of v1 may name any text. */
+function endsOf({ statement }: Said<Removal>): readonly string[] {
+  return [...new Set(statement.ends)].filter((grant) => grant === CREATION || /^[0-9a-f]{32}$/.test(grant));
+}
+
+function isAdd(one: Said): one is Said<Add> {
+  return one.statement.type === 'add';
+}
+
+function isRemoval(one: Said): one is Said<Removal> {
+  return one.statement.type === 'remove';
+}

@@ -1,0 +1,105 @@
+/** An index of the statements of group protocol v2, by place, for the census of `rules.ts`. Pure. */
+import type { PeerId } from '../../../base/ids.ts';
+import { byAge, CREATION, QUOTAS } from './statements.ts';
+import type { Add, Removal, Said } from './statements.ts';
+
+export class Statements {
+  readonly #all: ReadonlyMap<string, Said>;
+  readonly #byPlace = new Map<string, Said[]>();
+  readonly #removals = new Map<string, Said<Removal>[]>();
+  readonly #found = new Map<string, readonly Said[]>();
+  readonly #overruling = new Map<string, readonly Said<Removal>[]>();
+
+  constructor(creator: PeerId, given: Iterable<Said>) {
+    this.#all = new Map([...given].map((one) => [one.id, one]));
+    for (const one of [...this.#all.values()].sort(byAge)) {
+      const { statement, by } = one;
+      const add = this.#addOf(statement.place);
+      const device = statement.place === CREATION ? creator : add?.device;
+      if (by !== device || (add?.isOwn === true && statement.count <= add.count)) continue;
+      listAt(this.#byPlace, statement.place).push(one);
+      if (statement.type === 'remove')
+        for (const place of new Set(statement.ends)) listAt(this.#removals, place).push(one as Said<Removal>);
+    }
+  }
+
+  /** Whether that statement lets in a device of the same person. */
+  isOwn({ id, statement }: Said): boolean {
+    return (
+      statement.type === 'add' &&
+      statement.isOwn &&
+      (this.#byPlace.get(id) ?? []).some((one) => one.statement.type === 'agree')
+    );
+  }
+
+  /** The removals that name the place, by the person itself and those above. Who can overrule others comes first. */
+  removalsOf(place: string): readonly Said<Removal>[] {
+    return once(this.#overruling, place, () => this.#removalsOf(place));
+  }
+
+  #removalsOf(place: string): readonly Said<Removal>[] {
+    const people = this.#above(place);
+    const rank = (one: Said): number => people.indexOf(this.#personAt(one.statement.place));
+    return [...(this.#removals.get(place) ?? [])]
+      .filter((one) => rank(one) >= 0)
+      .sort((a, b) => rank(b) - rank(a) || this.#since(a) - this.#since(b) || byAge(a, b));
+  }
+
+  /** What the device has said from that place, with bounds. Nobody can push out what a removal by others keeps. */
+  at(place: string, device: PeerId): readonly Said[] {
+    return once(this.#found, place, () => this.#at(place, device));
+  }
+
+  #at(place: string, device: PeerId): readonly Said[] {
+    const said = this.#byPlace.get(place) ?? [];
+    const kept = this.removalsOf(place).flatMap(({ by, statement }) => (by === device ? [] : statement.keeps));
+    const ofPlace = new Map(said.map((one) => [one.id, one]));
+    const first = [...new Set(kept)].flatMap((id) => ofPlace.get(id) ?? []);
+    const isLasting = ({ statement: { type } }: Said): boolean =>
+      type === 'add' || type === 'remove' || type === 'agree';
+    const left = new Map(Object.entries(QUOTAS));
+    return [...new Set([...first, ...said.filter(isLasting), ...[...said].reverse()])]
+      .filter(({ statement: { type } }) => {
+        left.set(type, left.get(type)! - 1);
+        return left.get(type)! >= 0;
+      })
+      .sort(byAge);
+  }
+
+  /** When the author's place began, among those of the same person. */
+  #since({ statement: { place } }: Said): number {
+    const add = this.#all.get(place);
+    return add !== undefined && this.isOwn(add) ? add.statement.count : 0;
+  }
+
+  #addOf(place: string): Add | undefined {
+    const statement = this.#all.get(place)?.statement;
+    return statement?.type === 'add' ? statement : undefined;
+  }
+
+  /** The first place of the person who has that place. */
+  #personAt(place: string): string {
+    let first = place;
+    for (let add = this.#all.get(first); add !== undefined && this.isOwn(add); add = this.#all.get(first))
+      first = add.statement.place;
+    return first;
+  }
+
+  /** The person at that place, who let that one in, and so on up to the creator. */
+  #above(place: string): readonly string[] {
+    const people = [this.#personAt(place)];
+    for (let add = this.#addOf(people[0]!); add !== undefined; add = this.#addOf(people.at(-1)!))
+      people.push(this.#personAt(add.place));
+    return people;
+  }
+}
+
+function listAt<T>(lists: Map<string, T[]>, key: string): T[] {
+  return once(lists, key, () => []);
+}
+
+function once<T>(results: Map<string, T>, key: string, make: () => T): T {
+  const result = results.get(key) ?? make();
+  results.set(key, result);
+  return result;
+}

@@ -1,0 +1,78 @@
+/** Decides who may sign what, given the roles (docs/protocol/membership.md, "Authority"). Pure. */
+import type { Add, Inviters, Removal, Restriction, Said } from '../v2/statements.ts';
+import type { GrantNode, GrantTree } from './grant-tree.ts';
+
+/** The roles that a succession and the charters give. */
+export interface Terms {
+  /** The id of the succession, or `CREATION`. */
+  readonly reign: string;
+  readonly owner: GrantNode;
+  readonly admins: ReadonlySet<GrantNode>;
+  readonly inviters: Inviters;
+}
+
+export class Authority {
+  readonly terms: Terms;
+  readonly #tree: GrantTree;
+  readonly #restrictionsOf: (person: GrantNode) => readonly Said<Restriction>[];
+
+  /** @param restrictionsOf finds the open restrictions of a person */
+  constructor(tree: GrantTree, terms: Terms, restrictionsOf: (person: GrantNode) => readonly Said<Restriction>[]) {
+    [this.terms, this.#tree, this.#restrictionsOf] = [terms, tree, restrictionsOf];
+  }
+
+  /** The same group under other terms. */
+  under(terms: Terms): Authority {
+    return new Authority(this.#tree, terms, this.#restrictionsOf);
+  }
+
+  isOfficer(grant: GrantNode | undefined): boolean {
+    return grant !== undefined && (grant === this.terms.owner || this.terms.admins.has(grant));
+  }
+
+  allows(said: Said): boolean {
+    const { statement } = said;
+    const place = this.#tree.placeOf(said);
+    const { person } = place;
+    if (statement.type === 'add') return this.#allowsAdd(said as Said<Add>, place);
+    if (statement.type === 'remove') return this.#allowsRemoval(statement, person);
+    if (place.isKey) return false;
+    switch (statement.type) {
+      case 'restrict':
+        return this.isOfficer(person) && !this.isOfficer(this.#tree.grants.get(statement.grant));
+      case 'release':
+        return this.isOfficer(person);
+      case 'charter':
+        return person === this.terms.owner && statement.reign === this.terms.reign;
+      case 'succession':
+        return !place.isUnanswered;
+      default:
+        return true;
+    }
+  }
+
+  /** @param add the id of an `add` that exists already. A restriction can keep it */
+  mayInvite(person: GrantNode, add: string = ''): boolean {
+    if (this.isOfficer(person)) return true;
+    const isKept = ({ statement }: Said<Restriction>): boolean => statement.keeps.includes(add);
+    return this.terms.inviters === 'members' && this.#restrictionsOf(person).every(isKept);
+  }
+
+  mayEnd(person: GrantNode, grant: GrantNode): boolean {
+    if (person === this.terms.owner || person === grant.person || person === grant.claimant) return true;
+    if (this.isOfficer(grant.claimant)) return false;
+    return this.isOfficer(person) || grant.line.some((above) => above.person === person);
+  }
+
+  #allowsAdd({ id, statement: { isOwn, isKey = false } }: Said<Add>, place: GrantNode): boolean {
+    if (place.isUnanswered || (isOwn && isKey)) return false;
+    if (place.isKey) return !isOwn && !isKey && this.mayInvite(place.parent!.person, id);
+    return isOwn || this.mayInvite(place.person, id);
+  }
+
+  #allowsRemoval({ ends }: Removal, person: GrantNode): boolean {
+    const named = this.#tree.grants.get(ends[0]!);
+    // A backup's grant is unknown until somebody restores it. The removal is judged then.
+    return named === undefined || this.mayEnd(person, named);
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * The tree of all grants that statements describe, whether they count or not (docs/protocol/membership.md, "Grants and
+ * people"). Pure.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { byAge, CREATION } from '../v2/statements.ts';
+import type { Add, Removal, Said } from '../v2/statements.ts';
+
+export class GrantNode {
+  /** The id of its `add`, or {@link CREATION}. */
+  readonly id: string;
+  readonly device: PeerId;
+  readonly add: Said<Add> | undefined;
+  readonly parent: GrantNode | undefined;
+  /** The length of its line, without itself. */
+  readonly depth: number;
+  readonly isKey: boolean;
+  /** Its signer claims the device, and the device has not agreed. */
+  readonly isUnanswered: boolean;
+  readonly person: GrantNode;
+  readonly claimant: GrantNode;
+  /** The authentic statements that have it as their `place`, the oldest first. */
+  readonly said: readonly Said[];
+
+  /** @param named the statements that name it as their `place`, whoever signed them */
+  constructor(device: PeerId, named: readonly Said[], add?: Said<Add>, parent?: GrantNode) {
+    const { isOwn = false, isKey = false, count = 0 } = add?.statement ?? {};
+    [this.id, this.device, this.add, this.parent] = [add?.id ?? CREATION, device, add, parent];
+    [this.depth, this.isKey] = [(parent?.depth ?? -1) + 1, isKey];
+    this.said = named.filter(({ by, statement }) => by === device && (!isOwn || statement.count > count)).sort(byAge);
+    this.isUnanswered = isOwn && !this.said.some(({ statement }) => statement.type === 'agree');
+    this.person = isOwn && !this.isUnanswered ? parent!.person : this;
+    this.claimant = isOwn ? parent!.claimant : this;
+  }
+
+  /** The grant itself, its parent, and so on up to creation. */
+  get line(): readonly GrantNode[] {
+    const line: GrantNode[] = [this];
+    for (const { parent } of line) if (parent !== undefined) line.push(parent);
+    return line;
+  }
+}
+
+export class GrantTree {
+  /** By id. A parent comes before its children. */
+  readonly grants: ReadonlyMap<string, GrantNode>;
+  /** The authentic statements, by id. */
+  readonly statements: ReadonlyMap<string, Said>;
+  /** The grants of each person: the first one, and then the others from the oldest `add` on. In the order of turns. */
+  readonly people: ReadonlyMap<GrantNode, readonly GrantNode[]>;
+  readonly #ofDevice: ReadonlyMap<PeerId, readonly GrantNode[]>;
+  /** The keys that each grant has signed. */
+  readonly #keys: ReadonlyMap<GrantNode | undefined, readonly GrantNode[]>;
+  readonly #claimed: ReadonlyMap<GrantNode, readonly GrantNode[]>;
+
+  constructor(creator: PeerId, given: Iterable<Said>) {
+    const unique = new Map(Array.from(given, (one) => [one.id, one]));
+    const named = groupBy(unique.values(), ({ statement }) => statement.place);
+    const grants = [new GrantNode(creator, named.get(CREATION) ?? [])];
+    for (const grant of grants)
+      for (const one of grant.said)
+        if (one.statement.type === 'add')
+          grants.push(new GrantNode(one.statement.device, named.get(one.id) ?? [], one as Said<Add>, grant));
+    this.grants = new Map(grants.map((grant) => [grant.id, grant]));
+    this.statements = new Map(grants.flatMap(({ said }) => said.map((one) => [one.id, one])));
+    this.#ofDevice = groupBy(grants, ({ device }) => device);
+    const keys = grants.filter(({ isKey }) => isKey);
+    this.#keys = groupBy(keys, ({ parent }) => parent);
+    this.#claimed = groupBy(grants, ({ claimant }) => claimant);
+    this.people = groupBy(grants.sort(inTurnOrder), ({ person }) => person);
+  }
+
+  /** The grant under which an authentic statement was signed. */
+  placeOf({ statement }: Said): GrantNode {
+    return this.grants.get(statement.place)!;
+  }
+
+  grantsOf(device: PeerId): readonly GrantNode[] {
+    return this.#ofDevice.get(device) ?? [];
+  }
+
+  /** The grants whose claimant this is, itself included. */
+  claimedBy(claimant: GrantNode): readonly GrantNode[] {
+    return this.#claimed.get(claimant) ?? [];
+  }
+
+  /** The grants that a removal would end. Their keys go with them, since the removed device knows the private half. */
+  targetsOf({ ends, last }: Pick<Removal, 'ends' | 'last'>): readonly GrantNode[] {
+    const named = this.grants.get(ends[0]!);
+    const grants = named === undefined ? [] : last === undefined ? [named] : this.claimedBy(named);
+    return [...new Set([...grants, ...grants.flatMap((grant) => this.#keys.get(grant) ?? [])])];
+  }
+
+  /** The statements of a list whose whole line is in the list, too. */
+  pinnedBy(ids: Iterable<string>): readonly Said[] {
+    const listed = new Set(ids);
+    const pinned = new Map<string, Said>();
+    for (const { id, said } of this.grants.values())
+      if (id === CREATION || pinned.has(id)) for (const one of said) if (listed.has(one.id)) pinned.set(one.id, one);
+    return [...pinned.values()];
+  }
+}
+
+/** Orders grants by id, with creation first. */
+export function byId(a: GrantNode, b: GrantNode): number {
+  return a === b ? 0 : a.id === CREATION || (b.id !== CREATION && a.id < b.id) ? -1 : 1;
+}
+
+function inTurnOrder(a: GrantNode, b: GrantNode): number {
+  if (a.person !== b.person) return a.person.depth - b.person.depth || byId(a.person, b.person);
+  return a === a.person ? -1 : b === b.person ? 1 : byAge(a.add!, b.add!);
+}
+
+export function groupBy<Key, Item>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (groups.get(key)?.push(item) === undefined) groups.set(key, [item]);
+  }
+  return groups;
+}

@@ -1,0 +1,209 @@
+/** Manages the app entries of a group's log: bounds them, asks members for missing ones, and notes revoked ones. */
+import { attachmentsIn } from '../files/attachment.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import type { AppLog } from './app-log.ts';
+import { numbersOf } from './blocks.ts';
+import { placeOf } from './by-number.ts';
+import type { Entry, MessageLog, Said } from './log.ts';
+import type { Outcome } from '../core/outcome.ts';
+import type { VoidQuota } from '../roles/void-quota.ts';
+import { appBlocksKey, closedBlocksKey } from '../core/saved-group.ts';
+import type { AskedReplica, Sync } from '../sync/sync.ts';
+import { listOf } from './wire.ts';
+
+/** The name of the replica that fills holes. */
+export const APP_HOLES = 'app-holes';
+/** The key of the newest revoked entries, for agents that did not run at the time. */
+const REVOKED = 'revoked';
+/** Our choice: thousands of small entries. */
+const MAX_REVOKED_BYTES: number = 2 ** 20;
+/** The share of `limits.maxSavedBytes` up to which this device writes app entries. The chat may take half. */
+const WRITE_SHARE = 1 / 4;
+/** The share up to which it stores those of others: members who write apart can pass the limit together. */
+const STORE_SHARE = 3 / 8;
+/** Holes in one request (our choice: they fit one sync message). */
+const MAX_ASKED = 128;
+/** Ticks until we ask the same neighbours for the same holes again (our choice: a minute). */
+const REPAIR_TICKS = 12;
+
+export interface AppEntriesPort {
+  readonly our: PeerId;
+  readonly log: MessageLog;
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly maxSavedBytes: number;
+  /** The device stores no entries of others. */
+  isFull(): boolean;
+  voids(): VoidQuota | undefined;
+  /** The entries with valid signatures among these. */
+  read(list: readonly Uint8Array[]): readonly Entry[];
+  outcome(): Outcome;
+}
+
+/** An author's app entries after one number, up to and including another. */
+type Span = readonly [author: PeerId, after: number, upTo: number];
+
+export class AppEntries {
+  readonly log: AppLog<Entry>;
+  /** The quota that all apps of the group share, in bytes. */
+  readonly maxBytes: number;
+  /** At least the size of our entries that wait for the next event, in bytes. */
+  unsaidBytes = 0;
+  readonly #port: AppEntriesPort;
+  /** Lists of blocks, by their saved key. The saved values show a change only after its event. */
+  readonly #blocks = new Map<string, readonly number[]>();
+  /** Authors for whom {@link appBlocksKey} is known to be saved. */
+  readonly #marked = new Set<PeerId>();
+  /** Entries that the current event has added. */
+  readonly #added: Entry[] = [];
+  #revoked: readonly Entry[] = [];
+  #wasComplete: boolean | undefined;
+  #lastRepair = { request: '', ticks: 0 };
+
+  constructor(port: AppEntriesPort) {
+    this.#port = port;
+    this.log = port.log.apps;
+    this.maxBytes = Math.floor(port.maxSavedBytes * WRITE_SHARE);
+  }
+
+  /** Whether this device stores every app entry that it knows of. */
+  get isComplete(): boolean {
+    return (this.log.holes.size === 0 || this.#holes.length === 0) && !this.#port.isFull();
+  }
+
+  /** The missing entries that are not void. */
+  get #holes(): readonly (readonly [PeerId, number])[] {
+    const voids = this.#port.voids();
+    return [...this.log.holes].flatMap(([author, holes]) =>
+      [...holes].filter((hole) => voids?.excuses(author, hole) !== true).map((hole) => [author, hole] as const),
+    );
+  }
+
+  /** Whether this entry of somebody else can be stored. */
+  hasRoomFor(entry: Entry): boolean {
+    return this.#hasRoom && this.#port.voids()?.hasRoomFor(entry, this.maxBytes) !== false;
+  }
+
+  get #hasRoom(): boolean {
+    return this.log.bytes < this.#port.maxSavedBytes * STORE_SHARE;
+  }
+
+  /** The newest entries that a removal has revoked, as their authors signed them. */
+  get revoked(): readonly Uint8Array[] {
+    return (this.#port.saved.get(REVOKED) ?? []) as readonly Uint8Array[];
+  }
+
+  /** Adds the number of our last app entry to whatever we say. */
+  linked(said: Said): Said {
+    const previousApp = this.log.lines.get(this.#port.our)?.at(-1)?.number;
+    return previousApp === undefined ? said : Object.assign({}, said, { previousApp });
+  }
+
+  added(entry: Entry): void {
+    this.#added.push(entry);
+    if (this.#marked.has(entry.author)) return;
+    this.#marked.add(entry.author);
+    const key = appBlocksKey(entry.author);
+    if (this.#blocksAt(key) === undefined) this.#saveBlocks(key, []);
+  }
+
+  joined(author: PeerId, index: number): void {
+    const entries = numbersOf(index).map((number) => this.log.get(author, number));
+    const isPure = !entries.includes(undefined);
+    this.#note(appBlocksKey(author), index, isPure);
+    this.#note(
+      closedBlocksKey(author),
+      index,
+      isPure && attachmentsIn(entries.map((entry) => entry!.data)).length === 0,
+    );
+  }
+
+  revoke(entries: readonly Entry[]): void {
+    if (entries.length === 0) return;
+    this.#revoked = this.#revoked.concat(entries);
+    const all = this.revoked.concat(this.#revoked.map(({ signed }) => signed));
+    this.#port.outcome().saves.push([REVOKED, newest(all, MAX_REVOKED_BYTES)]);
+  }
+
+  /** Call it at the end of each event. */
+  tell(): void {
+    const { isComplete } = this;
+    this.unsaidBytes = 0;
+    if (this.#added.length + this.#revoked.length > 0 || isComplete !== (this.#wasComplete ?? true)) {
+      const added = this.#added.splice(0).filter((entry) => this.log.get(entry.author, entry.number) === entry);
+      this.#port.outcome().news.push({ type: 'apps', added, revoked: this.#revoked });
+      this.#revoked = [];
+    }
+    this.#wasComplete = isComplete;
+  }
+
+  /** Call it at each tick. A repair waits until anti-entropy has nothing more to bring. */
+  isRepairDue({ isCaughtUp, neighbours }: Pick<Sync, 'isCaughtUp' | 'neighbours'>): boolean {
+    const wanted = this.#wanted;
+    if (wanted.length === 0 || !isCaughtUp) return false;
+    const request = [...wanted, ...neighbours.toSorted()].join();
+    if (request === this.#lastRepair.request && (this.#lastRepair.ticks += 1) < REPAIR_TICKS) return false;
+    this.#lastRepair = { request, ticks: 0 };
+    return true;
+  }
+
+  /**
+   * Brings the entries that the log's own replica does not: those below a floor, ours or the giver's.
+   * @param take stores an entry, and says whether it is new
+   */
+  replica(take: (entry: Entry) => boolean): AskedReplica {
+    return {
+      summary: () => undefined,
+      lacks: () => false,
+      wish: () => this.#wanted,
+      missing: (wish, maxBytes) => {
+        // The newest part of each span, so that its first entry names the next hole.
+        const list: Uint8Array[] = [];
+        let room = maxBytes;
+        for (const [author, after, upTo] of (Array.isArray(wish) ? wish : []).slice(0, MAX_ASKED).filter(isSpan)) {
+          const line = this.log.by(author, after);
+          for (let at = placeOf(line, upTo + 1) - 1; room > 0 && (line[at]?.number ?? after) > after; at -= 1) {
+            list.push(line[at]!.signed);
+            room -= line[at]!.signed.length;
+          }
+        }
+        return list.length === 0 ? undefined : encodePayload(list.reverse(), Infinity);
+      },
+      merge: (bytes) => this.#port.read(listOf(bytes)).filter(take).length > 0,
+    };
+  }
+
+  get #wanted(): readonly Span[] {
+    if (!this.#hasRoom || this.#port.isFull()) return [];
+    return this.#holes.slice(0, MAX_ASKED).map(([author, hole]) => {
+      const line = this.log.by(author);
+      return [author, line[placeOf(line, hole) - 1]?.number ?? 0, hole];
+    });
+  }
+
+  /** A block may be made a second time, of other entries: a member who was removed can use its numbers again. */
+  #note(key: string, index: number, isListed: boolean): void {
+    const indexes = this.#blocksAt(key) ?? [];
+    if (indexes.includes(index) !== isListed)
+      this.#saveBlocks(key, isListed ? [...indexes, index] : indexes.filter((other) => other !== index));
+  }
+
+  #blocksAt(key: string): readonly number[] | undefined {
+    return this.#blocks.get(key) ?? (this.#port.saved.get(key) as readonly number[] | undefined);
+  }
+
+  #saveBlocks(key: string, indexes: readonly number[]): void {
+    this.#blocks.set(key, indexes);
+    this.#port.outcome().saves.push([key, indexes]);
+  }
+}
+
+function isSpan(span: unknown): span is Span {
+  return Array.isArray(span) && isPeerId(span[0]) && Number.isSafeInteger(span[1]) && Number.isSafeInteger(span[2]);
+}
+
+function newest(list: readonly Uint8Array[], maxBytes: number): readonly Uint8Array[] {
+  let bytes = 0;
+  return list.slice(list.findLastIndex(({ length }) => (bytes += length) > maxBytes) + 1);
+}

@@ -1,0 +1,121 @@
+/**
+ * The entries of apps in a group's log. They share their author's numbers with the chat, and are never evicted. Pure.
+ *
+ * A version vector cannot tell evicted chat from a lost app entry. So each entry, of either kind, names its author's
+ * previous app entry, and a named entry that is not stored is a hole.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { BLOCK } from './blocks.ts';
+import { placeOf, withNumber } from './by-number.ts';
+
+/** An app entry claims to edit a message whose id begins with this. No message has such an id. */
+export const APP_ENTRY = '~';
+/** Holes of one author that we list (our choice: more than an honest log has). */
+const MAX_HOLES = 1_024;
+/** Stands for the holes past {@link MAX_HOLES}. No entry fills it, and the next start counts anew. */
+const UNLISTED = 0;
+/** The storage overhead of an entry, in bytes. */
+const SAVED_BYTES = 12;
+
+interface Logged {
+  readonly author: PeerId;
+  readonly number: number;
+  readonly signed: Uint8Array;
+  readonly size?: number;
+}
+
+/** A block on disk with nothing but app entries, none of which names a file. A start makes no object for them. */
+export interface ClosedBlock<E> {
+  /** Of its first entry. */
+  readonly number: number;
+  /** Of all its entries, in bytes. */
+  readonly size: number;
+  open(): E[];
+}
+
+export function isOfApp({ changes }: { readonly changes?: { readonly id: string } | undefined }): boolean {
+  return changes?.id.startsWith(APP_ENTRY) === true;
+}
+
+export class AppLog<E extends Logged> {
+  /** The entries outside closed blocks, by author, sorted by number. Each author's last entry is among them. */
+  readonly lines: Map<PeerId, E[]> = new Map<PeerId, E[]>();
+  /** By author, sorted by number. */
+  readonly #closed = new Map<PeerId, ClosedBlock<E>[]>();
+  /** The numbers of the missing entries, by author. No set is empty. */
+  readonly holes: Map<PeerId, Set<number>> = new Map<PeerId, Set<number>>();
+  /** The size of all entries on disk, in bytes. */
+  bytes = 0;
+
+  get entries(): readonly E[] {
+    return [...this.lines.keys()].flatMap((author) => this.by(author));
+  }
+
+  /** An author's entries after a number. */
+  by(author: PeerId, after: number = 0): readonly E[] {
+    const line = this.#open(author, after + 1, Infinity);
+    return line.slice(placeOf(line, after + 1));
+  }
+
+  get(author: PeerId, number: number): E | undefined {
+    return withNumber(this.#open(author, number), number);
+  }
+
+  /** How many entries of the author come before this number. */
+  countBefore(author: PeerId, number: number): number {
+    return placeOf(this.#open(author, number), number) + placeOf(this.#closed.get(author) ?? [], number) * BLOCK;
+  }
+
+  add(entry: E): void {
+    const line = this.lines.get(entry.author);
+    if (line === undefined) this.lines.set(entry.author, [entry]);
+    else line.splice(placeOf(line, entry.number), 0, entry);
+    this.bytes += bytesOf(entry);
+  }
+
+  /** Takes all that is on disk of one author. Both lists are sorted by number. */
+  restore(author: PeerId, entries: E[], blocks: ClosedBlock<E>[]): void {
+    if (entries.length + blocks.length === 0) return;
+    for (const entry of entries) this.bytes += bytesOf(entry);
+    for (const { size } of blocks) this.bytes += size;
+    this.lines.set(author, entries);
+    this.#closed.set(author, blocks);
+    this.#open(author, blocks.at(-1)?.number ?? 0);
+  }
+
+  lack(author: PeerId, number: number): void {
+    const holes = this.holes.get(author) ?? new Set<number>();
+    this.holes.set(author, holes.add(holes.size < MAX_HOLES || holes.has(number) ? number : UNLISTED));
+  }
+
+  fill(author: PeerId, number: number): void {
+    const holes = this.holes.get(author);
+    if (holes?.delete(number) === true && holes.size === 0) this.holes.delete(author);
+  }
+
+  /** The author's entries after this number no longer count. @returns the dropped ones */
+  dropAfter(author: PeerId, last: number): readonly E[] {
+    for (const hole of this.holes.get(author) ?? []) if (hole > last) this.fill(author, hole);
+    const line = this.#open(author, 1, Infinity);
+    const gone = line.splice(placeOf(line, last + 1));
+    for (const entry of gone) this.bytes -= bytesOf(entry);
+    if (line.length === 0) this.lines.delete(author);
+    return gone;
+  }
+
+  /** Opens the blocks that hold numbers of this range. @returns the author's line */
+  #open(author: PeerId, from: number, to: number = from): E[] {
+    const line = this.lines.get(author) ?? [];
+    const blocks = this.#closed.get(author) ?? [];
+    const first = placeOf(blocks, from - BLOCK + 1);
+    while (first < blocks.length && blocks[first]!.number <= to) {
+      const block = blocks.splice(first, 1)[0]!;
+      line.splice(placeOf(line, block.number), 0, ...block.open());
+    }
+    return line;
+  }
+}
+
+function bytesOf(entry: Logged): number {
+  return entry.size ?? entry.signed.length + SAVED_BYTES;
+}

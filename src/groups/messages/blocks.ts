@@ -1,0 +1,174 @@
+/**
+ * How messages lie on disk: the newest one by one, and older ones in blocks of 256 of the same author. A start reads a
+ * few large values much faster than thousands of small ones. Pure.
+ */
+import type { PeerId } from '../../base/ids.ts';
+
+type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
+
+/** Messages of a block. Our choice: a tenth of a millisecond to read, if somebody looks at one of them. */
+export const BLOCK = 256;
+/** Messages that take more stay as they are. It is not their number that makes them slow (our choice). */
+const MAX_BYTES: number = 256 * 1024;
+/** Blocks that are made at once. Our choice: a few ms. */
+const AT_ONCE = 8;
+
+/** What {@link Blocks} needs of the messages. */
+export interface BlocksPort {
+  get(author: PeerId, number: number): { readonly seenAt?: number; readonly signed: Uint8Array } | undefined;
+  save(key: string, value: unknown): void;
+  /** A block was made. */
+  joined?(author: PeerId, index: number): void;
+}
+
+/** The messages of one block that came one by one. */
+interface Singles {
+  readonly author: PeerId;
+  readonly index: number;
+  count: number;
+  bytes: number;
+  /** The numbers that wait for {@link Blocks.flush}. */
+  readonly unsaved: Set<number>;
+}
+
+export class Blocks {
+  readonly #port: BlocksPort;
+  /** By the key of their block. */
+  readonly #singles = new Map<string, Singles>();
+  /** Those that the last message joined, which spares the next one a key. */
+  #last: Singles | undefined;
+  readonly #unsaved = new Set<Singles>();
+  readonly #blocks = new Set<string>();
+  /** Blocks whose messages are all here, and not too large. */
+  readonly #whole: Singles[] = [];
+
+  constructor(port: BlocksPort) {
+    this.#port = port;
+  }
+
+  /** Whether messages wait for {@link flush}. */
+  get hasUnsaved(): boolean {
+    return this.#unsaved.size > 0;
+  }
+
+  /** A message is on disk. */
+  found(author: PeerId, number: number, bytes: number): void {
+    const index = indexOf(number);
+    if (this.#last?.index !== index || this.#last.author !== author) {
+      const key = blockKey(author, index);
+      this.#last = this.#singles.get(key) ?? { author, index, count: 0, bytes: 0, unsaved: new Set() };
+      this.#singles.set(key, this.#last);
+    }
+    const singles = this.#last;
+    singles.count += 1;
+    singles.bytes += bytes;
+    if (singles.count === BLOCK && singles.bytes <= MAX_BYTES) this.#whole.push(singles);
+  }
+
+  /** A block is on disk. */
+  foundBlock(author: PeerId, index: number): void {
+    this.#blocks.add(blockKey(author, index));
+  }
+
+  /** A message is new. {@link flush} saves it alone, unless it has joined a block or was dropped by then. */
+  save(author: PeerId, number: number, bytes: number): void {
+    this.found(author, number, bytes);
+    this.#last!.unsaved.add(number);
+    this.#unsaved.add(this.#last!);
+  }
+
+  /** Call it at the end of each event. */
+  flush(): void {
+    for (const { author, unsaved } of this.#unsaved) {
+      for (const number of unsaved) {
+        const message = this.#port.get(author, number);
+        if (message !== undefined) this.#port.save(messageKey(author, number), [message.seenAt, message.signed]);
+      }
+      unsaved.clear();
+    }
+    this.#unsaved.clear();
+  }
+
+  /** Makes blocks of messages that are all here. */
+  join(): void {
+    if (this.#whole.length === 0) return;
+    this.#last = undefined;
+    for (const { author, index, unsaved } of this.#whole.splice(0, AT_ONCE)) {
+      const [key, numbers] = [blockKey(author, index), numbersOf(index)];
+      this.#singles.delete(key);
+      const messages = numbers.map((number) => this.#port.get(author, number));
+      if (messages.includes(undefined)) continue;
+      const saved = messages.map((message) => [message!.seenAt, message!.signed]);
+      for (const number of numbers) if (!unsaved.has(number)) this.#port.save(messageKey(author, number), undefined);
+      unsaved.clear();
+      this.#port.save(key, saved);
+      this.#blocks.add(key);
+      this.#port.joined?.(author, index);
+    }
+  }
+
+  /** @param isOldest the author's messages before it are gone, too */
+  drop(author: PeerId, number: number, isOldest: boolean): void {
+    const index = indexOf(number);
+    const key = blockKey(author, index);
+    if (this.#blocks.has(key) && !isOldest) this.#divide(author, index);
+    if (!this.#blocks.has(key)) return this.#port.save(messageKey(author, number), undefined);
+    // Until then, the others need it.
+    if (number % BLOCK !== 0) return;
+    this.#port.save(key, undefined);
+    this.#blocks.delete(key);
+  }
+
+  /** A stored message has other bytes now. Call {@link join} afterwards, which makes its block anew. */
+  replace(author: PeerId, number: number): void {
+    const key = blockKey(author, indexOf(number));
+    if (this.#blocks.has(key)) return this.#divide(author, indexOf(number));
+    if (this.#singles.get(key)?.unsaved.has(number) === true) return;
+    const { seenAt, signed } = this.#port.get(author, number)!;
+    this.#port.save(messageKey(author, number), [seenAt, signed]);
+  }
+
+  /** Deletes the dropped messages that {@link drop} left in a block. @param floor the last dropped number */
+  trim(author: PeerId, floor: number): void {
+    if (this.#blocks.has(blockKey(author, indexOf(floor)))) this.#divide(author, indexOf(floor));
+  }
+
+  #divide(author: PeerId, index: number): void {
+    this.#port.save(blockKey(author, index), undefined);
+    this.#blocks.delete(blockKey(author, index));
+    for (const number of numbersOf(index)) {
+      const message = this.#port.get(author, number);
+      if (message !== undefined) this.save(author, number, message.signed.length);
+    }
+  }
+}
+
+/** The key of a message that lies alone. */
+export function messageKey(author: PeerId, number: number | ''): string {
+  return `m/${author}/${number}`;
+}
+
+/** The key of a block. Its value is a list of messages. */
+function blockKey(author: PeerId, index: number): string {
+  return `block/${author}/${index}`;
+}
+
+/** The numbers of the messages in a block. */
+export function numbersOf(index: number): readonly number[] {
+  const numbers: number[] = [];
+  for (let i = 1; i <= BLOCK; i += 1) numbers.push(index * BLOCK + i);
+  return numbers;
+}
+
+/** The index of the block that a number belongs to. */
+export function indexOf(number: number): number {
+  return Math.floor((number - 1) / BLOCK);
+}
+
+/** Reads a message, wherever it lies. */
+export function savedMessage(saved: ReadonlyMap<string, unknown>, author: PeerId, number: number): SavedMessage {
+  const single = saved.get(messageKey(author, number)) as SavedMessage | undefined;
+  if (single !== undefined) return single;
+  const block = saved.get(blockKey(author, indexOf(number))) as readonly SavedMessage[];
+  return block[(number - 1) % BLOCK]!;
+}

@@ -1,0 +1,101 @@
+/**
+ * Messages that a person has said more than once: when a private group was merged into another, and when a device
+ * repaired a fork of its log. Each shows once, and an edit or a take-back of one applies to all.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { idOf } from './log.ts';
+import type { Entry } from './log.ts';
+import { hashOfMessage } from '../keys/seal.ts';
+
+/** Copies of one message that are recognised as such: as many as a person can have devices. */
+const MAX_COPIES = 32;
+/** Stands between the id and the hash in the origin of a forked message. */
+const SEPARATOR = '#';
+
+/** The origin that a copy of a forked message names. Two messages have that id, so it needs the hash, too. */
+export function forkOrigin({ author, number, signed }: Entry): string {
+  return idOf(author, number) + SEPARATOR + hashOfMessage(signed);
+}
+
+/** Only the origin of a forked message has a hash beside its id. */
+export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
+  return origin.split(SEPARATOR, 2) as [string, string?];
+}
+
+export class Copies {
+  /** By origin. A dropped copy stays listed while another is stored, so that the other stays hidden. */
+  readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
+  /** The origins of the copies of each forked message, by its id. */
+  readonly #forks = new Map<string, Set<string>>();
+  readonly #isSamePerson: (one: PeerId, other: PeerId) => boolean;
+
+  constructor(isSamePerson: (one: PeerId, other: PeerId) => boolean) {
+    this.#isSamePerson = isSamePerson;
+  }
+
+  clear(): void {
+    this.#byOrigin.clear();
+    this.#forks.clear();
+  }
+
+  add(entry: Entry): void {
+    const { author, origin, number } = entry;
+    if (origin === undefined || number === 0) return;
+    const copies = this.#byOrigin.get(origin) ?? { entries: [], stored: 0 };
+    this.#byOrigin.set(origin, copies);
+    copies.stored += 1;
+    if (copies.entries.length < MAX_COPIES) copies.entries.push({ author, number });
+    const forked = forkedIdOf(entry);
+    if (forked !== undefined) this.#forks.set(forked, (this.#forks.get(forked) ?? new Set<string>()).add(origin));
+  }
+
+  drop(entry: Entry): void {
+    const { origin = '', number } = entry;
+    const copies = this.#byOrigin.get(origin);
+    if (copies === undefined || number === 0 || (copies.stored -= 1) > 0) return;
+    this.#byOrigin.delete(origin);
+    const forked = forkedIdOf(entry) ?? '';
+    this.#forks.get(forked)?.delete(origin);
+    if (this.#forks.get(forked)?.size === 0) this.#forks.delete(forked);
+  }
+
+  /** Whether another entry shows in its place. */
+  isHidden(id: string, entry: Entry): boolean {
+    if (this.#byOrigin.size === 0) return false;
+    const isCopied = this.#forks.has(id) && this.#copiesOf(entry, forkOrigin(entry)).length > 0;
+    return isCopied || this.#copiesOf(entry, entry.origin).some((other) => other < id);
+  }
+
+  /** The ids under which a change may name this message. A take-back from a replaced group names its origin. */
+  idsOf(id: string, entry: Entry): readonly string[] {
+    if (entry.origin === undefined) return [id];
+    return [id, ...this.#copiesOf(entry, entry.origin), forkedIdOf(entry) ?? id, entry.origin];
+  }
+
+  /** The ids of other entries that may show differently when this one comes, or changes. */
+  affectedBy(id: string, entry: Entry | undefined): readonly string[] {
+    if (this.#byOrigin.size === 0) return [];
+    const copies = [id, ...(this.#forks.get(id) ?? [])].flatMap((origin) => this.#byOrigin.get(origin)?.entries ?? []);
+    const ids = [...copies.map(({ author, number }) => idOf(author, number)), ...(entry ? this.idsOf(id, entry) : [])];
+    return ids.filter((other) => other !== id);
+  }
+
+  #copiesOf({ author }: Entry, origin = ''): readonly string[] {
+    const entries = this.#byOrigin.get(origin)?.entries ?? [];
+    return entries.flatMap((one) => (this.#isSamePerson(one.author, author) ? idOf(one.author, one.number) : []));
+  }
+}
+
+/** The id of the forked message that this is a copy of. Only its author can copy one. */
+export function forkedIdOf({ author, origin }: Entry): string | undefined {
+  return origin?.startsWith(`${author}/`) === true ? partsOfOrigin(origin)[0] : undefined;
+}
+
+/**
+ * A forked id names two messages, so a change has the hash of the one that it means. Release 9ff840f leaves that out.
+ * The author of the messages says such a change again for the right copy, and one of another device applies to both.
+ */
+export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
+  if (changes?.id !== forkedIdOf(entry)) return true;
+  return changes?.hash === undefined ? author !== entry.author : entry.origin!.includes(SEPARATOR + changes.hash);
+}

@@ -1,0 +1,242 @@
+/**
+ * Erases the content of messages that were taken back, whichever of the two arrives first. `kept-messages.ts` stores
+ * the result, and `take-backs.ts` has the rule. Pure.
+ *
+ * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
+ * take-back that other members accept. An entry that loses its proof becomes a gap again, so nobody offers what others
+ * refuse, and anti-entropy converges.
+ */
+import { attachmentsIn } from '../../files/attachment.ts';
+import { isPeerId } from '../../../base/ids.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { idOf, isTakeBack } from '../log.ts';
+import type { Entry, MessageLog } from '../log.ts';
+import type { Membership } from '../../membership/membership.ts';
+import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
+import { APP_VALUES, ERASED_FILES } from '../../core/saved-group.ts';
+import { headerOf } from '../../keys/seal.ts';
+import { erased } from './detached-messages.ts';
+import { isSamePerson, TakeBacks } from './take-backs.ts';
+
+/** Saved by author: the numbers of the entries that are or hold a take-back. So a start need not read the log. */
+const HOLDERS = 'take-backs';
+/** Blank entries in memory (our choice: 4 MiB at most). */
+const MAX_BLANKS = 4_096;
+
+export interface EraserPort {
+  readonly log: MessageLog;
+  readonly members: Pick<Membership, 'members' | 'roles'>;
+  readonly saved: ReadonlyMap<string, unknown>;
+  tombstones(): readonly Entry[];
+  save(key: string, value: unknown): void;
+  /** Stores the erased entry in place of the other. */
+  replace(entry: Entry, erased: Entry): void;
+  /** Deletes the pruned messages of this author that a block still holds. */
+  trim(author: PeerId): void;
+  /** The content of this entry has to leave the store's files and the keepers, too. */
+  erased(author: PeerId, number: number): void;
+  /** Stores an entry that was blank when it arrived. */
+  take(entry: Entry): void;
+}
+
+export class Eraser {
+  readonly #port: EraserPort;
+  /** See {@link HOLDERS}. Read at the first use, like the index. */
+  #holderNumbers: Map<PeerId, Set<number>> | undefined;
+  #hasUnsavedHolders = false;
+  #index: TakeBacks | undefined;
+  /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
+  readonly #due: Entry[] = [];
+  /** Headers that wait for their take-back, by id. They are gaps meanwhile, which any member can fill. */
+  readonly #blanks = new Map<string, Entry>();
+  /** The owners of the devices at the last {@link recount}. */
+  #owners: string | undefined;
+
+  constructor(port: EraserPort) {
+    this.#port = port;
+    port.log.blanksOf = (author) => [...this.#blanks.values()].filter((one) => one.author === author).length;
+  }
+
+  /** An entry without content counts only with a take-back by the same person. Otherwise it is still missing. */
+  accepts(entry: Entry): boolean {
+    const { takeBack, isBlank = false } = entry;
+    return takeBack === undefined ? !isBlank : isSamePerson(this.#port.members.members, entry, takeBack);
+  }
+
+  /** Call it with each genuine entry that arrives. @returns the form in which to store it, if any */
+  arrived(entry: Entry): Entry | undefined {
+    if (entry.takeBack !== undefined && !this.accepts(entry)) return undefined;
+    const { log, members } = this.#port;
+    const { author, number } = entry;
+    const brought = takeBackIn(entry);
+    if (brought !== undefined) {
+      // It counts even if the log has no place for it, as on a full device.
+      const counts = number <= (members.members.get(author)?.upTo ?? 0);
+      if (counts && log.get(author, number) === undefined) this.#due.push(brought);
+      return entry;
+    }
+    const takeBack = this.#takeBacks.covering(entry, members.members);
+    if (takeBack !== undefined) return erased(entry, takeBack);
+    if (entry.isBlank !== true) return entry;
+    this.#hold(entry);
+    return undefined;
+  }
+
+  /** The log has taken this entry. */
+  stored(entry: Entry): void {
+    if (this.#blanks.size > 0) this.#blanks.delete(idOf(entry.author, entry.number));
+    const takeBack = takeBackIn(entry);
+    if (takeBack === undefined) return;
+    this.#takeBacks.add(takeBack);
+    this.#holders.set(entry.author, (this.#holders.get(entry.author) ?? new Set<number>()).add(entry.number));
+    this.#hasUnsavedHolders = true;
+  }
+
+  /** The log or the tombstones no longer have these entries. */
+  dropped(entries: readonly Entry[]): void {
+    for (const entry of entries) {
+      const takeBack = takeBackIn(entry);
+      if (takeBack === undefined) continue;
+      this.#index?.delete(takeBack);
+      if (this.#port.log.get(entry.author, entry.number) !== undefined) continue;
+      if (this.#holders.get(entry.author)?.delete(entry.number) === true) this.#hasUnsavedHolders = true;
+      if (entry !== takeBack) this.#port.save(filesKey(entry), undefined);
+    }
+  }
+
+  /** These take-backs have become tombstones. @param areNew true if a member gave them */
+  retained(tombstones: readonly Entry[], areNew: boolean): void {
+    for (const takeBack of tombstones.flatMap((one) => takeBackIn(one) ?? [])) {
+      this.#takeBacks.add(takeBack);
+      if (areNew) this.#due.push(takeBack);
+    }
+  }
+
+  /**
+   * The members have changed, so a take-back may cover other entries than before.
+   * @returns the erased entries whose take-back is no longer by the same person
+   */
+  recount(): readonly Entry[] {
+    const devices = [...this.#port.members.members.values()];
+    const owners = devices.map(({ device, person, former }) => [device, person, former?.person, former?.upTo]).join();
+    if (owners === this.#owners) return [];
+    this.#owners = owners;
+    const counts = new Map<PeerId, number>();
+    for (const { person } of devices) counts.set(person, (counts.get(person) ?? 0) + 1);
+    const holders = this.#holderEntries;
+    const isShared = ({ author }: Entry): boolean => {
+      const member = this.#port.members.members.get(author);
+      return member !== undefined && (member.former !== undefined || counts.get(member.person)! > 1);
+    };
+    const unproven = holders.filter((entry) => !this.accepts(entry));
+    const takeBacks = [...holders, ...this.#port.tombstones()].flatMap((entry) => takeBackIn(entry) ?? []);
+    this.#apply(takeBacks.filter(isShared));
+    return unproven;
+  }
+
+  /** Call it near the end of each event: one pass over the log serves all take-backs. @returns whether any came */
+  flush(): boolean {
+    if (this.#due.length === 0) return false;
+    const takeBacks = this.#due.splice(0);
+    this.#apply(takeBacks);
+    for (const takeBack of takeBacks) this.#erasePruned(takeBack);
+    // Storing the erased entries has listed their take-backs again.
+    this.#due.length = 0;
+    return true;
+  }
+
+  /** The last step of each event. */
+  saveIndex(): void {
+    if (!this.#hasUnsavedHolders) return;
+    this.#hasUnsavedHolders = false;
+    const lines = [...this.#holders].flatMap(([author, numbers]) => (numbers.size > 0 ? [[author, [...numbers]]] : []));
+    this.#port.save(HOLDERS, lines.length === 0 ? undefined : Object.fromEntries(lines));
+  }
+
+  /** Erases the stored entries that these cover, and stores the blank ones. */
+  #apply(takeBacks: readonly Entry[]): void {
+    if (takeBacks.length === 0) return;
+    const { log, members } = this.#port;
+    const index = new TakeBacks(takeBacks);
+    for (const device of this.#devicesBeside(takeBacks))
+      for (const entry of log.messagesBy(device)) {
+        const takeBack = entry.takeBack === undefined ? index.covering(entry, members.members) : undefined;
+        if (takeBack !== undefined) this.#erase(entry, takeBack);
+      }
+    for (const [key, entry] of this.#blanks) {
+      const takeBack = index.covering(entry, members.members);
+      if (takeBack !== undefined && this.#blanks.delete(key)) this.#port.take(erased(entry, takeBack));
+    }
+  }
+
+  /** A pruned message is out of the log, but perhaps not out of its block, the store's files or the keepers. */
+  #erasePruned(takeBack: Entry): void {
+    const { log, members } = this.#port;
+    const [author, digits] = takeBack.changes!.id.split('/');
+    const number = Number(digits);
+    if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
+    if (log.get(author, number) !== undefined) return;
+    if (!isSamePerson(members.members, { author, number }, takeBack)) return;
+    // Its edits may be by other devices.
+    for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
+    this.#port.erased(author, number);
+  }
+
+  #hold(entry: Entry): void {
+    const { log, members } = this.#port;
+    const { author, number } = entry;
+    const header = headerOf(entry.signed);
+    if (header.length > MAX_TAKE_BACK_BYTES || !members.members.has(author) || log.get(author, number)) return;
+    keepNewest(this.#blanks.set(idOf(author, number), { ...entry, signed: header.slice() }), MAX_BLANKS);
+  }
+
+  #erase(entry: Entry, takeBack: Entry): void {
+    const rest = erased(entry, takeBack);
+    // Deleting a file takes its hash, and at a keeper its key. `taken-back-files.ts` does that after this commit.
+    const files = attachmentsIn(entry.data).map(({ file, key }) => ({ file, key, name: '', type: '' }));
+    const isVoid = this.#port.members.roles?.isVoid(entry.author, entry.number) === true;
+    if (files.length > 0 && !isVoid) this.#port.save(filesKey(entry), files);
+    this.#port.replace(entry, rest);
+    this.stored(rest);
+    this.#port.erased(entry.author, entry.number);
+  }
+
+  /** All devices that belong, or belonged, to the authors of these entries. */
+  #devicesBeside(entries: readonly Entry[]): readonly PeerId[] {
+    const people = new Set(entries.flatMap(({ author }) => this.#ownersOf(author)));
+    return [...this.#port.members.members.keys()].filter((one) => this.#ownersOf(one).some((id) => people.has(id)));
+  }
+
+  #ownersOf(device: PeerId): readonly PeerId[] {
+    const { person = device, former } = this.#port.members.members.get(device) ?? {};
+    return former === undefined ? [person] : [person, former.person];
+  }
+
+  get #takeBacks(): TakeBacks {
+    return (this.#index ??= new TakeBacks(
+      [...this.#holderEntries, ...this.#port.tombstones()].flatMap((entry) => takeBackIn(entry) ?? []),
+    ));
+  }
+
+  get #holders(): Map<PeerId, Set<number>> {
+    if (this.#holderNumbers !== undefined) return this.#holderNumbers;
+    const saved = (this.#port.saved.get(HOLDERS) ?? {}) as Readonly<Record<string, readonly number[]>>;
+    const lines = Object.entries(saved).map(([author, numbers]) => [author as PeerId, new Set(numbers)] as const);
+    return (this.#holderNumbers = new Map(lines));
+  }
+
+  get #holderEntries(): readonly Entry[] {
+    const { log } = this.#port;
+    return [...this.#holders].flatMap(([author, numbers]) => [...numbers].flatMap((one) => log.get(author, one) ?? []));
+  }
+}
+
+/** The take-back that an entry is, or that stands in place of its content. */
+function takeBackIn(entry: Entry): Entry | undefined {
+  return isTakeBack(entry) && entry.signed.length <= MAX_TAKE_BACK_BYTES ? entry : entry.takeBack;
+}
+
+function filesKey({ author, number }: Entry): string {
+  return APP_VALUES + ERASED_FILES + idOf(author, number);
+}

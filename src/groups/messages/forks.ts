@@ -1,0 +1,195 @@
+/**
+ * Repairs a fork of this device's own log. A node that runs on an old copy of its data, and cannot tell, gives new
+ * messages numbers that members have seen with others. Version vectors do not show that. So members name the hash of a
+ * device's last message when they meet it. On a mismatch the device fetches their versions, and says both again under
+ * new numbers, as copies that take the place of the originals (`copies.ts`).
+ */
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import { forkedIdOf, forkOrigin, partsOfOrigin } from './copies.ts';
+import { idOf } from './log.ts';
+import type { Entry, MessageLog, Said } from './log.ts';
+import { isLinkTo, shortHashOfMessage } from '../keys/seal.ts';
+import { isRecord } from '../sync/summaries.ts';
+import type { AskedReplica } from '../sync/sync.ts';
+import { listOf } from './wire.ts';
+import type { MessageCodec } from './wire.ts';
+
+/** The name of the replica. */
+export const FORK = 'fork';
+/** Where a member saves the last number before a broken link in an author's chain. */
+export const brokenKey = (author: PeerId): string => `broken/${author}`;
+/** Messages of ours that we compare, from the mismatch backwards (our choice: their hashes fit one sync message). */
+const MAX_COMPARED = 512;
+
+/** A message of the neighbour, as this device has it. */
+export type Tip = readonly [number: number, hash: string];
+
+export interface ForksPort {
+  readonly our: PeerId;
+  readonly log: MessageLog;
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly codec: MessageCodec;
+  /** The valid entries among these. */
+  read(list: readonly Uint8Array[]): readonly Entry[];
+  /** Numbers that members may have seen must not be used again. */
+  forked(): void;
+  say(said: Said): void;
+  /** Asks the neighbours for {@link FORK}. */
+  ask(): void;
+}
+
+export class Forks implements AskedReplica {
+  readonly #port: ForksPort;
+  /** The highest number of ours with a known mismatch. */
+  #upTo = 0;
+  #isReported = false;
+  /** Set during an event, for {@link act}: a mismatch was seen, and a change of ours has come back. */
+  #isDue = false;
+  #hasChanges = false;
+
+  constructor(port: ForksPort) {
+    this.#port = port;
+  }
+
+  /** The messages of a neighbour by which it can see a fork: its last one, and one before a broken link. */
+  tipsOf(peer: PeerId): readonly Tip[] {
+    const { log, saved } = this.#port;
+    const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined];
+    return numbers.flatMap((number) => {
+      const entry = log.get(peer, number ?? 0);
+      return entry === undefined ? [] : [[entry.number, shortHashOfMessage(entry.signed)] as const];
+    });
+  }
+
+  /** @param tips what a member has of our log */
+  compare(tips: unknown): void {
+    const { our, log } = this.#port;
+    const forked = (Array.isArray(tips) ? (tips as readonly unknown[]).slice(0, 2) : []).flatMap((tip) => {
+      const [number, hash] = Array.isArray(tip) ? (tip as readonly unknown[]) : [];
+      const ours = typeof number === 'number' ? log.get(our, number) : undefined;
+      if (ours === undefined || hash === shortHashOfMessage(ours.signed)) return [];
+      return this.#copied.includes(hash as string) ? [] : ours.number;
+    });
+    this.#upTo = Math.max(this.#upTo, ...forked);
+    this.#isDue ||= forked.length > 0;
+  }
+
+  /** Call it with each message that a member gave, once it is stored. */
+  returned(entry: Entry): void {
+    const { our, log } = this.#port;
+    if (entry.author !== our) return;
+    this.#hasChanges ||= entry.changes !== undefined;
+    const before = log.get(our, entry.number - 1);
+    if (before === undefined || entry.link === '' || isLinkTo(entry.link, before.signed)) return;
+    this.#upTo = Math.max(this.#upTo, before.number);
+    this.#isDue = true;
+  }
+
+  /** Call it at the end of each event. */
+  act(): void {
+    if (this.#hasChanges) this.#copyChanges();
+    if (this.#isDue) this.#port.ask();
+    this.#hasChanges = this.#isDue = false;
+  }
+
+  summary(): undefined {
+    return undefined;
+  }
+
+  lacks(): boolean {
+    return false;
+  }
+
+  wish(): unknown {
+    const ours = this.#ours.filter(({ number }) => number <= this.#upTo).slice(-MAX_COMPARED);
+    const known = [...ours.map(({ signed }) => shortHashOfMessage(signed)), ...this.#copied.slice(-MAX_COMPARED)];
+    return { author: this.#port.our, from: ours[0]?.number ?? 1, to: this.#upTo, known };
+  }
+
+  missing(wish: unknown, maxBytes: number): Uint8Array | undefined {
+    const { author, from, to, known } = isRecord(wish) ? wish : ({} as Record<string, unknown>);
+    if (!isPeerId(author) || typeof from !== 'number' || typeof to !== 'number' || !Array.isArray(known))
+      return undefined;
+    const range = this.#port.log.entriesBy(author).filter(({ number }) => number >= from && number <= to);
+    const [others, hashes] = [[] as Uint8Array[], new Set(known)];
+    let bytes = 0;
+    for (const { signed } of range.slice(-MAX_COMPARED))
+      if (!hashes.has(shortHashOfMessage(signed)) && (bytes === 0 || bytes + signed.length <= maxBytes)) {
+        others.push(signed);
+        bytes += signed.length;
+      }
+    return others.length === 0 ? undefined : encodePayload(others, Infinity);
+  }
+
+  merge(bytes: Uint8Array): boolean {
+    const { our, log } = this.#port;
+    const copied = new Set(this.#copied);
+    // Only our own signature on two messages with one number proves a fork.
+    const pairs = this.#port.read(listOf(bytes).slice(0, MAX_COMPARED)).flatMap((theirs) => {
+      const ours = theirs.author === our ? log.get(our, theirs.number) : undefined;
+      return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed)
+        ? []
+        : [[theirs, ours] as const];
+    });
+    // The members' versions were written first.
+    const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
+      ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHashOfMessage(signed)),
+    );
+    if (due.length > 0 && !this.#isReported) this.#port.forked();
+    this.#isReported ||= due.length > 0;
+    for (const entry of due) if (entry.changes === undefined) this.#copy(entry);
+    this.#copyChanges(due);
+    return due.length > 0;
+  }
+
+  /**
+   * Says our edits and take-backs of forked messages again, for the copy of the version that each meant.
+   * @param forked entries whose own numbers are forked
+   */
+  #copyChanges(forked: readonly Entry[] = []): void {
+    const copied = new Set(this.#copied);
+    const copies = this.#ours.filter((entry) => forkedIdOf(entry) !== undefined && entry.changes === undefined);
+    for (const change of new Set([...forked, ...(copies.length === 0 ? [] : this.#ours)])) {
+      if (change.changes === undefined || change.origin !== undefined || copied.has(shortHashOfMessage(change.signed)))
+        continue;
+      const { id, isTakenBack, hash } = change.changes;
+      const versions = hash === undefined ? copies.filter((copy) => forkedIdOf(copy) === id) : [];
+      const number = Number(id.split('/')[1]);
+      const ours = this.#port.log.get(this.#port.our, number);
+      const isOurs = ours !== undefined && this.#follows(change, ours);
+      const copy = versions.find(({ origin }) => (ours !== undefined && origin === forkOrigin(ours)) === isOurs);
+      if (copy !== undefined) this.#copy(change, { id: idOf(copy.author, copy.number), isTakenBack });
+      else if (forked.includes(change)) this.#copy(change);
+    }
+  }
+
+  #copy(entry: Entry, changes: Said['changes'] = entry.changes): void {
+    // Decoded anew, since the app may have changed the object in its history.
+    const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
+    // An erased message has nothing to say again. Its take-back notes that it is dealt with.
+    this.#port.say({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
+  }
+
+  /** Whether the hash chain in our log leads from an entry back to an earlier one. */
+  #follows(entry: Entry, earlier: Entry): boolean {
+    for (let one = entry; one.number > earlier.number;) {
+      const before = this.#port.log.get(entry.author, one.number - 1);
+      if (before === undefined || !isLinkTo(one.link, before.signed)) return false;
+      one = before;
+    }
+    return true;
+  }
+
+  get #ours(): readonly Entry[] {
+    return this.#port.log.entriesBy(this.#port.our);
+  }
+
+  /** The hashes of forked messages that we have said again. */
+  get #copied(): readonly string[] {
+    return this.#ours.flatMap((entry) =>
+      forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? []),
+    );
+  }
+}

@@ -1,0 +1,63 @@
+/** Sends and reads delivery receipts, for a group's core. `receipts.ts` keeps count of them for the app. */
+import type { PeerId } from '../../base/ids.ts';
+import type { MessageLog } from './log.ts';
+import type { Membership } from '../membership/membership.ts';
+import { MAX_TELLERS, numbersIn } from './receipts.ts';
+import type { Numbers } from './receipts.ts';
+import type { Sync, SyncMessage } from '../sync/sync.ts';
+
+interface DirectPort {
+  readonly our: PeerId;
+  readonly members: Membership;
+  readonly log: Pick<MessageLog, 'summary' | 'lineOf'>;
+  readonly sync: Pick<Sync, 'versionOf'>;
+}
+
+export interface ReceiptsPort extends DirectPort {
+  /** Sends to one neighbour. */
+  tell(to: PeerId, message: SyncMessage): void;
+  /** Signs it, and sends it to all members who are online. */
+  broadcast(numbers: Numbers): void;
+}
+
+/**
+ * An author who is a neighbour takes its line of our version vector as a receipt, without a signature.
+ * @returns that line. `undefined` if the author has other devices, which need the signed broadcast, or gets no receipt
+ */
+export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
+  if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;
+  const { person } = members.members.get(author)!;
+  let devices = 0;
+  for (const member of members.members.values()) {
+    if (!member.isIn) continue;
+    devices += 1;
+    if (devices > MAX_TELLERS || (member.person === person && member.device !== author)) return undefined;
+  }
+  return log.lineOf(author);
+}
+
+/** Tells these authors, if they are online, which of their messages we have. */
+export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): void {
+  if ([...port.members.members.values()].filter(({ isIn }) => isIn).length > MAX_TELLERS) return;
+  const far: PeerId[] = [];
+  for (const author of authors) {
+    const line = directReceipt(port, author);
+    if (line === undefined) far.push(author);
+    else port.tell(author, { type: 'have', summaries: { log: { [author]: line } } });
+  }
+  if (far.length > 0) port.broadcast(numbersIn(port.log.summary(), far));
+}
+
+/** Reads a neighbour's version vector as a receipt for all our user's devices. `undefined` if it has none. */
+export function receiptIn(
+  summary: unknown,
+  our: PeerId,
+  { members }: Membership,
+  log: MessageLog,
+): Numbers | undefined {
+  const ours = [...members.values()].filter(({ person }) => person === members.get(our)?.person);
+  const numbers = numbersIn(summary, [our, ...ours.map(({ device }) => device)], (author, from, to) =>
+    log.hasAny(author, from, to),
+  );
+  return Object.values(numbers).some((number) => number > 0) ? numbers : undefined;
+}

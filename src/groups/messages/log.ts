@@ -1,0 +1,549 @@
+/**
+ * The messages of a group that this device stores: a numbered log for each device that writes. Pure.
+ * One line per author says which messages somebody has. So two members see in one step what either of them lacks.
+ */
+import { assert } from '../../base/errors.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { AppLog, isOfApp } from './app-log.ts';
+import type { ClosedBlock } from './app-log.ts';
+import { BLOCK } from './blocks.ts';
+import { merged, placeOf, withNumber } from './by-number.ts';
+
+/** An edit or a take-back of an earlier message of the same person. */
+export interface Change {
+  readonly id: string;
+  readonly isTakenBack: boolean;
+  /** The hash of that message, or its start. */
+  readonly hash?: string;
+  /** The origin of that message, so that the change names its copies, too. Since group protocol v3. */
+  readonly origin?: string;
+}
+
+/** What an author says. A new field belongs here, and into the two functions below. */
+export interface Said {
+  readonly data: unknown;
+  readonly changes?: Change | undefined;
+  /** Names the message that this is a copy of. Of one person's copies with the same origin, one shows. */
+  readonly origin?: string | undefined;
+  /** The number of the author's last app entry before this one, if there is any. See `app-log.ts`. */
+  readonly previousApp?: number | undefined;
+}
+
+/**
+ * The fields of a message for its author to sign. Others ignore fields that they do not know.
+ * @param content the data, or a commitment to them
+ */
+export function bodyOf(
+  number: number,
+  at: number,
+  content: unknown,
+  { changes, origin, previousApp }: Said,
+  link: Uint8Array,
+  ...order: readonly number[]
+): readonly unknown[] {
+  const change = changes === undefined ? null : fieldsOf(changes);
+  if (previousApp !== undefined) return [number, at, content, link, ...order, change, origin ?? null, previousApp];
+  const more = origin === undefined ? (change === null ? [] : [change]) : [change, origin];
+  return [number, at, content, link, ...order, ...more];
+}
+
+export function saidIn([number, , , , , change, origin, previous]: readonly unknown[], data: unknown): Said {
+  const changes = Array.isArray(change) ? changeIn(change) : undefined;
+  const plain = changes === undefined ? { data } : { data, changes };
+  const isLinked =
+    Number.isSafeInteger(previous) && (previous as number) > 0 && (previous as number) < (number as number);
+  const said = isLinked ? Object.assign(plain, { previousApp: previous as number }) : plain;
+  return typeof origin === 'string' && origin !== '' ? { ...said, origin } : said;
+}
+
+function fieldsOf({ id, isTakenBack, hash, origin }: Change): readonly unknown[] {
+  if (origin !== undefined) return [id, isTakenBack, hash ?? null, origin];
+  return hash === undefined ? [id, isTakenBack] : [id, isTakenBack, hash];
+}
+
+function changeIn([id, isTakenBack, hash, origin]: readonly unknown[]): Change | undefined {
+  if (typeof id !== 'string') return undefined;
+  const change = { id, isTakenBack: isTakenBack === true, ...(typeof hash === 'string' && { hash }) };
+  return typeof origin === 'string' && origin !== '' ? { ...change, origin } : change;
+}
+
+export function isTakeBack(said: Pick<Said, 'changes'>): boolean {
+  return said.changes?.isTakenBack === true && !isOfApp(said);
+}
+
+/** A message as this device stores it. */
+export interface Entry extends Said {
+  readonly author: PeerId;
+  /** 1, 2, 3 … for each author. */
+  readonly number: number;
+  /** When its author signed it, in ms since 1970, by the author's clock. */
+  readonly at: number;
+  /** Messages are sorted by it. Higher than that of all messages that the author had seen. */
+  readonly order: number;
+  /** When this device stored it, in ms since 1970. */
+  readonly seenAt?: number;
+  /** The hash of the author's message before it in hex, or "". */
+  readonly link: string;
+  /** The signed bytes whose hash is known to be {@link link}, so that nobody hashes them again. Never stored. */
+  follows?: Uint8Array | undefined;
+  /** As its author signed it. */
+  readonly signed: Uint8Array;
+  /** Set if the content is erased: the take-back that stands in its place. Then `data` is `null`. */
+  readonly takeBack?: Entry | undefined;
+  /** True if only the header is genuine, as when a keeper's copy of the content was overwritten. Never stored. */
+  readonly isBlank?: boolean;
+  /** What it takes on disk, in bytes, if it was there before. */
+  readonly size?: number;
+  /** The first version cannot read it. */
+  readonly isLater?: boolean;
+  /** Neither can we. We only store it and pass it on. */
+  readonly isUnreadable?: boolean;
+}
+
+/** From and to, both included. */
+type Range = readonly [from: number, to: number];
+
+/**
+ * The messages of one author that somebody has: all up to `high`, except for the gaps. Those up to `floor` are no
+ * longer there.
+ */
+interface Line {
+  readonly floor: number;
+  readonly high: number;
+  /** In order. */
+  readonly gaps: readonly Range[];
+}
+
+interface StoredLine extends Line {
+  floor: number;
+  high: number;
+  gaps: readonly Range[];
+  /** The chat, by number. */
+  readonly entries: Entry[];
+  bytes: number;
+}
+
+/** A log in short, as plain data. By author: floor, high, and from and to of each gap. */
+export type LogSummary = Readonly<Record<string, readonly number[]>>;
+
+/** Our choice. Past it we give up the oldest gap of that author. */
+const MAX_GAPS = 64;
+/** Gaps in one summary, so that it fits a payload. Authors whose gaps have no room show only what comes before them. */
+const MAX_SUMMARY_GAPS = 1_024;
+const NOTHING: Line = { floor: 0, high: 0, gaps: [] };
+
+export class MessageLog {
+  readonly #countsUpTo: (author: PeerId) => number;
+  readonly #lines = new Map<PeerId, StoredLine>();
+  /** The entries of apps. `count`, `bytes` and `entries` leave them out, and {@link prune} spares them. */
+  readonly apps: AppLog<Entry> = new AppLog<Entry>();
+  count = 0;
+  bytes = 0;
+  #last = 0;
+  /** Members with the first version lack something for good. */
+  hasLater = false;
+  /** How many of an author's missing messages only wait for their take-back. Each may be a gap beyond the limit. */
+  blanksOf: (author: PeerId) => number = () => 0;
+
+  /** @param countsUpTo the author's last message that counts: 0 for a stranger, `Infinity` for a member */
+  constructor(countsUpTo: (author: PeerId) => number) {
+    this.#countsUpTo = countsUpTo;
+  }
+
+  /** The last place in the order that a message has, of those up to `max`. */
+  lastPlace(max: number): number {
+    if (this.#last <= max) return this.#last;
+    // A clock was wrong: that of somebody else, or our own until now.
+    let latest = 0;
+    for (const { order } of this.entries) if (order > latest && order <= max) latest = order;
+    return latest;
+  }
+
+  /** The last message of each author. */
+  get last(): readonly Entry[] {
+    return [...this.#lines.values()].flatMap(({ entries }) => entries.at(-1) ?? []);
+  }
+
+  /** Those of each author by their numbers. */
+  get entries(): readonly Entry[] {
+    // Five times as fast as `flatMap`.
+    return new Array<Entry>().concat(...[...this.#lines.values()].map(({ entries }) => entries));
+  }
+
+  /** Whether a message of the author with a number in this range is stored. */
+  hasAny(author: PeerId, from: number, to: number): boolean {
+    const entries = this.#lines.get(author)?.entries ?? [];
+    return (entries[placeOf(entries, from)]?.number ?? Infinity) <= to;
+  }
+
+  /** One author's messages without app entries, by number. {@link replace} may run while a caller iterates. */
+  messagesBy(author: PeerId): readonly Entry[] {
+    return this.#lines.get(author)?.entries ?? [];
+  }
+
+  /** One author's messages and app entries after a number, by number. */
+  entriesBy(author: PeerId, after: number = 0): readonly Entry[] {
+    const chat = this.#lines.get(author)?.entries ?? [];
+    return merged(chat.slice(placeOf(chat, after + 1)), this.apps.by(author, after));
+  }
+
+  /** The author's last number that we know of. */
+  high(author: PeerId): number {
+    return this.#lines.get(author)?.high ?? 0;
+  }
+
+  get(author: PeerId, number: number): Entry | undefined {
+    return withNumber(this.#lines.get(author)?.entries ?? [], number) ?? this.apps.get(author, number);
+  }
+
+  /**
+   * @param hasRoom without it, an app entry becomes a hole. Its number is noted, so that the chat behind it can come
+   * @returns whether it is new and counts
+   */
+  add(entry: Entry, hasRoom: boolean = true): boolean {
+    const { author, number } = entry;
+    const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
+    if (!Number.isSafeInteger(number) || number < 1 || number > this.#countsUpTo(author)) return false;
+    const isApp = isOfApp(entry);
+    // The floor is that of the chat.
+    if (isApp && hasRoom ? this.get(author, number) !== undefined : has(line, number)) return false;
+    this.#lines.set(author, line);
+    if (number <= line.high) line.gaps = line.gaps.flatMap((gap) => without(gap, number));
+    else if (number > line.high + 1) line.gaps = [...line.gaps, [line.high + 1, number - 1]];
+    line.high = Math.max(line.high, number);
+    this.#limitGaps(author, line);
+    this.hasLater ||= entry.isLater === true;
+    this.#last = Math.max(this.#last, entry.order);
+    this.apps.fill(author, number);
+    this.#witness(entry);
+    if (!isApp) {
+      line.entries.splice(placeOf(line.entries, number), 0, entry);
+      this.#resize(line, 1, bytesOf(entry));
+    } else if (hasRoom) this.apps.add(entry);
+    else this.apps.lack(author, number);
+    return true;
+  }
+
+  /** Stores another form of a stored message in its place. */
+  replace(entry: Entry): void {
+    const line = this.#lines.get(entry.author)!;
+    const [before] = line.entries.splice(placeOf(line.entries, entry.number), 1, entry);
+    this.#resize(line, 0, bytesOf(entry) - bytesOf(before!));
+  }
+
+  /** Makes a gap of a stored message, so that others can give it again. */
+  remove({ author, number }: Entry): void {
+    const line = this.#lines.get(author)!;
+    this.#resize(line, -1, -bytesOf(line.entries.splice(placeOf(line.entries, number), 1)[0]!));
+    if (number > line.floor) line.gaps = joined([...line.gaps, [number, number]]);
+    this.#limitGaps(author, line);
+  }
+
+  #limitGaps(author: PeerId, line: StoredLine): void {
+    const excess = line.gaps.length - MAX_GAPS;
+    if (excess > 0 && excess > this.blanksOf(author)) raise(line, line.gaps[0]![1]);
+  }
+
+  #witness({ author, previousApp }: Entry): void {
+    if (previousApp !== undefined && this.get(author, previousApp) === undefined) this.apps.lack(author, previousApp);
+  }
+
+  /**
+   * Puts back what was on disk, without a look at it. Call {@link restoreFloor} first.
+   * @param entries by number. Every entry of a closed block counts
+   * @param isApp for an author who has written app entries
+   */
+  restore(
+    author: PeerId,
+    entries: readonly (Entry | ClosedBlock<Entry>)[],
+    hasLater: boolean,
+    isApp?: (entry: Entry) => boolean,
+  ): void {
+    const last = this.#countsUpTo(author);
+    const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
+    const gaps: Range[] = [];
+    const [apps, links, blocks]: [Entry[], Entry[], ClosedBlock<Entry>[]] = [[], [], []];
+    let [bytes, lastApp] = [0, 0];
+    for (const entry of entries) {
+      const { number } = entry;
+      if (number > last) break;
+      const isBlock = 'open' in entry;
+      const isChat = !isBlock && isApp?.(entry) !== true;
+      const end = isBlock ? number + BLOCK - 1 : number;
+      // An entry right behind an app entry names that one, so it need not be read.
+      if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
+      if (isBlock) blocks.push(entry);
+      else if (!isChat) apps.push(entry);
+      if (!isChat) lastApp = end;
+      if (end <= line.high) continue;
+      if (number > line.high + 1) {
+        gaps.push([line.high + 1, number - 1]);
+        // A device on an old copy skips numbers, and its Lamport clock goes back.
+        this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)));
+      }
+      line.high = end;
+      if (!isChat) continue;
+      line.entries.push(entry);
+      bytes += bytesOf(entry);
+    }
+    this.apps.restore(author, apps, blocks);
+    this.#resize(line, line.entries.length, bytes);
+    line.gaps = gaps;
+    if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
+    this.hasLater ||= hasLater;
+    // Between gaps, those of an author are in order.
+    this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
+    if (line.high > 0) this.#lines.set(author, line);
+    for (const entry of links) this.#witness(entry);
+  }
+
+  /** Call it before the first {@link add}. The author's messages up to this number were dropped earlier. */
+  restoreFloor(author: PeerId, floor: number): void {
+    this.#lines.set(author, { floor, high: floor, gaps: [], entries: [], bytes: 0 });
+  }
+
+  /**
+   * Makes room. The person who takes up most of it loses the oldest messages, so nobody can push out those of others.
+   * @returns the dropped ones
+   */
+  prune(
+    maxCount: number,
+    maxBytes: number,
+    personOf: (author: PeerId) => PeerId = (author) => author,
+  ): readonly Entry[] {
+    const people = new Map<PeerId, StoredLine[]>();
+    for (const [author, line] of this.#lines) {
+      const person = personOf(author);
+      const lines = people.get(person);
+      if (lines === undefined) people.set(person, [line]);
+      else lines.push(line);
+    }
+    const dropped: Entry[] = [];
+    while (this.count > maxCount || this.bytes > maxBytes) {
+      const sizeOf =
+        this.count > maxCount
+          ? ({ entries }: StoredLine): number => entries.length
+          : ({ bytes }: StoredLine): number => bytes;
+      const sizes = [...people.values()].map((each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
+      const most = Math.max(...sizes);
+      const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
+      // Of all their devices: any one line may hold nothing but a message that has yet to leave.
+      const line = largestOf(lines, ({ entries }) => -(entries[0]?.order ?? Infinity));
+      const oldest = line.entries.shift()!;
+      raise(line, Math.max(line.floor, oldest.number));
+      this.#resize(line, -1, -bytesOf(oldest));
+      dropped.push(oldest);
+    }
+    return dropped;
+  }
+
+  /** Drops an author's messages up to a number for good, also those that have yet to come. @returns the dropped ones */
+  dropUpTo(author: PeerId, number: number): readonly Entry[] {
+    const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
+    this.#lines.set(author, line);
+    const gone = line.entries.splice(0, placeOf(line.entries, number + 1));
+    for (const entry of gone) this.#resize(line, -1, -bytesOf(entry));
+    line.high = Math.max(line.high, number);
+    raise(line, Math.max(line.floor, number));
+    return gone;
+  }
+
+  /** The number up to which an author's messages were dropped for good. */
+  floor(author: PeerId): number {
+    return this.#lines.get(author)?.floor ?? 0;
+  }
+
+  /**
+   * Drops messages that no longer count, because the members changed. If they count again later, others can give them
+   * again.
+   * @returns the dropped ones
+   */
+  recount(): readonly Entry[] {
+    const dropped: Entry[] = [];
+    for (const [author, line] of this.#lines) {
+      const last = this.#countsUpTo(author);
+      if (line.high <= last) continue;
+      const gone = line.entries.splice(placeOf(line.entries, last + 1));
+      for (const entry of gone) this.#resize(line, -1, -bytesOf(entry));
+      line.high = last;
+      line.floor = Math.min(line.floor, last);
+      line.gaps = line.gaps.filter(([from]) => from <= last).map(([from, to]) => [from, Math.min(to, last)]);
+      for (const entry of merged(gone, this.apps.dropAfter(author, last))) dropped.push(entry);
+    }
+    return dropped;
+  }
+
+  /** @param isFirst for a member with the first version: messages that it cannot read are gaps */
+  summary(isFirst: boolean = false): LogSummary {
+    let room = MAX_SUMMARY_GAPS;
+    return Object.fromEntries(
+      [...this.#lines].map(([author, line]) => {
+        const gaps = isFirst ? gapsForFirst(line) : line.gaps;
+        const count = Math.min(gaps.length, room, MAX_GAPS);
+        room -= count;
+        return [author, summaryOf(line, gaps, count)];
+      }),
+    );
+  }
+
+  /** One author's part of the {@link summary}, whatever room the gaps of others take. */
+  lineOf(author: PeerId): readonly number[] | undefined {
+    const line = this.#lines.get(author);
+    return line && summaryOf(line, line.gaps, MAX_GAPS);
+  }
+
+  /** Whether somebody with that summary has a message that we lack. @param orHad also among those that they pruned */
+  lacks(theirs: unknown, orHad: boolean = false): boolean {
+    for (const [author, { floor, high, gaps }] of linesOf(theirs)) {
+      const ours = this.#lines.get(author) ?? NOTHING;
+      const last = Math.min(high, this.#countsUpTo(author));
+      const wanted = [...ours.gaps, [ours.high + 1, last] as const];
+      if (wanted.some(([from, to]) => isLeft([Math.max(from, orHad ? 1 : floor + 1), Math.min(to, last)], gaps)))
+        return true;
+    }
+    return false;
+  }
+
+  /**
+   * The messages that somebody with that summary lacks, oldest first for each author. At least one, then as many as
+   * fit. A cut falls on the end of a block if that keeps half of them, so that the receiver saves none singly.
+   * @param isFirst without those that the first version cannot read
+   */
+  missing(theirs: unknown, maxBytes: number, isFirst: boolean = false): readonly Entry[] {
+    const lines = linesOf(theirs);
+    const found: Entry[] = [];
+    let bytes = 0;
+    for (const author of this.#lines.keys()) {
+      const line = lines.get(author) ?? NOTHING;
+      // Goes over our own messages, never over a range that somebody names.
+      for (const entry of this.entriesBy(author, Math.min(line.high, ...line.gaps.map(([from]) => from - 1)))) {
+        if (has(line, entry.number) || (isFirst && entry.isLater === true)) continue;
+        bytes += entry.signed.length;
+        if (bytes > maxBytes && found.length > 0) {
+          const end = 1 + found.findLastIndex((one) => one.author === author && one.number % BLOCK === 0);
+          return 2 * end >= found.length ? found.slice(0, end) : found;
+        }
+        found.push(entry);
+      }
+    }
+    return found;
+  }
+
+  /** Our summary without the messages that {@link missing} leaves out. `undefined` if it leaves out none. */
+  summaryAfter(theirs: unknown, maxBytes: number): LogSummary | undefined {
+    const rest = this.missing(theirs, Infinity).slice(this.missing(theirs, maxBytes).length);
+    if (rest.length === 0) return undefined;
+    const summary = { ...this.summary() };
+    for (const { author, number } of rest) {
+      const [floor = 0, high = 0, ...ends] = summary[author]!;
+      const gaps = ends.filter((_, i) => ends[i | 1]! < number);
+      if (number <= high) summary[author] = [Math.min(floor, number - 1), number - 1, ...gaps];
+    }
+    return summary;
+  }
+
+  #resize(line: StoredLine, count: number, bytes: number): void {
+    this.count += count;
+    this.bytes += bytes;
+    line.bytes += bytes;
+    assert(line.entries.length <= this.count && line.bytes >= 0, 'the totals of a log cover each of its authors');
+    assert(line.floor <= line.high, 'no message is dropped for good before it is known');
+  }
+}
+
+/** A line with its first `count` gaps. It ends before the next one. */
+function summaryOf({ floor, high }: Line, gaps: readonly Range[], count: number): readonly number[] {
+  return [floor, (gaps[count]?.[0] ?? high + 1) - 1, ...gaps.slice(0, count).flat()];
+}
+
+function orderOf(entry: Entry | undefined): number {
+  return entry?.order ?? 0;
+}
+
+function largestOf<T>(all: readonly T[], sizeOf: (one: T) => number): T {
+  return all.reduce((most, next) => (sizeOf(next) > sizeOf(most) ? next : most));
+}
+
+/** The key of the number up to which we dropped the messages of an author. */
+export function floorKey(author: PeerId): string {
+  return `floor/${author}`;
+}
+
+/** A message from the disk is only read if somebody looks at it. */
+function bytesOf(entry: Entry): number {
+  return entry.size ?? entry.signed.length;
+}
+
+/** Whether a message was ever there. */
+function has({ floor, high, gaps }: Line, number: number): boolean {
+  return number <= floor || (number <= high && !gaps.some(([from, to]) => from <= number && number <= to));
+}
+
+/** The gaps of a line without the messages of later versions. */
+function gapsForFirst({ gaps, entries }: StoredLine): readonly Range[] {
+  const hidden = entries.flatMap(({ number, isLater }): Range[] => (isLater === true ? [[number, number]] : []));
+  return joined([...gaps, ...hidden]);
+}
+
+/** Sorts ranges that do not overlap, and merges adjacent ones. */
+function joined(ranges: readonly Range[]): readonly Range[] {
+  const all: [number, number][] = [];
+  for (const [from, to] of ranges.toSorted(([a], [b]) => a - b)) {
+    const last = all.at(-1);
+    if (last !== undefined && last[1] === from - 1) last[1] = to;
+    else all.push([from, to]);
+  }
+  return all;
+}
+
+/** Gives up all gaps up to `floor`. */
+function raise(line: StoredLine, floor: number): void {
+  line.floor = floor;
+  line.gaps = line.gaps.filter(([, to]) => to > floor).map(([from, to]) => [Math.max(from, floor + 1), to]);
+}
+
+function without([from, to]: Range, number: number): Range[] {
+  if (number < from || number > to) return [[from, to]];
+  const rest: Range[] = [
+    [from, number - 1],
+    [number + 1, to],
+  ];
+  return rest.filter(([first, last]) => first <= last);
+}
+
+/** Whether the range has a number outside of all gaps. */
+function isLeft([from, to]: Range, gaps: readonly Range[]): boolean {
+  let next = from;
+  for (const [first, last] of gaps) if (first <= next && next <= last) next = last + 1;
+  return next <= to;
+}
+
+/** Reads the summary of a peer. Lines that make no sense are left out. */
+function linesOf(summary: unknown): ReadonlyMap<PeerId, Line> {
+  const lines = new Map<PeerId, Line>();
+  if (typeof summary !== 'object' || summary === null) return lines;
+  for (const [author, numbers] of Object.entries(summary)) {
+    if (!isPeerId(author) || !isLine(numbers)) continue;
+    const [floor = 0, high = 0, ...ends] = numbers;
+    const gaps: Range[] = [];
+    for (let i = 0; i < ends.length; i += 2) gaps.push([ends[i]!, ends[i + 1]!]);
+    lines.set(author, { floor, high, gaps });
+  }
+  return lines;
+}
+
+function isLine(numbers: unknown): numbers is readonly number[] {
+  return (
+    Array.isArray(numbers) &&
+    numbers.length >= 2 &&
+    numbers.length % 2 === 0 &&
+    numbers.length <= 2 + 2 * MAX_GAPS &&
+    numbers.every((number) => Number.isSafeInteger(number) && number >= 0)
+  );
+}
+
+/** The id of a message. */
+export function idOf(author: PeerId, number: number): string {
+  return `${author}/${String(number).padStart(16, '0')}`;
+}

@@ -1,0 +1,82 @@
+import type { PeerId } from '../../base/ids.ts';
+import type { Entry } from './log.ts';
+
+/** Messages of one author that are saved together, or a single one. */
+export interface SavedPlace {
+  readonly author: PeerId;
+  /** Of each message. */
+  readonly size: number;
+  read(author: PeerId, number: number): Entry;
+}
+
+/** A message on disk, which is read when somebody looks at it: a group has thousands that nobody scrolls to. */
+export class SavedEntry implements Entry {
+  readonly number: number;
+  readonly #place: SavedPlace;
+  #entry: Entry | undefined;
+
+  constructor(place: SavedPlace, number: number) {
+    this.number = number;
+    this.#place = place;
+  }
+
+  get author(): PeerId {
+    return this.#place.author;
+  }
+
+  get size(): number {
+    return this.#place.size;
+  }
+
+  get #all(): Entry {
+    return (this.#entry ??= this.#place.read(this.author, this.number));
+  }
+
+  get at(): number {
+    return this.#all.at;
+  }
+
+  get order(): number {
+    return this.#all.order;
+  }
+
+  get seenAt(): number {
+    return this.#all.seenAt!;
+  }
+
+  get data(): unknown {
+    return this.#all.data;
+  }
+
+  get changes(): Entry['changes'] {
+    return this.#all.changes;
+  }
+
+  get origin(): Entry['origin'] {
+    return this.#all.origin;
+  }
+
+  get previousApp(): Entry['previousApp'] {
+    return this.#all.previousApp;
+  }
+
+  get link(): string {
+    return this.#all.link;
+  }
+
+  get signed(): Uint8Array {
+    return this.#all.signed;
+  }
+
+  get takeBack(): Entry['takeBack'] {
+    return this.#all.takeBack;
+  }
+
+  get isLater(): boolean {
+    return this.#all.isLater === true;
+  }
+
+  get isUnreadable(): boolean {
+    return this.#all.isUnreadable === true;
+  }
+}

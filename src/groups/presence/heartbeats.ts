@@ -1,0 +1,98 @@
+/**
+ * Presence, for a group's handle: sends this device's heartbeats with its user's status, reads those of others, and
+ * keeps the app's lists of people and online devices current. `presence.ts` decides when, and who counts as online.
+ */
+import { firstValueFrom } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { PeerId } from '../../base/ids.ts';
+import { Attendance } from './attendance.ts';
+import type { Now } from './attendance.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { HandlePort } from '../api/handle-port.ts';
+import { OwnStatus } from './own-status.ts';
+import { ANSWER_MS, isArrival, Presence } from './presence.ts';
+import type { Standing } from '../api/standing.ts';
+import type { Passing } from '../messages/wire.ts';
+
+/** The kinds of ephemeral messages that say who is online: from the device itself, or from a neighbour. */
+export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
+
+/** The part of a group's handle that heartbeats need. */
+export interface HeartbeatsHost {
+  readonly isClosed: boolean;
+  readonly personal: { readonly muted: ReadonlySet<PeerId> };
+  command(run: (core: GroupCore) => void): Promise<void>;
+  after(delayMs: number): Observable<void>;
+}
+
+export class Heartbeats {
+  readonly attendance: Attendance = new Attendance();
+  readonly presence: Presence;
+  readonly status: OwnStatus;
+  readonly #group: HeartbeatsHost;
+  readonly #port: Pick<HandlePort, 'our' | 'clock'>;
+  readonly #standing: Standing;
+
+  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, standing: Standing) {
+    this.#group = group;
+    this.#port = port;
+    this.#standing = standing;
+    this.presence = new Presence(port.our);
+    this.status = new OwnStatus({
+      clock: port.clock,
+      tell: (isLate) => (isLate && group.isClosed ? undefined : this.#send(false)),
+      changed: () => this.listPeople(),
+    });
+  }
+
+  /** Sends a heartbeat that nobody waits for. @param isNew whether we have yet to learn who is there */
+  beat(isNew: boolean = false): void {
+    this.#send(isNew).catch(() => undefined);
+  }
+
+  isDue(nowMs: number): boolean {
+    return this.#standing.hasNeighbours && this.presence.isDue(nowMs);
+  }
+
+  /** Notes a heartbeat, a greeting or a goodbye: one of {@link PRESENCE_KINDS}. */
+  heard({ author, kind, data }: Passing, nowMs: number): void {
+    const { presence } = this;
+    if (kind === 'here') {
+      // It started anew, or had lost us all. Whatever it showed then is over.
+      if (isArrival(data)) this.#listOnline(author);
+      if (presence.heard(author, data, nowMs)) this.beat();
+    } else if (kind === 'hello') presence.met(author, (data as { readonly status: unknown }).status, nowMs);
+    else if (kind === 'told') presence.came(author, data, nowMs);
+    else presence.left(author);
+    this.listPeople();
+  }
+
+  /** Call it when this device has got its first neighbour, or lost its last one. */
+  linksChanged(hasNeighbours: boolean): void {
+    if (hasNeighbours) this.beat(true);
+    else this.presence.alone(this.#port.clock.now());
+    this.#listOnline();
+    void firstValueFrom(this.#group.after(ANSWER_MS)).then(() => this.listPeople());
+  }
+
+  listPeople(): void {
+    this.attendance.list(this.#standing.people, this.#group.personal.muted, this.status.shown, this.#now);
+  }
+
+  #send(isNew: boolean): Promise<void> {
+    const plan = this.presence.next(isNew, this.#port.clock.now());
+    const said = this.#group.command((core) => core.here(this.status.current, plan));
+    // The others forget what we showed, so it is shown again.
+    if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
+    return said;
+  }
+
+  #listOnline(but?: PeerId): void {
+    this.attendance.listOnline(this.#now, but);
+  }
+
+  get #now(): Now {
+    const { our, clock } = this.#port;
+    return { our, nowMs: clock.now(), presence: this.presence, hasNeighbours: this.#standing.hasNeighbours };
+  }
+}

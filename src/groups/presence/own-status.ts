@@ -1,0 +1,66 @@
+/** The status of `group.show`. Every heartbeat carries it, so a refused one must never become the current one. */
+import type { Clock } from '../../base/clock.ts';
+import { copyData, encodePayload } from '../../marks/payload.ts';
+
+/** `show` tells the others at most this often, in ms: a cursor moves smoothly at 20 steps a second. */
+const SHOW_MS = 50;
+/** Room for the rest of a heartbeat, its signature and its encryption. */
+const HEARTBEAT_BYTES = 1_024;
+/** A heartbeat puts an array and a map around the status. */
+const HEARTBEAT_DEPTH = 2;
+
+export interface OwnStatusPort {
+  readonly clock: Clock;
+  /** Sends a heartbeat with the current status. @param isLate it has waited, so a close meanwhile is no error */
+  tell(isLate: boolean): Promise<void> | undefined;
+  changed(): void;
+}
+
+export class OwnStatus {
+  readonly #port: OwnStatusPort;
+  #current: unknown = null;
+  /** A copy of the current status for `people`, where the app may change it. */
+  shown: unknown = null;
+  /** The last status that left the device. */
+  #told: unknown = null;
+  /** Settles when the pause after a heartbeat is over, and whatever was shown meanwhile has left. */
+  #pause: Promise<void> | undefined;
+
+  constructor(port: OwnStatusPort) {
+    this.#port = port;
+  }
+
+  get current(): unknown {
+    return this.#current;
+  }
+
+  /** The first status leaves at once. Those that come soon after it wait, and only the last one counts. */
+  async show(given: unknown, maxPayloadBytes: number): Promise<void> {
+    const maxBytes = maxPayloadBytes - Math.min(HEARTBEAT_BYTES, maxPayloadBytes >> 1);
+    encodePayload(given ?? null, maxBytes, HEARTBEAT_DEPTH);
+    const status = copyData(given);
+    this.#set(status);
+    if (this.#pause !== undefined) return this.#pause;
+    this.#pause = new Promise<void>((resolve) => this.#port.clock.after(SHOW_MS, resolve)).then(() => {
+      this.#pause = undefined;
+      return this.#current === status || this.#current === this.#told ? undefined : this.#tell(true);
+    });
+    return this.#tell(false);
+  }
+
+  async #tell(isLate: boolean): Promise<void> {
+    const status = this.#current;
+    try {
+      await this.#port.tell(isLate);
+      this.#told = status;
+    } catch (error) {
+      if (this.#current === status) this.#set(this.#told);
+      throw error;
+    }
+  }
+
+  #set(status: unknown): void {
+    [this.#current, this.shown] = [status, copyData(status)];
+    this.#port.changed();
+  }
+}

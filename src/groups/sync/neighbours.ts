@@ -1,0 +1,216 @@
+/**
+ * The part of a group's core that runs anti-entropy with its neighbours: it decrypts their packets, decides who may get
+ * which replica, and reports how far the exchange is. `sync.ts` has the algorithm.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import type { Author } from '../core/author.ts';
+import type { Broadcasts } from '../core/broadcasts.ts';
+import type { CurrentEvent } from '../core/current-event.ts';
+import type { Forks } from '../messages/forks.ts';
+import { Goodbye } from '../membership/goodbye.ts';
+import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
+import type { GroupMembers } from '../membership/group-members.ts';
+import { receiptIn } from '../messages/group-receipts.ts';
+import type { MessageLog } from '../messages/log.ts';
+import type { Membership } from '../membership/membership.ts';
+import type { SyncState } from '../core/news.ts';
+import { SIGNS } from '../presence/now.ts';
+import type { Now } from '../presence/now.ts';
+import { Outsiders, ROLL } from '../membership/outsiders.ts';
+import { Packets } from './packets.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import { shortHash } from '../keys/seal.ts';
+import type { Keyring } from '../keys/seal.ts';
+import { SHARED } from './shared-data.ts';
+import { Sync } from './sync.ts';
+import type { SyncMessage, SyncPort } from './sync.ts';
+import { listOf, syncMessagesOf } from '../messages/wire.ts';
+
+const TOO_LARGE = ' has more than 4 MiB, so members who lack it do not get it';
+
+export interface NeighboursPort {
+  readonly our: PeerId;
+  readonly protocol: GroupProtocol;
+  readonly event: CurrentEvent;
+  readonly members: Membership;
+  readonly log: MessageLog;
+  readonly ring: Pick<Keyring, 'seal' | 'open'>;
+  // These parts are made after this one, so its constructor must not read them.
+  readonly keepers: Pick<GroupKeepers, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
+  readonly membership: Pick<GroupMembers, 'isIn' | 'keyChanges'>;
+  readonly forks: Pick<Forks, 'tipsOf' | 'compare'>;
+  readonly broadcasts: Pick<Broadcasts, 'isBehind'>;
+  readonly ephemeral: Pick<Now, 'told'>;
+  readonly author: Pick<Author, 'status' | 'numbers'>;
+}
+
+export class Neighbours {
+  readonly sync: Sync;
+  /** Collects the messages for each neighbour until the event ends. */
+  readonly packets: Packets;
+  /** The state that the app was last told. */
+  state: SyncState = { hasNeighbours: false, isCaughtUp: false, isDelivered: true };
+  readonly #port: NeighboursPort;
+  readonly #outsiders: Outsiders;
+  readonly #goodbye: Goodbye;
+  /** The neighbours who were members before this event's first change of the members, if there was one. */
+  #wereIn: readonly PeerId[] | undefined;
+
+  constructor(port: NeighboursPort) {
+    const { our, protocol, event, members, ring } = port;
+    this.#port = port;
+    this.#goodbye = new Goodbye(our, members);
+    this.#outsiders = new Outsiders({
+      members,
+      tell: (to, message) => this.packets.add(to, message, false),
+      forget: (peer) => this.sync.left(peer, event.nowMs),
+    });
+    this.packets = new Packets({
+      isFirst: (peer) => this.sync.versionOf(peer) === 1,
+      tell: (to, content, isGift) => {
+        const sealed = ring.seal('sync', content);
+        return sealed !== undefined && event.outcome.told.push({ to, sealed, isGift }) > 0;
+      },
+    });
+    this.sync = new Sync(this.#syncPort(), protocol.firstReplicas);
+  }
+
+  /** For a device that is out: who has all that it sent. A member may also have shown that no grant waits. */
+  get goodbye(): 'member' | 'keeper' | undefined {
+    const { members, membership } = this.#port;
+    if (membership.isIn) return undefined;
+    const isHeard = members.hasLeft ? !this.#goodbye.isPending : this.sync.isCaughtUp;
+    return isHeard && this.sync.isSettled ? 'member' : this.#goodbye.isKept ? 'keeper' : undefined;
+  }
+
+  left(peer: PeerId): void {
+    const { event } = this.#port;
+    this.packets.left(peer);
+    this.#goodbye.lost(peer);
+    this.#outsiders.left(peer);
+    this.sync.left(peer, event.nowMs);
+    event.tell({ type: 'lost', device: peer });
+  }
+
+  refused(peer: PeerId): void {
+    this.#goodbye.lost(peer);
+    this.sync.refused(peer);
+  }
+
+  delivered(peer: PeerId): void {
+    const gifts = this.packets.delivered(peer);
+    for (let i = 0; i < gifts; i += 1) this.sync.delivered(peer);
+  }
+
+  received(from: PeerId, sealed: Uint8Array): void {
+    const bytes = this.#port.ring.open('sync', sealed);
+    if (bytes === undefined) return this.#port.event.refuse('forbidden');
+    // Of a later version, there may be none. Members do not break a rule with it.
+    for (const message of syncMessagesOf(bytes)) this.#hear(from, message);
+  }
+
+  /** Reads a Receipt record: our line of a neighbour's version vector. It is not encrypted, so only members count. */
+  heardReceipt(from: PeerId, line: unknown): void {
+    const { our, members } = this.#port;
+    if (members.isIn(from)) this.#hear(from, { type: 'have', summaries: { log: { [our]: line } } });
+  }
+
+  /** Asks for messages that came before we could read them. @param isMissing true if a heartbeat showed a loss */
+  catchUp(isMissing: boolean = false): void {
+    const { event, broadcasts } = this.#port;
+    if (isMissing || broadcasts.isBehind) this.sync.missed(['log'], event.nowMs);
+    broadcasts.isBehind = false;
+  }
+
+  /** Call it every few seconds. */
+  tick(): void {
+    this.#outsiders.tick();
+    this.sync.tick(this.#port.event.nowMs);
+  }
+
+  /** @param inside the neighbours who were members before the change */
+  membersChanged(inside: readonly PeerId[]): void {
+    this.#wereIn ??= inside;
+  }
+
+  /** Call it after each event. If the members changed, it turns away neighbours who are out, and hears new ones. */
+  admit(): void {
+    if (this.#wereIn === undefined) return;
+    this.#outsiders.turn(this.#wereIn);
+    for (const [peer, message] of this.#outsiders.admitted()) this.sync.received(peer, message, this.#port.event.nowMs);
+    this.#wereIn = undefined;
+  }
+
+  /** Tells the app if the {@link state} has changed. */
+  report(): void {
+    const { event, keepers } = this.#port;
+    keepers.reviewIfDue();
+    const { neighbours, isDelivered } = this.sync;
+    const isCaughtUp = this.sync.isCaughtUp && !keepers.isReading;
+    if (isDelivered) this.#goodbye.delivered();
+    const before = this.state;
+    const hasNeighbours = neighbours.length > 0;
+    const isSame = isCaughtUp === before.isCaughtUp && isDelivered === before.isDelivered;
+    if (isSame && hasNeighbours === before.hasNeighbours) return;
+    this.state = { hasNeighbours, isCaughtUp, isDelivered };
+    event.tell({ type: 'sync', ...this.state });
+  }
+
+  /** The last step of each event: notes what keepers have, and encrypts the packets. */
+  flush(): void {
+    for (const news of this.#port.event.outcome.news) if (news.type === 'keepers') this.#goodbye.keepers = news.keepers;
+    for (const peer of this.packets.waiting.keys()) this.packets.send(peer);
+  }
+
+  #hear(from: PeerId, message: SyncMessage): void {
+    const { event, members, membership, forks, ephemeral, author } = this.#port;
+    // Others saw no status of ours. They get it as the answer to their first `here`. A newcomer does not know the
+    // members yet.
+    if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
+      this.#tell(from, 'hello', { status: message.status });
+    if (message.type === 'give' && message.name === SIGNS) return ephemeral.told(listOf(message.bytes), event.nowMs);
+    if (message.type === 'have') author.numbers.recall(message.summaries['log']);
+    const { keyChanges } = membership;
+    const heard = this.#outsiders.hear(from, message);
+    if (heard !== undefined) this.sync.received(from, heard, event.nowMs);
+    if (membership.keyChanges !== keyChanges) this.catchUp();
+    if (message.type === 'hello') forks.compare(message.tips);
+  }
+
+  /** A neighbour's version vector is a receipt for the messages of all devices of our user. */
+  #learned(from: PeerId, { [ROLL]: roll, log: vector }: Readonly<Record<string, unknown>>): void {
+    const { our, event, members, log } = this.#port;
+    const wasPending = this.#goodbye.isPending;
+    this.#goodbye.heard(from, roll);
+    if (wasPending && !this.#goodbye.isPending) event.tell({ type: 'sync', ...this.state });
+    const data = vector !== undefined && members.isIn(from) ? receiptIn(vector, our, members, log) : undefined;
+    if (data !== undefined) this.#tell(from, 'got', data);
+  }
+
+  /** Hands the app a neighbour's unsigned word in the shape of an ephemeral message. */
+  #tell(author: PeerId, kind: string, data: unknown): void {
+    this.#port.event.tell({ type: 'now', passing: { author, kind, number: 0, data } });
+  }
+
+  #syncPort(): SyncPort {
+    const port = this.#port;
+    const { protocol, event, members } = port;
+    return {
+      send: (to, message) => {
+        if (this.#outsiders.mayGet(to, message)) this.packets.add(to, message);
+      },
+      hashOf: (summaries) => shortHash(encodePayload(summaries, Infinity)),
+      statusFor: (peer) => (members.mayRead(peer) ? port.author.status : null),
+      mayHave: (peer, name) => {
+        if (name === ROLL) this.#goodbye.sending(peer);
+        return name === ROLL || members.mayRead(peer);
+      },
+      tipsFor: (peer) => (protocol.detectsForks && members.mayRead(peer) ? port.forks.tipsOf(peer) : []),
+      learned: (peer, summaries) => this.#learned(peer, summaries),
+      reviewed: () => port.keepers.reviewSoon('neighbours'),
+      tooLarge: (name) =>
+        event.tell({ type: 'event', event: { name: 'too-large', reason: name.replace(SHARED, '') + TOO_LARGE } }),
+    };
+  }
+}

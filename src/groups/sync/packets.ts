@@ -1,0 +1,62 @@
+/** Puts together what each neighbour gets after one event: whoever opens a thousand documents asks for all at once. */
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import { PART_BYTES } from './summaries.ts';
+import type { SyncMessage } from './sync.ts';
+import { packetOf } from '../messages/wire.ts';
+
+export interface PacketsPort {
+  /** A neighbour with the first version reads one message at a time. */
+  isFirst(peer: PeerId): boolean;
+  /** @param isGift call {@link Packets.delivered} once it is there */
+  tell(to: PeerId, content: Uint8Array, isGift: boolean): boolean;
+}
+
+interface Packet {
+  readonly messages: Uint8Array[];
+  bytes: number;
+  gifts: number;
+}
+
+/** Room for everything around a message. */
+const AROUND_BYTES = 64;
+
+export class Packets {
+  readonly #port: PacketsPort;
+  /** Call {@link send} for each at the end of an event. */
+  readonly waiting: Map<PeerId, Packet> = new Map<PeerId, Packet>();
+  /** How many differences are in each packet that is on its way. */
+  readonly #gifts = new Map<PeerId, number[]>();
+
+  constructor(port: PacketsPort) {
+    this.#port = port;
+  }
+
+  add(to: PeerId, message: SyncMessage, isGift: boolean = message.type === 'give'): void {
+    const bytes = encodePayload(message);
+    const before = this.waiting.get(to);
+    if (before !== undefined && before.bytes + bytes.length > PART_BYTES) this.send(to);
+    const next = this.waiting.get(to) ?? { messages: [], bytes: 0, gifts: 0 };
+    this.waiting.set(to, next);
+    next.messages.push(bytes);
+    next.bytes += bytes.length + AROUND_BYTES;
+    if (isGift) next.gifts += 1;
+    if (this.#port.isFirst(to)) this.send(to);
+  }
+
+  /** @returns how many differences have arrived */
+  delivered(to: PeerId): number {
+    return this.#gifts.get(to)?.shift() ?? 1;
+  }
+
+  left(peer: PeerId): void {
+    this.#gifts.delete(peer);
+  }
+
+  send(to: PeerId): void {
+    const { messages, gifts } = this.waiting.get(to)!;
+    this.waiting.delete(to);
+    const isSent = this.#port.tell(to, packetOf(messages), gifts > 0);
+    if (isSent && gifts > 0) this.#gifts.set(to, [...(this.#gifts.get(to) ?? []), gifts]);
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * What all members of a group have: who they are, the secrets of removals, and the messages. Each can be brought up to
+ * date by differences.
+ */
+import { concat } from '../../base/util/concat.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import type { Entry, MessageLog } from '../messages/log.ts';
+import type { Membership } from '../membership/membership.ts';
+import { AUTHOR_BYTES, isGenuine } from '../keys/seal.ts';
+import type { Keyring } from '../keys/seal.ts';
+import { isRecord } from './summaries.ts';
+import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './sync.ts';
+import { listOf } from '../messages/wire.ts';
+
+/** Statements in one difference: more than 256 devices need. Each costs a signature check. */
+const MAX_STATEMENTS = 2_048;
+/** A difference can be as large as one message of 1 MiB, or all members. */
+const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
+
+/**
+ * The statements about members. Those that the first version cannot read are a replica of their own, which it does not
+ * know. So it never asks for them.
+ * @param merge adds statements, and says whether anything changed
+ */
+export function rollReplicas(
+  members: Membership,
+  contexts: readonly Uint8Array[],
+  merge: (signed: readonly Uint8Array[]) => boolean,
+): { readonly roll: Replica; readonly more: Replica } {
+  const replica = (isForLater: boolean): SetReplica => {
+    return {
+      isSet: true,
+      // If there are none, the first version and we can have the same summaries.
+      summary: () => {
+        const ours = members.signed(isForLater);
+        return isForLater && ours.size === 0 ? undefined : [...ours.keys()];
+      },
+      lacks: (theirs) => idsOf(theirs).some((id) => !members.knows(id)),
+      missing: (theirs, maxBytes) => {
+        const isWanted = wantedBy(theirs);
+        const list = [...members.signed(isForLater)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
+        // Places only count together with those above them.
+        return packed(isForLater ? upTo(maxBytes, list) : list);
+      },
+      merge: (bytes) => {
+        const news = listOf(bytes).filter((one) => !members.has(members.idOf(one)));
+        const isChanged = merge(news.slice(0, MAX_STATEMENTS).filter((one) => isGenuine(contexts, one)));
+        members.given(news.map((one) => members.idOf(one)));
+        return isChanged;
+      },
+    };
+  };
+  return { roll: replica(false), more: replica(true) };
+}
+
+/** @param changed called when there is a new secret */
+export function secretsReplica(roll: Membership, ring: Keyring, changed: () => void): SetReplica {
+  const missing = (): readonly string[] => roll.secrets.filter((hash) => !ring.has(hash));
+  return {
+    isSet: true,
+    summary: () => roll.secrets.filter((hash) => ring.has(hash)),
+    lacks: (theirs) => missing().some((hash) => idsOf(theirs).includes(hash)),
+    missing: (theirs) => packed(ring.secrets(roll.secrets.filter(wantedBy(theirs)))),
+    merge: (bytes) => {
+      const isNew = ring.addNamed(listOf(bytes), roll.secrets);
+      if (isNew) changed();
+      return isNew;
+    },
+  };
+}
+
+/** @param read verifies messages @param take adds one, and says whether it is new */
+export function logReplica(
+  log: MessageLog,
+  read: (list: readonly Uint8Array[]) => readonly Entry[],
+  take: (entry: Entry) => boolean,
+): VersionedReplica & PartialReplica {
+  return {
+    everLacks: (theirs) => log.lacks(theirs, true),
+    summaryAfter: (theirs, maxBytes) => log.summaryAfter(theirs, maxBytes),
+    summary: () => log.summary(),
+    lacks: (theirs) => log.lacks(theirs),
+    missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes))),
+    forFirst: () =>
+      log.hasLater
+        ? {
+            summary: () => log.summary(true),
+            missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes, true))),
+          }
+        : undefined,
+    merge: (bytes) => read(withAuthors(listOf(bytes))).filter(take).length > 0,
+  };
+}
+
+/** A difference names an author once, ahead of the author's messages. */
+function withoutAuthors(entries: readonly Entry[]): readonly Uint8Array[] {
+  return entries.flatMap(({ author, signed }, i) =>
+    (entries[i - 1]?.author === author ? [] : [signed.subarray(0, AUTHOR_BYTES)]).concat(signed.subarray(AUTHOR_BYTES)),
+  );
+}
+
+function withAuthors(list: readonly Uint8Array[]): readonly Uint8Array[] {
+  let author = new Uint8Array(0);
+  return list.flatMap((one) => {
+    if (one.length !== AUTHOR_BYTES) return [concat([author, one])];
+    author = Uint8Array.from(one);
+    return [];
+  });
+}
+
+/** Members say what they have in a list, or what they want in a record. */
+export function wantedBy(theirs: unknown): (id: string) => boolean {
+  if (isRecord(theirs)) return (id) => Object.hasOwn(theirs, id);
+  const known = new Set(idsOf(theirs));
+  return (id) => !known.has(id);
+}
+
+export function idsOf(theirs: unknown): readonly string[] {
+  if (isRecord(theirs)) return Object.keys(theirs);
+  return Array.isArray(theirs) ? theirs.filter((id): id is string => typeof id === 'string') : [];
+}
+
+/** The first ones, as many as fit, and at least one. */
+function upTo(maxBytes: number, list: readonly Uint8Array[]): readonly Uint8Array[] {
+  let bytes = 0;
+  return list.filter((one, i) => {
+    bytes += one.length;
+    return i === 0 || bytes <= maxBytes;
+  });
+}
+
+function packed(list: readonly Uint8Array[]): Uint8Array | undefined {
+  return list.length === 0 ? undefined : encodePayload(list, MAX_PACKED_BYTES);
+}

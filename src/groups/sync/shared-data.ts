@@ -1,0 +1,60 @@
+/** The part of a group's core that offers the app's replicas, such as Yjs documents, to neighbours and keepers. */
+import type { CurrentEvent } from '../core/current-event.ts';
+import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
+import type { GroupMembers } from '../membership/group-members.ts';
+import type { Replica, Sync } from './sync.ts';
+
+/** The prefix that keeps the app's names apart from the group's own replicas. */
+export const SHARED = 'shared/';
+
+export interface SharedDataPort {
+  readonly event: Pick<CurrentEvent, 'nowMs'>;
+  readonly sync: Pick<Sync, 'add' | 'remove' | 'changed' | 'missed'>;
+  readonly keepers: Pick<GroupKeepers, 'add' | 'remove' | 'run'>;
+  readonly membership: Pick<GroupMembers, 'rotateIfStale'>;
+}
+
+export class SharedData {
+  /** The names of the open replicas, with their prefix. */
+  readonly names: Set<string> = new Set<string>();
+  readonly #port: SharedDataPort;
+
+  constructor(port: SharedDataPort) {
+    this.#port = port;
+  }
+
+  share(replicas: ReadonlyMap<string, Replica>): void {
+    const { event, sync, keepers, membership } = this.#port;
+    membership.rotateIfStale();
+    const names = [...replicas.keys()].map((name) => SHARED + name);
+    for (const [name, replica] of replicas) {
+      sync.add(SHARED + name, replica);
+      this.names.add(SHARED + name);
+      keepers.add(SHARED + name, replica);
+    }
+    sync.changed(names);
+    // The neighbours may have told us about it before we shared it.
+    sync.missed(names, event.nowMs);
+    keepers.run((keeping) => names.forEach((name) => keeping.hurry(event.nowMs, name)));
+  }
+
+  unshare(name: string): void {
+    const { sync, keepers } = this.#port;
+    sync.remove(SHARED + name);
+    keepers.remove(SHARED + name);
+    this.names.delete(SHARED + name);
+  }
+
+  /** @param name of the replica that changed. `undefined` looks at all */
+  changed(name: string | undefined): void {
+    const { sync, keepers, membership } = this.#port;
+    membership.rotateIfStale();
+    sync.changed(name === undefined ? undefined : [SHARED + name]);
+    if (name !== undefined) keepers.run((keeping) => keeping.changed(SHARED + name));
+  }
+
+  /** An ephemeral message whose kind names a replica carries a change of it, which keepers do not get that way. */
+  passed(kind: string): void {
+    if (this.names.has(SHARED + kind)) this.#port.keepers.run((keeping) => keeping.changed(SHARED + kind));
+  }
+}

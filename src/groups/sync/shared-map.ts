@@ -1,0 +1,261 @@
+/**
+ * A small map that all members have: key → value, and the highest count wins. Pure.
+ *
+ * Each device signs and numbers what it writes. Its last entry also names its others by a hash. So one signature proves
+ * all of them, and whoever gets only some of them knows. Entries count as long as their author is in the group.
+ */
+import { ID_BYTES } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import { authorOf, bodyOf, shortHash } from '../keys/seal.ts';
+import { isRecord } from './summaries.ts';
+import type { Replica } from './sync.ts';
+import { listOf } from '../messages/wire.ts';
+
+export interface MapEntry {
+  readonly id: string;
+  readonly by: PeerId;
+  /** The author, and when it was restored from a backup. It begins a new row then, since it may lack some entries. */
+  readonly row: string;
+  readonly key: string;
+  /** `null` in place of a value that was deleted. */
+  readonly value: unknown;
+  /** One more than that of the entry which it replaces. */
+  readonly count: number;
+  /** Rises with each entry of its row. */
+  readonly number: number;
+  /** The hash of the ids of the row's other entries. Of several that were written together, only the last has it. */
+  readonly others: unknown;
+  readonly signed: Uint8Array;
+}
+
+export interface MapPort {
+  readonly our: PeerId;
+  sign(body: unknown): Uint8Array;
+  isGenuine(signed: Uint8Array): boolean;
+  /** Whether that device is in the group. */
+  mayWrite(device: PeerId): boolean;
+  /** Some are new, each in place of the one with its row and key. Others have to go from the disk. */
+  changed(added: readonly MapEntry[], dropped: readonly MapEntry[]): void;
+}
+
+/** No count is higher, so nobody can write the newest value for ever. Of equal ones, the author decides. */
+const MAX_COUNT: number = 2 ** 40;
+
+export class SharedMap implements Replica {
+  readonly #port: MapPort;
+  readonly #maxBytes: number;
+  /** By row and key. */
+  readonly #written = new Map<string, ReadonlyMap<string, MapEntry>>();
+  /** The last number of each row up to which we have everything. */
+  readonly #known = new Map<string, number>();
+  #best: ReadonlyMap<string, MapEntry> | undefined;
+  #values: ReadonlyMap<string, unknown> | undefined;
+
+  /**
+   * @param maxBytes that one device may write. Members have to agree about it
+   * @param saved the signed entries on disk
+   */
+  constructor(port: MapPort, maxBytes: number, saved: readonly Uint8Array[]) {
+    this.#port = port;
+    this.#maxBytes = maxBytes;
+    for (const [row, entries] of inRows(saved)) this.#store(row, new Map(entries.map((entry) => [entry.key, entry])));
+  }
+
+  /** By key, without those that were deleted. The same object until something changes. */
+  get values(): ReadonlyMap<string, unknown> {
+    const found = (): ReadonlyMap<string, unknown> =>
+      new Map([...this.#newest].flatMap(([key, { value }]) => (value === null ? [] : [[key, value]])));
+    return (this.#values ??= found());
+  }
+
+  /** The values that count, and that this device wrote last. They end when it is removed. */
+  valuesBy(device: PeerId): Readonly<Record<string, unknown>> {
+    return Object.fromEntries(
+      [...this.#newest].flatMap(([key, { by, value }]) => (by === device ? [[key, value]] : [])),
+    );
+  }
+
+  /**
+   * Writes values. `null` deletes one.
+   * @param restored when this device was restored from a backup, if ever
+   * @returns `false` if this device has no room for them
+   */
+  put(values: Readonly<Record<string, unknown>>, restored?: number): boolean {
+    const { our, sign } = this.#port;
+    const isNew = ([key, value]: readonly [string, unknown]): boolean =>
+      textOf(value) !== textOf(this.values.get(key) ?? null);
+    const news = Object.entries(values).filter(isNew);
+    if (news.length === 0) return true;
+    const row = rowOf(our, restored);
+    const ours = new Map(this.#written.get(row));
+    let number = lastOf(ours)?.number ?? 0;
+    const added = news.map(([key, value], i) => {
+      number += 1;
+      const count = Math.min(MAX_COUNT, (this.#newest.get(key)?.count ?? 0) + 1);
+      ours.delete(key);
+      const others = i === news.length - 1 ? hashOf(ours.values()) : undefined;
+      const entry = entryOf(sign({ map: key, value, count, number, others, restored }))!;
+      ours.set(key, entry);
+      return entry;
+    });
+    if (!this.#hasRoom(row, ours)) return false;
+    this.#store(row, ours);
+    this.#port.changed(added, []);
+    return true;
+  }
+
+  /** The members have changed. */
+  recount(): void {
+    const dropped = [...this.#written].flatMap(([row, entries]) => {
+      if (this.#port.mayWrite(authorIn(row))) return [];
+      this.#written.delete(row);
+      this.#known.delete(row);
+      return [...entries.values()];
+    });
+    if (dropped.length === 0) return;
+    this.#forget();
+    this.#port.changed([], dropped);
+  }
+
+  summary(): Readonly<Record<string, number>> | undefined {
+    return this.#written.size === 0 ? undefined : Object.fromEntries(this.#known);
+  }
+
+  lacks(theirs: unknown): boolean {
+    const isNew = ([row, number]: [string, unknown]): boolean =>
+      this.#port.mayWrite(authorIn(row)) && Number(number) > (this.#known.get(row) ?? 0);
+    return isRecord(theirs) && Object.entries(theirs).some(isNew);
+  }
+
+  /** Everything new in one row comes together, so that its last entry proves the others. */
+  missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
+    const known = isRecord(theirs) ? theirs : {};
+    const list: Uint8Array[] = [];
+    let bytes = 0;
+    for (const [row, entries] of this.#written) {
+      const after = Number(known[row] ?? 0) || 0;
+      const news = [...entries.values()].filter(({ number }) => number > after).map(({ signed }) => signed);
+      bytes += news.reduce((sum, { length }) => sum + length, 0);
+      if (list.length > 0 && bytes > maxBytes) break;
+      list.push(...news);
+    }
+    return list.length === 0 ? undefined : encodePayload(list, Infinity);
+  }
+
+  merge(bytes: Uint8Array): boolean {
+    let isNews = false;
+    for (const [row, entries] of inRows(listOf(bytes)))
+      if (this.#port.mayWrite(authorIn(row))) isNews = this.#learn(row, entries) || isNews;
+    return isNews;
+  }
+
+  /** @param given in the order of their numbers */
+  #learn(row: string, given: readonly MapEntry[]): boolean {
+    const before = this.#written.get(row) ?? new Map<string, MapEntry>();
+    const isNew = ({ key, number }: MapEntry): boolean => number > (before.get(key)?.number ?? 0);
+    const { isGenuine } = this.#port;
+    const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
+      new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
+    let added = given.filter(isNew);
+    // Only the signature of the entry that names the others proves them, and two entries may claim the last number.
+    const all = after(added);
+    const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
+    if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));
+    const entries = after(added);
+    if (added.length === 0 || !this.#hasRoom(row, entries)) return false;
+    this.#store(row, entries);
+    this.#port.changed(added, []);
+    return true;
+  }
+
+  #hasRoom(row: string, entries: ReadonlyMap<string, MapEntry>): boolean {
+    const by = authorIn(row);
+    const others = [...this.#written].filter(([other]) => other !== row && authorIn(other) === by);
+    return others.reduce((sum, [, each]) => sum + sizeOf(each), sizeOf(entries)) <= this.#maxBytes;
+  }
+
+  #store(row: string, entries: ReadonlyMap<string, MapEntry>): void {
+    this.#written.set(row, entries);
+    if (isWhole(entries)) this.#known.set(row, lastOf(entries)!.number);
+    this.#forget();
+  }
+
+  #forget(): void {
+    this.#best = undefined;
+    this.#values = undefined;
+  }
+
+  get #newest(): ReadonlyMap<string, MapEntry> {
+    if (this.#best !== undefined) return this.#best;
+    const best = new Map<string, MapEntry>();
+    for (const entries of this.#written.values())
+      for (const entry of entries.values()) {
+        const other = best.get(entry.key);
+        if (other === undefined || entry.count > other.count || (entry.count === other.count && entry.by < other.by))
+          best.set(entry.key, entry);
+      }
+    return (this.#best = best);
+  }
+}
+
+function rowOf(by: PeerId, restored: unknown): string {
+  return isCount(restored) ? `${by} ${restored}` : by;
+}
+
+function authorIn(row: string): PeerId {
+  return row.slice(0, 2 * ID_BYTES) as PeerId;
+}
+
+/** Whether these are all entries of their row that count, as the last one says. */
+function isWhole(entries: ReadonlyMap<string, MapEntry>): boolean {
+  const last = lastOf(entries);
+  return last !== undefined && last.others === hashOf([...entries.values()].filter((entry) => entry !== last));
+}
+
+function lastOf(entries: ReadonlyMap<string, MapEntry>): MapEntry | undefined {
+  let last: MapEntry | undefined;
+  for (const entry of entries.values()) if (last === undefined || entry.number > last.number) last = entry;
+  return last;
+}
+
+/** The same for equal values, also if their fields are in another order. */
+function textOf(value: unknown): string {
+  return shortHash(encodePayload(value, Infinity));
+}
+
+function hashOf(entries: Iterable<MapEntry>): string {
+  return shortHash(encodePayload([...entries].map(({ id }) => id).sort(), Infinity));
+}
+
+function sizeOf(entries: ReadonlyMap<string, MapEntry>): number {
+  let bytes = 0;
+  for (const { signed } of entries.values()) bytes += signed.length;
+  return bytes;
+}
+
+/** The entries of each row, in the order of their numbers. Garbage is left out. */
+function inRows(list: readonly Uint8Array[]): ReadonlyMap<string, readonly MapEntry[]> {
+  const found = new Map<string, MapEntry[]>();
+  for (const entry of list.flatMap((signed) => entryOf(signed) ?? [])) {
+    const all = found.get(entry.row) ?? [];
+    found.set(entry.row, all);
+    all.push(entry);
+  }
+  for (const all of found.values()) all.sort((a, b) => a.number - b.number);
+  return found;
+}
+
+/** Check the signature as well. */
+function entryOf(signed: Uint8Array): MapEntry | undefined {
+  const body = bodyOf(signed);
+  if (!isRecord(body)) return undefined;
+  const { map: key, value = null, count, number, others, restored } = body;
+  if (typeof key !== 'string' || !isCount(count) || !isCount(number) || count > MAX_COUNT) return undefined;
+  const by = authorOf(signed);
+  return { id: shortHash(signed), by, row: rowOf(by, restored), key, value, count, number, others, signed };
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) > 0;
+}

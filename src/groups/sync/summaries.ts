@@ -1,0 +1,104 @@
+/**
+ * Summaries: plain data that say what a member has. Here they are compared, brought up to date, and cut into parts that
+ * fit a message. Pure.
+ */
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { utf8Length } from '../../marks/names.ts';
+
+/** One part, in bytes: it fits a payload of 64 KiB with everything around it. */
+export const PART_BYTES: number = 48 * 1024;
+/** What we remember of one summary of one neighbour, in bytes. That of a full group's log takes half. */
+const MAX_SUMMARY_BYTES: number = 256 * 1024;
+/** In place of a summary: the neighbour may have something new. */
+export const UNKNOWN: symbol = Symbol('unknown');
+
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isBytes(value);
+}
+
+/** Adds the fields that changed. */
+export function merged(given: unknown, news: unknown): unknown {
+  // Members say all names in a list, and then each new one in a record.
+  const before = isRecord(news) ? asRecord(given) : given;
+  if (!isRecord(before) || !isRecord(news)) return isRecord(news) ? { ...news } : news;
+  return sizeOf(before) > MAX_SUMMARY_BYTES ? UNKNOWN : Object.assign(before, news);
+}
+
+/** About how many bytes plain data take, and never less than they do. */
+function sizeOf(value: unknown): number {
+  if (typeof value === 'string') return 4 + utf8Length(value);
+  if (isBytes(value)) return 4 + value.length;
+  if (typeof value !== 'object' || value === null) return 9;
+  return Object.entries(value).reduce(
+    (sum, [field, each]) => sum + sizeOf(each) + (Array.isArray(value) ? 0 : sizeOf(field)),
+    4,
+  );
+}
+
+/** Cuts summaries into parts that fit a payload. A list or a record that does not fit one is cut, too. */
+export function inParts(summaries: Readonly<Record<string, unknown>>): readonly Readonly<Record<string, unknown>>[] {
+  const pieces = Object.entries(summaries).flatMap(([name, summary]) =>
+    sizeOf(summary) > PART_BYTES ? cut(summary).map((piece) => [name, piece] as const) : [[name, summary] as const],
+  );
+  const parts: Record<string, unknown>[] = [];
+  let bytes = Infinity;
+  for (const [name, summary] of pieces) {
+    const more = sizeOf(name) + sizeOf(summary);
+    if (bytes + more > PART_BYTES || Object.hasOwn(parts.at(-1)!, name)) {
+      parts.push({});
+      bytes = 0;
+    }
+    parts.at(-1)![name] = summary;
+    bytes += more;
+  }
+  return parts;
+}
+
+function cut(summary: unknown): readonly unknown[] {
+  // Any other list may be a tuple.
+  const isList = Array.isArray(summary) && summary.every((one) => typeof one === 'string');
+  if (!isList && !isRecord(summary)) return [summary];
+  const fields = Object.entries(summary);
+  const count = Math.min(fields.length, Math.ceil((2 * sizeOf(summary)) / PART_BYTES));
+  const length = Math.ceil(fields.length / count);
+  return Array.from({ length: count }, (_, i) => {
+    const some = fields.slice(i * length, (i + 1) * length);
+    return isList ? some.map(([, each]) => each as unknown) : Object.fromEntries(some);
+  });
+}
+
+/** A list that does not fit is cut, so we get some of it again. */
+export function short(summary: unknown): unknown {
+  if (summary === undefined) return null;
+  return Array.isArray(summary) && sizeOf(summary) > PART_BYTES ? cut(summary)[0] : summary;
+}
+
+export function pick(
+  record: Readonly<Record<string, unknown>>,
+  fields: readonly string[],
+): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(fields.flatMap((field) => (field in record ? [[field, record[field]]] : [])));
+}
+
+/** The fields that changed. Of anything but a record: all of it. */
+export function newsIn(before: unknown, now: unknown): unknown {
+  if (!isRecord(before) || !isRecord(now)) return now;
+  return Object.fromEntries(Object.entries(now).filter(([field, value]) => !isSame(before[field], value)));
+}
+
+/** A list of names as a record, whose fields are the names. */
+export function asRecord(summary: unknown): unknown {
+  return Array.isArray(summary) ? Object.fromEntries(summary.map((name) => [String(name), 1])) : summary;
+}
+
+/** Whether two pieces of plain data are equal. */
+export function isSame(a: unknown, b: unknown): boolean {
+  // A replica may remember its summary.
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b);
+  const [one, other] = [Object.entries(a), Object.entries(b)];
+  return (
+    one.length === other.length &&
+    one.every(([field, value], i) => field === other[i]![0] && isSame(value, other[i]![1]))
+  );
+}

@@ -1,0 +1,155 @@
+/**
+ * Connects a topic of hearsay with one of gossipsub. Equal bytes are one message: they cross once, whoever says them
+ * again. So loops of bridges end, and a message that two bridges bring is published by the first.
+ */
+import { map, NEVER, share, tap } from 'rxjs';
+import { primitives } from '../../base/crypto/index.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { madeRumorId } from '../../base/ids.ts';
+import type { RumorId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import { endOf, expectOptions, StandingBridge } from '../../node/topics/bridge.ts';
+import type { Bridge, BridgeEnd } from '../../node/topics/bridge.ts';
+import type { Backlog } from '../../node/topics/shared-topic.ts';
+import type { Published, Topic } from '../../node/topics/topic.ts';
+import { MAX_HOPS } from '../../wrapper/config.ts';
+import type { Libp2pWithGossipsub } from './port.ts';
+import { messagesOf } from './subscriptions.ts';
+
+/** Options of {@link bridgeGossipsub}. */
+export interface GossipsubBridgeOptions {
+  /** The topic in gossipsub. @defaultValue the name of the hearsay topic */
+  readonly name?: string;
+  /** A message crosses, in either direction, only if this returns a truthy value. @defaultValue all messages do */
+  readonly filter?: (bytes: Uint8Array) => boolean;
+  /**
+   * How long to wait whether another bridge brings a message, in ms. Gossipsub by default takes equal messages of two
+   * authors for two messages. Then all bridges but one need this, or each of them repeats what hearsay says.
+   * @defaultValue 0
+   */
+  readonly waitMs?: number;
+}
+
+/** Messages that we know again, the newest at each end (our choice: 2 MB). */
+const MAX_KNOWN = 10_000;
+/** go-libp2p takes 1 MiB, with all that surrounds the message. */
+const MAX_MESSAGE_BYTES = 1_000_000;
+
+/**
+ * Copies the messages of a topic to gossipsub, and those of gossipsub to the topic. What the gossipsub topic's
+ * validator does not accept does not cross. Works until you leave the topic or close the bridge.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join`, or the libp2p node has not started
+ * @example bridgeGossipsub(await node.join({ name: 'news' }), libp2p);
+ */
+export function bridgeGossipsub(
+  topic: Topic,
+  libp2p: Libp2pWithGossipsub,
+  options: GossipsubBridgeOptions = {},
+): Bridge {
+  const here = new KnownEnd(endOf('topic', topic));
+  const isGossipsub = typeof libp2p?.services?.pubsub?.publish === 'function';
+  expect(isGossipsub, 'libp2p', 'to be a libp2p node with gossipsub as `services.pubsub`', typeof libp2p);
+  expectOptions(options, ['name', 'filter', 'waitMs']);
+  const { name = topic.name, filter = () => true, waitMs = 0 } = options;
+  expect(typeof name === 'string', 'name', 'to be a string', name);
+  expect(Number.isFinite(waitMs) && waitMs >= 0, 'waitMs', 'to be a number of milliseconds, 0 or more', waitMs);
+  const there = new KnownEnd(gossipsubEnd(libp2p, name));
+  return new StandingBridge([
+    [here, there, { filter }, waitMs],
+    [there, here, { filter }, waitMs],
+  ]);
+}
+
+/** Remembers which bytes passed at an end. */
+class KnownEnd implements BridgeEnd {
+  readonly name: string;
+  readonly maxMessageBytes: number;
+  readonly passing$: BridgeEnd['passing$'];
+  readonly ended$: BridgeEnd['ended$'];
+  readonly #end: BridgeEnd;
+  readonly #known = new Set<RumorId>();
+
+  constructor(end: BridgeEnd) {
+    this.name = end.name;
+    this.maxMessageBytes = end.maxMessageBytes;
+    this.ended$ = end.ended$;
+    this.#end = end;
+    this.passing$ = end.passing$.pipe(tap(({ bytes }) => this.#note(bytes)));
+  }
+
+  backlog(): Backlog | undefined {
+    return this.#end.backlog?.();
+  }
+
+  knows(bytes: Uint8Array): boolean {
+    return this.#known.has(idOf(bytes));
+  }
+
+  /** Notes the bytes first, so that a copy does not cross meanwhile. Unless they arrive, a later copy may try again. */
+  async bring(message: Parameters<BridgeEnd['bring']>[0]): Promise<Published> {
+    this.#note(message.bytes);
+    let isThere = false;
+    try {
+      const published = await this.#end.bring(message);
+      isThere = published.accepted || published.reason === 'known';
+      return published;
+    } finally {
+      if (!isThere) this.#known.delete(idOf(message.bytes));
+    }
+  }
+
+  #note(bytes: Uint8Array): void {
+    this.#known.add(idOf(bytes));
+    keepNewest(this.#known, MAX_KNOWN);
+  }
+}
+
+function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
+  const { peerId } = libp2p;
+  const { pubsub } = libp2p.services;
+  return {
+    name,
+    maxMessageBytes: MAX_MESSAGE_BYTES,
+    ended$: NEVER,
+    passing$: messagesOf(libp2p, name).pipe(
+      map((bytes) => ({ bytes, nonce: undefined, hops: MAX_HOPS, ours: false })),
+      share(),
+    ),
+    bring: async ({ bytes }) => {
+      // Gossipsub only validates what comes from others.
+      const validator = pubsub.topicValidators.get(name);
+      const message = {
+        type: pubsub.globalSignaturePolicy === 'StrictSign' ? 'signed' : 'unsigned',
+        from: peerId,
+        topic: name,
+        data: bytes,
+      };
+      const verdict = validator === undefined ? 'accept' : await validator(peerId as never, message as never);
+      if (verdict !== 'accept')
+        throw new HearsayError('HEARSAY_REFUSED', {
+          field: name,
+          message: `The validator of the gossipsub topic ${name} does not accept this message.`,
+          value: verdict,
+        });
+      const known = await pubsub.publish(name, bytes).then(() => false, isDuplicate);
+      return {
+        id: idOf(bytes),
+        accepted: !known,
+        ...(known && { reason: 'known' }),
+        sent: [],
+        refused: [],
+        passed: false,
+      };
+    },
+  };
+}
+
+/** Another bridge was faster, and gossipsub tells messages by their content. @throws any other error */
+function isDuplicate(error: Error): true {
+  if (error.message === 'PublishError.Duplicate') return true;
+  throw error;
+}
+
+function idOf(bytes: Uint8Array): RumorId {
+  return madeRumorId(primitives().sha256Hex(bytes));
+}

@@ -1,0 +1,120 @@
+/**
+ * Reaches other nodes over a libp2p node of the user's, with all that it is configured for. Each connection is one
+ * libp2p stream. A stream cannot be paused once the other end has closed, so the ends count what they read, as over
+ * WebRTC.
+ */
+import { multiaddr } from '@multiformats/multiaddr';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { parseAddress } from '../../transport/address/address.ts';
+import { DataConnection } from '../../transport/rtc/data-connection.ts';
+import { listenFailed, unreachable } from '../../transport/transport.ts';
+import type { Connection, Listening, Transport } from '../../transport/transport.ts';
+import { frame, MessageReader } from './message-reader.ts';
+import { followAddress, hasAddress, ownAddress } from './own-address.ts';
+import type { Libp2pConnection, Libp2pNode, Libp2pStream, Libp2pStreamOptions } from './port.ts';
+
+const PROTOCOL = '/hearsay/1';
+/**
+ * Also over relays that limit time and bytes, or nobody could make a first contact there. When such a connection ends,
+ * the node dials again.
+ */
+const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
+
+/**
+ * Carries hearsay over your libp2p node. Stop that node yourself, after `node.close()`.
+ * @throws HearsayError `HEARSAY_NOT_SUPPORTED` where libp2p does not run, as in Node 20
+ * @example
+ * const listen = `libp2p://${libp2p.peerId}`;
+ * const node = await createNode({ dir: './ann', transports: [libp2pTransport(libp2p)], listen });
+ */
+export function libp2pTransport(libp2p: Libp2pNode): Transport {
+  // Without this function libp2p starts, and then fails in each connection without a word.
+  if (!Reflect.has(Promise, 'withResolvers'))
+    throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
+      field: 'libp2p',
+      message: 'libp2p does not run here. Use Node 22 or newer, or a current browser.',
+    });
+  expect(typeof libp2p?.handle === 'function', 'libp2p', 'to be a libp2p node', typeof libp2p);
+  return {
+    schemes: ['libp2p'],
+    listen: (address, onConnection) => listen(libp2p, address, onConnection),
+    dial: (address, signal) => dial(libp2p, address, signal),
+  };
+}
+
+async function listen(
+  libp2p: Libp2pNode,
+  address: string,
+  onConnection: (connection: Connection) => void,
+): Promise<Listening> {
+  const own = String(libp2p.peerId);
+  if (parse(address).id !== own) throw listenFailed(address, `Use libp2p://${own}, the id of your libp2p node.`);
+  if (libp2p.getProtocols().includes(PROTOCOL)) {
+    const message = 'Another hearsay node listens on this libp2p node. Give each its own.';
+    throw new HearsayError('HEARSAY_PORT_IN_USE', { field: 'listen address', message, value: address });
+  }
+  await libp2p.handle(PROTOCOL, (stream, { remoteAddr }) => onConnection(connect(stream, remoteAddr)), OPTIONS);
+  await hasAddress(libp2p);
+  let current = ownAddress(libp2p);
+  let onMoved = (_address: string): void => undefined;
+  const unfollow = followAddress(libp2p, () => {
+    const now = ownAddress(libp2p);
+    if (now !== current) onMoved((current = now));
+  });
+  let isOpen = true;
+  return {
+    address: current,
+    onMoved: (listener) => void (onMoved = listener),
+    close: async () => {
+      unfollow();
+      // Another listener may have taken the protocol meanwhile.
+      if (isOpen) await libp2p.unhandle(PROTOCOL);
+      isOpen = false;
+    },
+  };
+}
+
+async function dial(libp2p: Libp2pNode, address: string, signal: AbortSignal): Promise<Connection> {
+  const { id, place } = parse(address);
+  try {
+    signal.throwIfAborted();
+    const connection = await libp2p.dial(multiaddr(`${place}/p2p/${id}`), { signal });
+    return connect(await connection.newStream(PROTOCOL, { ...OPTIONS, signal }), connection.remoteAddr);
+  } catch (error) {
+    throw unreachable(address, signal.aborted ? signal.reason : error);
+  }
+}
+
+/** @returns the libp2p id, and the multiaddr behind it, which may be empty */
+function parse(address: string): { readonly id: string; readonly place: string } {
+  const [, id, place = ''] = /^libp2p:\/\/([^/]+)(.*)$/.exec(parseAddress(address).url) ?? [];
+  if (id === undefined)
+    throw new HearsayError('HEARSAY_BAD_ADDRESS', {
+      field: 'address',
+      rule: 'to begin with libp2p://',
+      value: address,
+    });
+  return { id, place };
+}
+
+/** @param remoteAddr the other end's; on a relayed connection, it starts with that of the relay */
+function connect(stream: Libp2pStream, remoteAddr: Libp2pConnection['remoteAddr']): Connection {
+  const connection = new DataConnection(String(remoteAddr).split('/')[2] ?? '', {
+    send: (message) => {
+      try {
+        stream.send(frame(message));
+      } catch {
+        // It has just closed, and says so soon.
+      }
+    },
+    end: () => stream.abort(new Error('hearsay has closed this connection')),
+  });
+  const reader = new MessageReader();
+  stream.addEventListener('message', ({ data }) =>
+    reader.read(data.subarray()).forEach((message) => connection.received(message)),
+  );
+  stream.addEventListener('close', () => connection.lost());
+  if (stream.status === 'open') connection.opened();
+  else connection.lost();
+  return connection;
+}

@@ -1,0 +1,60 @@
+/** The gossipsub subscriptions of bridges. Several bridges share one, and it is renewed when libp2p restarts. */
+import { Observable } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './port.ts';
+
+interface Shared {
+  bridges: number;
+  /** True if a bridge subscribed. False if the user did, whose subscription stays when the last bridge closes. */
+  isOurs: boolean;
+}
+
+const subscriptions = new WeakMap<Gossipsub, Map<string, Shared>>();
+
+/**
+ * Subscribes to a topic at once. Subscribe to the result exactly once; unsubscribing releases the topic.
+ * @returns the messages of others
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if the libp2p node has not started
+ */
+export function messagesOf(libp2p: Libp2pWithGossipsub, name: string): Observable<Uint8Array> {
+  const { pubsub } = libp2p.services;
+  const byName = subscriptions.get(pubsub) ?? new Map<string, Shared>();
+  const shared = byName.get(name) ?? { bridges: 0, isOurs: false };
+  const join = (): void => {
+    if (pubsub.getTopics().includes(name)) return;
+    subscribe(pubsub, name);
+    shared.isOurs = true;
+  };
+  join();
+  subscriptions.set(pubsub, byName.set(name, shared));
+  shared.bridges += 1;
+  return new Observable((subscriber) => {
+    const onMessage = ({ detail: { topic, data } }: GossipsubEvent): void => {
+      if (topic === name) subscriber.next(data);
+    };
+    pubsub.addEventListener('message', onMessage);
+    // Gossipsub forgets its topics when it stops.
+    libp2p.addEventListener?.('start', join);
+    return () => {
+      pubsub.removeEventListener('message', onMessage);
+      libp2p.removeEventListener?.('start', join);
+      shared.bridges -= 1;
+      if (shared.bridges > 0) return;
+      byName.delete(name);
+      // A libp2p node that has stopped is in no topic.
+      if (shared.isOurs && pubsub.getTopics().includes(name)) pubsub.unsubscribe(name);
+    };
+  });
+}
+
+function subscribe(pubsub: Gossipsub, name: string): void {
+  try {
+    pubsub.subscribe(name);
+  } catch (cause) {
+    throw new HearsayError('HEARSAY_BAD_CONFIG', {
+      field: 'libp2p',
+      message: `Gossipsub cannot subscribe to ${name}. Start your libp2p node before you connect a bridge to it.`,
+      cause,
+    });
+  }
+}

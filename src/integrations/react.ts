@@ -1,0 +1,144 @@
+/** `hearsay/react`: hooks that show apps, groups, their files, and what members share. */
+import { useCallback, useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
+import type { Observable } from 'rxjs';
+import { expectFunction, expectMethods } from '../base/arguments.ts';
+import type { Attachment } from '../groups/files/attachment.ts';
+import type { Group, Message, Person } from '../groups/group.ts';
+
+/**
+ * Reads from an app, or from the object that it wraps. The component renders again whenever the app has handled events.
+ * @param read runs at every render, so it may return a new array each time, and use props
+ * @example const films = useApp(app, () => tips.list());
+ */
+export function useApp<V>(app: { readonly changed$: Observable<void> }, read: () => V): V {
+  expectMethods('app', app?.changed$, 'an app from `node.run`', 'subscribe');
+  expectFunction('read', read);
+  const [, render] = useReducer((count: number) => count + 1, 0);
+  useEffect(() => {
+    const subscription = app.changed$.subscribe(() => render());
+    // The app may have changed between the render and this effect.
+    render();
+    return () => subscription.unsubscribe();
+  }, [app]);
+  return read();
+}
+
+/**
+ * The messages and people of a group. The component renders again whenever they change.
+ * @example const { messages, people } = useGroup(trip);
+ */
+export function useGroup<T>(group: Group<T>): {
+  readonly messages: readonly Message<T>[];
+  readonly people: readonly Person[];
+  readonly hasOlder: boolean;
+  readonly showOlder: (count?: number) => Promise<void>;
+} {
+  expectGroup(group);
+  return {
+    messages: useLatest(group.history$, () => group.history),
+    people: useLatest(group.people$, () => group.people),
+    hasOlder: group.hasOlder,
+    showOlder: useCallback((count?: number) => group.showOlder(count), [group]),
+  };
+}
+
+/** What a component knows of a file. */
+export interface ShownFile {
+  /** For the `src` of an `<img>`, an `<audio>` or a `<video>`. See `url` of `group.file`. */
+  readonly url: string | undefined;
+  readonly loadedBytes: number;
+  /** The number of members that it comes from. 0 while nobody who has it is online. */
+  readonly from: number;
+  /** Neither a member who is online nor a keeper has the file. Loading waits for somebody who does. */
+  readonly isUnavailable?: true | undefined;
+  /** Why it cannot be shown, such as a full disk. */
+  readonly error: Error | undefined;
+}
+
+const NOTHING: ShownFile = { url: undefined, loadedBytes: 0, from: 0, error: undefined };
+
+/**
+ * Loads a file of a message or a document, and shows how far it is. The component renders again whenever that changes.
+ * @param attachment may be missing, as in a message without a photo
+ * @example const { url, loadedBytes } = useFile(trip, data.photo);
+ */
+export function useFile<T>(group: Group<T>, attachment: Attachment | undefined): ShownFile {
+  const { file, type } = attachment ?? {};
+  const [shown, setShown] = useState({ file, ...NOTHING });
+  useEffect(() => {
+    if (attachment === undefined) return undefined;
+    let url: string | undefined;
+    const over = new AbortController();
+    let stop = (): void => undefined;
+    const show = (change: Partial<ShownFile>): void =>
+      setShown((before) => ({ ...(before.file === file ? before : NOTHING), ...change, file }));
+    const open = async (): Promise<void> => {
+      expectGroup(group);
+      const found = group.file(attachment);
+      // A step without `isUnavailable` has to clear it.
+      const progress = found.progress$.subscribe((step) => show({ isUnavailable: undefined, ...step }));
+      stop = () => progress.unsubscribe();
+      url = await found.url({ signal: over.signal });
+      if (over.signal.aborted) URL.revokeObjectURL(url);
+      else show({ url });
+    };
+    open().catch((error: Error) => !over.signal.aborted && show({ error }));
+    return () => {
+      over.abort();
+      stop();
+      if (url !== undefined) URL.revokeObjectURL(url);
+    };
+    // The rest of an attachment is new each time that the message is.
+  }, [group, file, type]);
+  return shown.file === file ? shown : NOTHING;
+}
+
+function useLatest<V>(values$: Observable<V>, latest: () => V): V {
+  const subscribe = useCallback(
+    (changed: () => void) => {
+      const subscription = values$.subscribe(changed);
+      return () => subscription.unsubscribe();
+    },
+    [values$],
+  );
+  return useSyncExternalStore(subscribe, latest, latest);
+}
+
+/** Something that members change together: any type of Yjs, or what has the same three methods. */
+export interface SharedValue<V> {
+  observeDeep(changed: () => void): void;
+  unobserveDeep(changed: () => void): void;
+  toJSON(): V;
+}
+
+/**
+ * The content of a shared list, map or text as plain data. The component renders again whenever anybody changes it.
+ * @example const items = useShared(doc.getArray('items'));
+ */
+export function useShared<V>(shared: SharedValue<V>): V {
+  expectMethods('shared', shared, 'a shared type of Yjs', 'observeDeep', 'toJSON');
+  const read = useRef<{ readonly of: SharedValue<V>; readonly value: V }>(undefined);
+  const subscribe = useCallback(
+    (changed: () => void) => {
+      const again = (): void => {
+        read.current = undefined;
+        changed();
+      };
+      shared.observeDeep(again);
+      // Nobody cleared the cache for a change between the render and now, or while the component was hidden.
+      again();
+      return () => shared.unobserveDeep(again);
+    },
+    [shared],
+  );
+  // React wants the same object until something changes.
+  const latest = (): V => {
+    if (read.current?.of !== shared) read.current = { of: shared, value: shared.toJSON() };
+    return read.current.value;
+  };
+  return useSyncExternalStore(subscribe, latest, latest);
+}
+
+function expectGroup(group: unknown): void {
+  expectMethods('group', group, 'a group from `node.group` or `node.accept`', 'send');
+}

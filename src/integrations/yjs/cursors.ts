@@ -1,0 +1,254 @@
+/**
+ * Cursors, selections and names of those who have a document open: the awareness of Yjs, among members of a group.
+ *
+ *   - Who opens a document asks for the others' cursors. Everybody else tells only changes.
+ *   - A cursor goes when its document closes, and when the group sees its device go offline. Until then it stays: Yjs
+ *     alone would drop it after 30 s in which nobody moves.
+ */
+import { applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } from 'y-protocols/awareness';
+import type { Awareness } from 'y-protocols/awareness';
+import { HearsayError } from '../../base/errors.ts';
+import type { DocumentGroup } from '../../groups/api/group-internals.ts';
+import type { GroupEvent, Person } from '../../groups/group.ts';
+import type { Companion } from '../../groups/api/handle-port.ts';
+import type { Passing } from '../../groups/messages/wire.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { kindOf } from './kind.ts';
+
+/** Cursors are sent at most this often, in ms. */
+const MOVE_MS = 50;
+/** Answers to newcomers wait so long for each cursor, in ms. So all together give 20 a second, and never more. */
+const ANSWER_MS = 50;
+/** A payload of 64 KiB without its signature, its seal and its kind. */
+const MAX_BYTES = 65_320;
+/** Our clocks are times. Version 0.1.0 begins at 0 each time that somebody opens a document. */
+const FIRST_CLOCK = 1e12;
+/** Asks the others for their cursors. */
+const ASK = null;
+/** The last clock of each document that somebody here had open. */
+const lastClocks = new WeakMap<object, number>();
+
+export class Cursors {
+  readonly #group: DocumentGroup;
+  readonly #name: string;
+  readonly #kind: string;
+  readonly #awareness: Awareness;
+  readonly #stops: (() => void)[] = [];
+  /** The client of each device that has the document open. `undefined` if it shows no cursor. */
+  readonly #clients = new Map<PeerId, number | undefined>();
+  /** By device. */
+  #people: ReadonlyMap<PeerId, Person> = new Map();
+  /** Devices that are online. */
+  #online: ReadonlySet<PeerId> = new Set();
+  /** The group has that of the last document that was opened under the name. */
+  readonly #companion: Companion = { finish: () => this.leave(), restored: () => undefined };
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  /** When it fires, by `performance.now`. */
+  #timerMs = 0;
+  /** Whether others may have a cursor of ours. */
+  #isShown = false;
+  /** Whether the app knows that others cannot get the current state. */
+  #isWarned = false;
+  #maxBytes = MAX_BYTES;
+
+  /** @param name of the document, as the group shares it */
+  constructor(group: DocumentGroup, name: string, awareness: Awareness) {
+    this.#group = group;
+    this.#name = name;
+    this.#kind = kindOf(`see/${name}`);
+    this.#awareness = awareness;
+    // Members ignore a clock below the last one of the same client, which may have had the document open before.
+    const mine = awareness.meta.get(awareness.clientID);
+    const last = Math.max(mine?.clock ?? 0, lastClocks.get(awareness.doc) ?? 0);
+    if (mine !== undefined) mine.clock = Math.max(last + 1, Date.now());
+    const changed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
+      if (origin === this || !Object.values(changes).flat().includes(awareness.clientID)) return;
+      // Lexical does this when a tab closes, which has no time for more.
+      if (awareness.getLocalState() === null) this.#tell();
+      else this.#move();
+    };
+    // Yjs renews every state every 15 s. Only members with version 0.1.0 need that, and those who saw us hide.
+    const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
+      if (!this.#isShown || group.isForgetful) changed(changes, origin);
+    };
+    awareness.on('change', changed);
+    awareness.on('update', renewed);
+    const heard = group.passing$.subscribe((passing) => this.#heard(passing));
+    const seen = group.people$.subscribe((people) => this.#saw(people));
+    const there = group.online$.subscribe((online) => this.#sawOnline(online));
+    const tab = globalThis as unknown as Partial<EventTarget>;
+    const closes = (): void => void this.#hide();
+    tab.addEventListener?.('beforeunload', closes);
+    const companion = this.#companion;
+    group.companions.set(this.#kind, companion);
+    this.#stops.push(
+      () => awareness.off('change', changed),
+      () => awareness.off('update', renewed),
+      () => heard.unsubscribe(),
+      () => seen.unsubscribe(),
+      () => there.unsubscribe(),
+      () => tab.removeEventListener?.('beforeunload', closes),
+      () => group.companions.get(this.#kind) === companion && group.companions.delete(this.#kind),
+    );
+    void this.#pass(ASK);
+  }
+
+  /** Takes our cursor from the others, and theirs from us. The awareness can be shared again. */
+  async leave(): Promise<void> {
+    for (const stop of this.#stops.splice(0)) stop();
+    clearTimeout(this.#timer);
+    const { meta, clientID, doc } = this.#awareness;
+    lastClocks.set(doc, meta.get(clientID)?.clock ?? 0);
+    for (const device of this.#clients.keys()) this.#drop(device);
+    await this.#hide();
+  }
+
+  /** Until the next move, or until Yjs renews the state: the user may stay in the tab after all. */
+  async #hide(): Promise<void> {
+    if (!this.#isShown) return;
+    this.#isShown = false;
+    await this.#pass(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID], new Map()));
+  }
+
+  /** Tells the others soon. All moves until then are one. */
+  #move(delayMs: number = MOVE_MS): void {
+    const atMs = performance.now() + delayMs;
+    if (this.#timer !== undefined && this.#timerMs <= atMs) return;
+    clearTimeout(this.#timer);
+    this.#timerMs = atMs;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      this.#tell();
+    }, delayMs);
+  }
+
+  #tell(): void {
+    // A device shows one cursor: that of the document which it opened last.
+    if ((this.#group.companions.get(this.#kind) ?? this.#companion) !== this.#companion) return;
+    const isEmpty = Object.keys(this.#awareness.getLocalState() ?? {}).length === 0;
+    if (isEmpty && !this.#isShown) return;
+    const update = this.#encoded(isEmpty);
+    if (update === undefined) return;
+    this.#isShown = !isEmpty;
+    void this.#pass(update);
+  }
+
+  /** @returns `undefined` for what cannot be sent. Then the app knows. */
+  #encoded(isEmpty: boolean): Uint8Array | undefined {
+    const { clientID, states } = this.#awareness;
+    try {
+      const update = encodeAwarenessUpdate(this.#awareness, [clientID], isEmpty ? new Map() : states);
+      if (update.length <= this.#maxBytes) {
+        this.#isWarned = false;
+        return update;
+      }
+      this.#warn('too-large', `it has ${update.length} bytes, and up to ${this.#maxBytes} can be sent`);
+    } catch (error) {
+      this.#warn('invalid', (error as Error).message);
+    }
+    return undefined;
+  }
+
+  #warn(name: GroupEvent['name'], reason: string): void {
+    if (!this.#isWarned)
+      this.#group.warn({ name, reason: `Others do not see what you show in ${this.#name}: ${reason}` });
+    this.#isWarned = true;
+  }
+
+  async #pass(data: Uint8Array | typeof ASK): Promise<void> {
+    try {
+      await this.#group.command((core) => core.pass(this.#kind, data));
+    } catch (error) {
+      const code = error instanceof HearsayError ? error.code : undefined;
+      if (this.#stops.length === 0 || data === ASK) return;
+      // This node has a smaller limit.
+      if (code === 'HEARSAY_TOO_LARGE') this.#maxBytes = data.length - 1;
+      if (code === 'HEARSAY_TOO_LARGE' || code === 'HEARSAY_OVERLOADED') this.#move();
+    }
+  }
+
+  #heard({ author, kind, data }: Passing): void {
+    if (kind !== this.#kind) return;
+    const isNew = !this.#clients.has(author);
+    if (data === ASK) this.#clients.set(author, this.#clients.get(author));
+    else if (!isBytes(data) || this.#people.get(author)?.muted === true) return;
+    else if (!this.#show(author, data) || !isNew) return;
+    this.#move(ANSWER_MS * this.#clients.size);
+  }
+
+  /** @returns whether the device shows a cursor */
+  #show(device: PeerId, update: Uint8Array): boolean {
+    try {
+      if (!this.#isAboutItself(device, update)) return false;
+      applyAwarenessUpdate(this.#awareness, update, this);
+      const client = this.#clients.get(device)!;
+      if (this.#awareness.states.has(client)) {
+        // The group knows better than a clock how long somebody is there.
+        this.#awareness.meta.get(client)!.lastUpdated = Infinity;
+        return true;
+      }
+      // It closed the document.
+      this.#clients.delete(device);
+      if ((this.#awareness.meta.get(client)?.clock ?? 0) < FIRST_CLOCK) this.#awareness.meta.delete(client);
+      return false;
+    } catch {
+      // Garbage from a member changes nothing.
+      return false;
+    }
+  }
+
+  /** Yjs believes whatever anybody says about any client. Here a device speaks for one: its own. */
+  #isAboutItself(device: PeerId, update: Uint8Array): boolean {
+    const [count, client] = firstNumbers(update);
+    if (count !== 1 || client === undefined || client === this.#awareness.clientID) return false;
+    if (client === this.#clients.get(device)) return true;
+    // The farewell of a document that the device has opened again meanwhile.
+    if (String.fromCharCode(...update.subarray(-4)) === 'null') return false;
+    if (this.#awareness.states.has(client)) return false;
+    this.#drop(device);
+    this.#clients.set(device, client);
+    return true;
+  }
+
+  #drop(device: PeerId): void {
+    const client = this.#clients.get(device);
+    this.#clients.delete(device);
+    if (client === undefined) return;
+    removeAwarenessStates(this.#awareness, [client], this);
+    this.#awareness.meta.delete(client);
+  }
+
+  #saw(people: readonly Person[]): void {
+    const before = this.#people;
+    this.#people = new Map(people.flatMap((person) => person.devices.map((device) => [device, person])));
+    for (const [device, { muted }] of this.#people) if (muted) this.#drop(device);
+    const isHeardAgain = [...this.#people].some(([device, { muted }]) => !muted && before.get(device)?.muted === true);
+    if (isHeardAgain) void this.#pass(ASK);
+  }
+
+  #sawOnline(online: ReadonlySet<PeerId>): void {
+    const before = this.#online;
+    this.#online = online;
+    for (const device of before) if (!online.has(device)) this.#drop(device);
+    // Somebody is back, or we are.
+    if ([...online].some((device) => !before.has(device))) this.#move(ANSWER_MS * this.#clients.size);
+  }
+}
+
+/**
+ * The numbers at the start of an awareness update: how many clients it is about, and the first of them. In groups of
+ * seven bits, the lowest first.
+ */
+function firstNumbers(update: Uint8Array): readonly number[] {
+  const numbers: number[] = [];
+  let [number, factor] = [0, 1];
+  for (const byte of update.subarray(0, 12)) {
+    number += (byte & 127) * factor;
+    factor *= 128;
+    if (byte > 127) continue;
+    numbers.push(number);
+    [number, factor] = [0, 1];
+  }
+  return numbers;
+}

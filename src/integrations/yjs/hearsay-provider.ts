@@ -1,0 +1,177 @@
+import type { Awareness } from 'y-protocols/awareness';
+import type * as Y from 'yjs';
+import { expectKey, expectMethods } from '../../base/arguments.ts';
+import { insideOf } from '../../base/util/facade.ts';
+import { documentGroupOf } from '../../groups/api/group-internals.ts';
+import type { DocumentGroup } from '../../groups/api/group-internals.ts';
+import type { Group } from '../../groups/group.ts';
+import { Cursors } from './cursors.ts';
+import { SharedDocument } from './document.ts';
+import { awarenessOf } from './provider-awareness.ts';
+import { Draft } from './provider-draft.ts';
+import { ProviderEmitter } from './provider-events.ts';
+
+/** A group, whatever its messages are. */
+export type AnyGroup = Pick<Group, 'share'>;
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
+export function expectGroup(group: AnyGroup): void {
+  expectMethods('group', insideOf(group), 'a group from `node.group` or `node.accept`', 'share', 'whenShared');
+}
+
+/**
+ * Connects a document to a group. Has the shape of the usual Yjs providers, y-webrtc and y-websocket, so editors take
+ * it as it is.
+ */
+export class HearsayProvider extends ProviderEmitter {
+  readonly doc: Y.Doc;
+  /** The name of the document in the group. */
+  readonly roomName: string;
+  /**
+   * Resolves once the document has what this device stores, and what the members who are online have. It waits at most
+   * 5 s for the next part of a large document, and 60 s in all. Rejects if the group is closed.
+   */
+  readonly whenSynced: Promise<void>;
+  readonly #group: DocumentGroup;
+  readonly #name: string;
+  readonly #closed: { unsubscribe(): void };
+  #document: SharedDocument;
+  #awareness: Awareness | undefined;
+  #cursors: Cursors | undefined;
+  /** In place of the document and the cursors, while we are disconnected. */
+  #draft: Draft | undefined;
+  /** As `whenSynced`, since the document last joined the group. */
+  #joined: Promise<void>;
+  #isConnected = true;
+  #isSynced = false;
+  #isDestroyed = false;
+  /** The last one counts. */
+  #report = {};
+
+  /**
+   * Connects at once. Several providers can share one name. Then their documents stay in step.
+   * @param isWatched whether somebody may look at {@link awareness}. Nobody does in a list or in settings. @internal
+   */
+  constructor(group: AnyGroup, doc: Y.Doc, name: string = 'doc', isWatched: unknown = true) {
+    super();
+    expectGroup(group);
+    expectMethods('doc', doc, 'a document of Yjs', 'transact', 'once');
+    expectKey('name', name);
+    this.#group = documentGroupOf(group);
+    this.doc = doc;
+    this.roomName = name;
+    this.#name = `doc/${name}`;
+    this.#document = SharedDocument.in(this.#group, this.#name);
+    this.whenSynced = this.#joined = this.#document.attach(doc, this);
+    // An app that does not wait for it must not end with an unhandled rejection.
+    this.whenSynced.catch(() => undefined);
+    void this.#tellState();
+    doc.once('destroy', () => this.destroy());
+    this.#closed = this.#group.passing$.subscribe({ complete: () => this.destroy() });
+    if (isWatched !== false) void this.awareness;
+  }
+
+  /** Who is there, with cursor and selection. */
+  get awareness(): Awareness {
+    if (this.#awareness === undefined) {
+      this.#awareness = awarenessOf(this.doc);
+      if (this.#isDestroyed) this.#awareness.destroy();
+      else if (this.#draft === undefined) this.#cursors = new Cursors(this.#group, this.#name, this.#awareness);
+    }
+    return this.#awareness;
+  }
+
+  /** Whether the document takes part in the group. `group.people` says who is online. */
+  get connected(): boolean {
+    return this.#isConnected;
+  }
+
+  get shouldConnect(): boolean {
+    return this.#isConnected;
+  }
+
+  get synced(): boolean {
+    return this.#isSynced;
+  }
+
+  /**
+   * Resolves when every change up to now is on this device's disk. Rejects with the reason if it cannot be saved; the
+   * group's `events$` have a `not-saved` then, too.
+   */
+  get whenSaved(): Promise<void> {
+    const saved = this.#document.whenSaved(this.doc);
+    saved.catch(() => undefined);
+    return saved;
+  }
+
+  /** Takes part in the group again. If it does already, listeners hear the state once more. */
+  connect(): void {
+    if (this.#isDestroyed) return;
+    this.#isConnected = true;
+    if (this.#draft !== undefined) this.#join(this.#draft);
+    void this.#tellState();
+  }
+
+  /**
+   * Works on without the group: the others do not see your cursor and your changes, and you do not see theirs. Yours
+   * are saved. They reach the others after {@link connect}, or when the document is opened again.
+   */
+  disconnect(): void {
+    this.#isConnected = false;
+    this.#isSynced = false;
+    void this.#tellState();
+  }
+
+  /** Disconnects the document, as closing the group or destroying the document does. It stays on disk. */
+  destroy(): void {
+    if (this.#isDestroyed) return;
+    this.#isDestroyed = true;
+    this.#closed?.unsubscribe();
+    if (this.#draft === undefined) this.#leave();
+    this.#draft?.stop();
+    this.#awareness?.destroy();
+    this.disconnect();
+  }
+
+  #join(draft: Draft): void {
+    draft.stop();
+    this.#draft = undefined;
+    this.#document = SharedDocument.in(this.#group, this.#name);
+    this.#joined = this.#document.attach(this.doc, this);
+    this.#joined.catch(() => undefined);
+    if (this.#awareness !== undefined) this.#cursors = new Cursors(this.#group, this.#name, this.#awareness);
+  }
+
+  #leave(): void {
+    void this.#cursors?.leave();
+    this.#cursors = undefined;
+    this.#document.detach(this.doc, this);
+  }
+
+  /**
+   * In later turns, so that a listener that the app adds at once hears it. React takes components away and mounts them
+   * again in one turn: then nothing has happened.
+   */
+  async #tellState(): Promise<void> {
+    const report = (this.#report = {});
+    await Promise.resolve();
+    if (this.#report !== report) return;
+    if (!this.#isConnected) {
+      if (!this.#isDestroyed && this.#draft === undefined) {
+        this.#leave();
+        this.#draft = new Draft(this.#group, this.#name, this.doc);
+      }
+      this.emit('status', [{ status: 'disconnected', connected: false }]);
+      return this.emit('sync', [false]);
+    }
+    this.emit('status', [{ status: 'connected', connected: true }]);
+    const isSynced = await this.#joined.then(
+      () => true,
+      () => false,
+    );
+    if (this.#report !== report || !isSynced) return;
+    this.#isSynced = true;
+    this.emit('sync', [true]);
+    this.emit('synced', [{ synced: true }]);
+  }
+}

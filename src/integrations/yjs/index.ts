@@ -1,0 +1,55 @@
+/**
+ * `hearsay/yjs`: Yjs documents that all members of a group share and keep.
+ * Small changes reach those who are online at once. Everything else comes by differences, as messages do.
+ */
+import * as Y from 'yjs';
+import { expectObject } from '../../base/arguments.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { SharedDocument } from './document.ts';
+import { expectGroup, HearsayProvider } from './hearsay-provider.ts';
+import type { AnyGroup } from './hearsay-provider.ts';
+
+export { HearsayProvider } from './hearsay-provider.ts';
+export type { ProviderEvents } from './provider-events.ts';
+
+/** By group and name. */
+const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();
+
+/**
+ * A document of the group, the same one at each call until you destroy it. It fills a moment later, so observers that
+ * you add at once see everything.
+ * @param name for more than one document in a group
+ * @example const list = openDoc(trip).getArray<string>('shopping');
+ */
+export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
+  if ((group as unknown) instanceof Promise)
+    throw new HearsayError('HEARSAY_BAD_CONFIG', {
+      field: 'group',
+      message: 'openDoc() got a promise. Did you forget "await" before node.group()?',
+    });
+  expectGroup(group);
+  const docs = opened.get(group) ?? new Map<string, Y.Doc>();
+  opened.set(group, docs);
+  const known = docs.get(name);
+  if (known?.isDestroyed === false) return known;
+  const { doc } = new HearsayProvider(group, new Y.Doc(), name, false);
+  docs.set(name, doc);
+  doc.once('destroy', () => docs.get(name) === doc && docs.delete(name));
+  return doc;
+}
+
+/**
+ * Resolves when every change up to now is on this device's disk, in each group that shares the document.
+ * @example list.push(['milk']); await whenSaved(doc);
+ * @throws HearsayError if it cannot be saved, or if no group shares the document
+ */
+export async function whenSaved(doc: Y.Doc): Promise<void> {
+  expectObject('doc', doc);
+  const documents = SharedDocument.of(doc);
+  if (documents.length === 0)
+    throw new HearsayError('HEARSAY_BAD_CONFIG', {
+      field: 'doc',
+      message: 'No group shares this document. Get it from openDoc(), or connect it with a HearsayProvider.',
+    });
+  await Promise.all(documents.map((document) => document.whenSaved(doc)));
+}

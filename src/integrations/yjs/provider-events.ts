@@ -1,0 +1,50 @@
+import { expectFunction, expectText } from '../../base/arguments.ts';
+
+/** The events of the usual Yjs providers, with the arguments that y-webrtc and y-websocket give them. */
+export interface ProviderEvents {
+  readonly status: { readonly status: 'connected' | 'disconnected'; readonly connected: boolean };
+  readonly sync: boolean;
+  /** Only when the document has become so. */
+  readonly synced: { readonly synced: true };
+}
+
+type Listener<Event> = (event: Event) => void;
+
+/**
+ * What editors and apps call on a provider besides its awareness. Any event has a name: editors also listen for some
+ * that only other providers have.
+ */
+export class ProviderEmitter {
+  readonly #listeners = new Map<string, Set<Listener<never>>>();
+
+  on<Name extends keyof ProviderEvents>(name: Name, listener: Listener<ProviderEvents[Name]>): void;
+  on(name: string, listener: Listener<never>): void;
+  on(name: string, listener: Listener<never>): void {
+    expectText('name', name);
+    expectFunction('listener', listener);
+    this.#listeners.set(name, (this.#listeners.get(name) ?? new Set()).add(listener));
+  }
+
+  once<Name extends keyof ProviderEvents>(name: Name, listener: Listener<ProviderEvents[Name]>): void;
+  once(name: string, listener: Listener<never>): void;
+  once(name: string, listener: Listener<never>): void {
+    expectFunction('listener', listener);
+    const first = (event: never): void => {
+      this.off(name, first);
+      listener(event);
+    };
+    this.on(name, first);
+  }
+
+  off(name: string, listener: Listener<never>): void {
+    this.#listeners.get(name)?.delete(listener);
+  }
+
+  /** @param args of the event, in a list */
+  emit<Name extends keyof ProviderEvents>(name: Name, args: readonly [ProviderEvents[Name]]): void;
+  emit(name: string, args: readonly unknown[]): void;
+  emit(name: string, args: readonly unknown[]): void {
+    for (const listener of [...(this.#listeners.get(name) ?? [])])
+      (listener as (...args: readonly unknown[]) => void)(...args);
+  }
+}

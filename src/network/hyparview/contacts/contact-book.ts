@@ -1,0 +1,70 @@
+/**
+ * A topic's address book (test/rules.md#address-book): members outside its views, kept even when a dial fails. Pure.
+ * In a full book, only a peer that we had a link to gets in, and it replaces one that we merely heard of.
+ * So others cannot push out the peers we know, and the other half of a split topic stays in the book.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Random } from '../../../base/random.ts';
+import type { Contact } from '../messages.ts';
+
+const MAX_ENTRIES = 64;
+
+export class ContactBook {
+  readonly #max: number;
+  /** First the peers that we had a link to, then the others. */
+  readonly #entries: Contact[] = [];
+  #worked = 0;
+
+  constructor(max: number = MAX_ENTRIES) {
+    this.#max = max;
+  }
+
+  get entries(): readonly Contact[] {
+    return this.#entries;
+  }
+
+  /** How many entries, counted from the first, we had a link to. */
+  get workedCount(): number {
+    return this.#worked;
+  }
+
+  /** Another peer named this one. @returns whether the book changed */
+  heardOf(contact: Contact): boolean {
+    if (this.#entries.length >= this.#max || this.#indexOf(contact.peer) >= 0) return false;
+    this.#entries.push(contact);
+    return true;
+  }
+
+  /** We had a link to this peer. @returns whether the book changed */
+  worked(contact: Contact, random: Random): boolean {
+    let at = this.#indexOf(contact.peer);
+    if (at >= 0 && at < this.#worked) return false;
+    if (at < 0 && this.#entries.length < this.#max) at = this.#entries.push(contact) - 1;
+    else if (at < 0 && this.#worked < this.#max) at = this.#worked + random.below(this.#max - this.#worked);
+    if (at < 0) return false;
+    // It becomes the last of those that we had a link to. The entry there moves to the free place.
+    this.#entries[at] = this.#entries[this.#worked] as Contact;
+    this.#entries[this.#worked] = contact;
+    this.#worked += 1;
+    return true;
+  }
+
+  /** Adds a saved entry. Call it in the order of {@link entries}. */
+  restore(contact: Contact, worked: boolean): void {
+    const before = this.#entries.length;
+    if (this.heardOf(contact) && worked && this.#worked === before) this.#worked += 1;
+  }
+
+  /** Drops peers that can no longer be dialled. */
+  retain(isAlive: (peer: PeerId) => boolean): void {
+    const kept = this.#entries
+      .map((contact, at) => ({ contact, worked: at < this.#worked }))
+      .filter(({ contact }) => isAlive(contact.peer));
+    this.#worked = kept.filter(({ worked }) => worked).length;
+    this.#entries.splice(0, this.#entries.length, ...kept.map(({ contact }) => contact));
+  }
+
+  #indexOf(peer: PeerId): number {
+    return this.#entries.findIndex((entry) => entry.peer === peer);
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * The paper's active view: our neighbours. Leaves are kept apart and do not count as part of the view. Pure.
+ * The oldest links are anchors, which cannot be displaced (test/rules.md#anchors). The other members are guests.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Random } from '../../../base/random.ts';
+import type { OverlayConfig } from '../config.ts';
+import { pick } from '../dice.ts';
+import type { Contact, Generation } from '../messages.ts';
+
+/** A neighbour. */
+export interface Link {
+  readonly contact: Contact;
+  readonly leaf: boolean;
+  readonly sinceMs: number;
+  generation: Generation;
+  /** When we last answered a Shuffle that it sent us; `-Infinity`: never. */
+  shuffledMs: number;
+  /** Shuffles that we passed on for it since `walksSinceMs`. */
+  walks: number;
+  walksSinceMs: number;
+  /** Whether it sent the contacts that come before a Disconnect. */
+  sentParting: boolean;
+}
+
+export class ActiveView {
+  readonly #config: OverlayConfig;
+  readonly #random: Random;
+  /** Oldest first. At most `activeViewSize`. */
+  readonly #members: Link[] = [];
+  /** The ids of `#members`, in the same order, for a quick search. */
+  readonly #peers: PeerId[] = [];
+  /** Oldest first. At most `maxLeaves`. */
+  readonly #leaves: Link[] = [];
+
+  constructor(config: OverlayConfig, random: Random) {
+    this.#config = config;
+    this.#random = random;
+  }
+
+  get members(): readonly Link[] {
+    return this.#members;
+  }
+
+  get leaves(): readonly Link[] {
+    return this.#leaves;
+  }
+
+  get isFull(): boolean {
+    return this.#members.length >= this.#config.activeViewSize;
+  }
+
+  hasRoomForLeaf(): boolean {
+    return this.#leaves.length < this.#config.maxLeaves;
+  }
+
+  get(peer: PeerId): Link | undefined {
+    // A plain loop, because this is the hottest code in a simulation.
+    for (let at = 0; at < this.#peers.length; at += 1) if (this.#peers[at] === peer) return this.#members[at];
+    for (const link of this.#leaves) if (link.contact.peer === peer) return link;
+    return undefined;
+  }
+
+  /** The caller has made room for it. */
+  add(contact: Contact, leaf: boolean, generation: Generation, nowMs: number): void {
+    const link: Link = {
+      contact,
+      leaf,
+      sinceMs: nowMs,
+      generation,
+      shuffledMs: -Infinity,
+      walksSinceMs: nowMs,
+      walks: 0,
+      sentParting: false,
+    };
+    (leaf ? this.#leaves : this.#members).push(link);
+    if (!leaf) this.#peers.push(contact.peer);
+  }
+
+  remove(link: Link): void {
+    const list = link.leaf ? this.#leaves : this.#members;
+    const at = list.indexOf(link);
+    if (at < 0) return;
+    list.splice(at, 1);
+    if (!link.leaf) this.#peers.splice(at, 1);
+  }
+
+  /**
+   * Where a walk goes next: a random neighbour other than the two given, through an old link if possible. The paper
+   * takes any link. But walks would end at newcomers, which have no other links yet, and tie those together that joined
+   * in the same place. In a flood of Joins the attacker holds the young links, and would catch honest newcomers
+   * (measured: 91 to 98 % of them got in; with old links, all).
+   */
+  nextHop(except: PeerId, orExcept: PeerId, nowMs: number): Link | undefined {
+    const others = this.#members.filter(({ contact: { peer } }) => peer !== except && peer !== orExcept);
+    for (const ageMs of [this.#config.anchorAgeMs, this.#config.repairFirstMs]) {
+      const old = others.filter(({ sinceMs }) => nowMs - sinceMs >= ageMs);
+      if (old.length > 0) return pick(old, this.#random);
+    }
+    return pick(others, this.#random);
+  }
+
+  /**
+   * The guest that makes room for another peer: a random one (in the paper, any member), or for a probe the youngest.
+   */
+  guest(which: 'any' | 'youngest', nowMs: number): Link | undefined {
+    const guests = this.#members.slice(this.#anchors(nowMs));
+    return which === 'any' ? pick(guests, this.#random) : guests.at(-1);
+  }
+
+  #anchors(nowMs: number): number {
+    const { maxAnchors, anchorAgeMs } = this.#config;
+    let count = 0;
+    for (const { sinceMs } of this.#members) {
+      if (count >= maxAnchors || nowMs - sinceMs < anchorAgeMs) break;
+      count += 1;
+    }
+    return count;
+  }
+}

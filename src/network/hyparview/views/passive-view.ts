@@ -1,0 +1,69 @@
+/** The paper's passive view: members that can replace a neighbour. Pure. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Random } from '../../../base/random.ts';
+import type { Contact } from '../messages.ts';
+
+export class PassiveView {
+  readonly #size: number;
+  readonly #random: Random;
+  readonly #contacts: Contact[] = [];
+  /**
+   * By peer, its index in `#contacts`. Searching the list took a quarter of the time of a simulation of 100,000 nodes.
+   */
+  readonly #indexes = new Map<PeerId, number>();
+
+  constructor(size: number, random: Random) {
+    this.#size = size;
+    this.#random = random;
+  }
+
+  get contacts(): readonly Contact[] {
+    return this.#contacts;
+  }
+
+  has(peer: PeerId): boolean {
+    return this.#indexes.has(peer);
+  }
+
+  /**
+   * The caller has checked that the contact is neither ourselves nor a neighbour.
+   * @param dropFirst contacts that make room first when the view is full
+   */
+  add(contact: Contact, dropFirst: readonly Contact[] = []): void {
+    if (this.#indexes.has(contact.peer)) return;
+    if (this.#contacts.length < this.#size) this.#put(this.#contacts.length, contact);
+    else this.#replace(this.#victim(dropFirst), contact);
+  }
+
+  remove(peer: PeerId): void {
+    const at = this.#indexes.get(peer);
+    if (at === undefined) return;
+    this.#indexes.delete(peer);
+    // The order does not matter, so the last contact fills the gap.
+    const last = this.#contacts.pop() as Contact;
+    if (at < this.#contacts.length) this.#put(at, last);
+  }
+
+  clear(): void {
+    this.#contacts.length = 0;
+    this.#indexes.clear();
+  }
+
+  #victim(dropFirst: readonly Contact[]): number {
+    for (const { peer } of dropFirst) {
+      const at = this.#indexes.get(peer);
+      if (at !== undefined) return at;
+    }
+    return this.#random.below(this.#size);
+  }
+
+  #replace(at: number, contact: Contact): void {
+    this.#indexes.delete((this.#contacts[at] as Contact).peer);
+    this.#put(at, contact);
+  }
+
+  #put(at: number, contact: Contact): void {
+    this.#contacts[at] = contact;
+    this.#indexes.set(contact.peer, at);
+  }
+}

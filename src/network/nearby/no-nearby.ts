@@ -1,0 +1,19 @@
+/** A browser cannot look around in its network. */
+import { throwError } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import type { Nearby, NearbyPort } from './port.ts';
+
+export function makeNearby({ showsPals }: NearbyPort): Nearby {
+  const error = (): HearsayError =>
+    new HearsayError('HEARSAY_NOT_SUPPORTED', {
+      field: 'nearby',
+      message: 'A browser cannot look for people in its network. Use an invite.',
+    });
+  return {
+    people$: throwError(error),
+    start: () => (showsPals ? Promise.reject(error()) : Promise.resolve()),
+    missed: () => undefined,
+    topicOpened: () => undefined,
+    close: () => Promise.resolve(),
+  };
+}

@@ -1,0 +1,63 @@
+/** Dials one peer at all the addresses that we have for it, several at a time. */
+import { localHosts, pageHost } from '#platform';
+import { HearsayError } from '../../../base/errors.ts';
+import type { ErrorCode } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { formatAddress, parseAddress } from '../../../transport/address/address.ts';
+import { byChance } from '../../../transport/address/by-chance.ts';
+import { firstToAnswer } from '../../../transport/first-to-answer.ts';
+import type { Links } from '../../../transport/links/links.ts';
+
+/** How long we remember this computer's addresses, in ms (our choice). They only say which address to try first. */
+const HOSTS_MS = 5_000;
+let hosts: readonly string[] = [];
+let askedMs = -Infinity;
+
+/**
+ * Resolves when there is a link to the peer, at the first address where it answers.
+ * @param options as for {@link Links.connect}
+ * @throws HearsayError `HEARSAY_UNREACHABLE` if nothing answers; `HEARSAY_NOT_SUPPORTED` if we can dial none of the
+ *   addresses; otherwise the reason, such as `HEARSAY_HANDSHAKE_FAILED`, `HEARSAY_CLOCK_SKEW` or `HEARSAY_REFUSED`
+ */
+export async function connectPeer(
+  links: Pick<Links, 'connect' | 'isUp'>,
+  peer: PeerId,
+  addresses: readonly string[],
+  options: Parameters<Links['connect']>[1] = {},
+): Promise<void> {
+  const dial = (address: string): Promise<PeerId> =>
+    links.connect(formatAddress(parseAddress(address).url, peer), options);
+  const page = pageHost();
+  const [near, far] = byChance(addresses, page === undefined ? [...ownHosts(), '127.0.0.1'] : [page]);
+  // A browser may ask the user before it dials far ones. It must not do so for nothing.
+  const rounds = page === undefined ? [[...near, ...far]] : [near, far];
+  const errors: unknown[] = [];
+  for (const round of rounds) {
+    const found = await firstToAnswer(round, dial).catch((error: AggregateError) => void errors.push(...error.errors));
+    if (found !== undefined || links.isUp(peer)) return;
+  }
+  // An address that we cannot dial is no reason if the peer could have answered at another.
+  const dialled = errors.filter((error) => !hasCode(error, 'HEARSAY_NOT_SUPPORTED'));
+  const answered = dialled.find((error) => error instanceof HearsayError && !hasCode(error, 'HEARSAY_UNREACHABLE'));
+  throw (
+    answered ??
+    (dialled.length === 0 ? errors[0] : undefined) ??
+    new HearsayError('HEARSAY_UNREACHABLE', {
+      field: 'peer',
+      message: `No answer at ${addresses.join(' or ')}. Is the other node running?`,
+      value: peer,
+      cause: errors.at(-1),
+    })
+  );
+}
+
+/** Cached, because many joining peers cause hundreds of dials a second. Fake timers can set the clock back. */
+function ownHosts(): readonly string[] {
+  const nowMs = performance.now();
+  if (Math.abs(nowMs - askedMs) > HOSTS_MS) [hosts, askedMs] = [localHosts(), nowMs];
+  return hosts;
+}
+
+function hasCode(error: unknown, code: ErrorCode): boolean {
+  return error instanceof HearsayError && error.code === code;
+}

@@ -1,0 +1,155 @@
+/**
+ * Which addresses from other peers we dial, so that nobody can use us to attack others.
+ *
+ *   - None on private networks (our machine, our home, our company), also not through a name that leads there. The
+ *     exceptions are a network on which our user named an address to listen on, to announce or to start from, or on
+ *     which we reached a pal; and an address at which we reached that very peer before.
+ *   - On private networks, no path: a request for it could be an order to a printer or a router there.
+ *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand records
+ *     that name one victim would make us flood it. On hosts that our user named, we count each port by itself, because
+ *     many peers may run there.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
+import type { PrivateNetwork } from '../../../transport/address/address.ts';
+import { doorPathIn } from '../../../transport/address/door.ts';
+import type { Vetted } from '../../../transport/links/options.ts';
+
+const WINDOW_MS = 60_000;
+/** Addresses whose network we remember, the newest (our choice: about as many as 500 records name). */
+const MAX_KNOWN = 1_000;
+/**
+ * Hosts whose dials we count, and hosts that were named, the newest (our choice: ten times as many as a topic dials in
+ * a minute).
+ */
+const MAX_HOSTS = 1_000;
+/**
+ * Dials a minute of one host that a pal names, at addresses where we never reached it (our choice: about as many as
+ * redials begin in the first minute).
+ */
+const MAX_DIALS_FOR_PAL = 10;
+
+export interface DialGuardOptions {
+  readonly clock: Clock;
+  readonly maxDialsPerHost: number;
+  /** Whether we dial strangers that we only learn of. */
+  readonly discover: boolean;
+  /** Whether our user added that peer. */
+  isPal(peer: PeerId): boolean;
+  /** Whether we reached that peer at the address before, perhaps before a restart. */
+  hasWorked(peer: PeerId, address: string): boolean;
+}
+
+export class DialGuard {
+  readonly #options: DialGuardOptions;
+  readonly #networks = new Set<PrivateNetwork>();
+  /** Named longest ago first. */
+  readonly #hosts = new Set<string>();
+  /**
+   * By address. Members of a topic name each other all the time, and finding the network takes longer than the rest of
+   * the work on a record.
+   */
+  readonly #known = new Map<string, PrivateNetwork | undefined>();
+  /** Times of the dials in the last minute, by host, least recently dialled first. */
+  readonly #dials = new Map<string, number[]>();
+
+  constructor(options: DialGuardOptions) {
+    this.#options = options;
+  }
+
+  /** Our user named these addresses, as ours or to start from, or we reached a pal there. */
+  named(addresses: readonly string[]): void {
+    for (const address of addresses) {
+      const { host } = parseAddress(address);
+      const network = privateNetworkOf(host);
+      this.#hosts.delete(host);
+      this.#hosts.add(host);
+      if (network !== undefined) this.#networks.add(network);
+    }
+    keepNewest(this.#hosts, MAX_HOSTS);
+  }
+
+  /** Whether we may dial a stranger's address, as far as its text tells. */
+  allows(address: string): boolean {
+    return this.#allowsNetwork(this.#networkOf(address));
+  }
+
+  /**
+   * Whether to dial an address that our user did not name, to find that peer. We dial pals on private networks, too.
+   */
+  vet(peer: PeerId | undefined, address: string): Vetted {
+    const { isPal, hasWorked, discover } = this.#options;
+    const { host } = parseAddress(address);
+    if (peer !== undefined && isPal(peer)) {
+      if (hasWorked(peer, address)) return { ok: true };
+      return isHarmless(address, host) && this.#take(this.#keyOf(address), MAX_DIALS_FOR_PAL)
+        ? { ok: true, admits: (ip) => isHarmless(address, ip) }
+        : { ok: false };
+    }
+    // A member of a group is often no pal, and our user named no address in the network at home.
+    if (discover && peer !== undefined && hasWorked(peer, address))
+      return isHarmless(address, host) && this.#take(this.#keyOf(address))
+        ? { ok: true, admits: (ip) => isHarmless(address, ip) }
+        : { ok: false };
+    return discover && this.take(address)
+      ? { ok: true, admits: (ip) => isHarmless(address, ip) && this.takeResolved(ip) }
+      : { ok: false };
+  }
+
+  /** Whether we may dial the address now. A yes counts as a dial. */
+  take(address: string): boolean {
+    const { host } = parseAddress(address);
+    return isHarmless(address, host) && this.#allowsHost(host) && this.#take(this.#keyOf(address));
+  }
+
+  /** The same for an IP address that a name resolved to, because a thousand names may lead to one host. */
+  takeResolved(ip: string): boolean {
+    return this.#allowsHost(ip) && (this.#hosts.has(ip) || this.#take(ip));
+  }
+
+  #keyOf(address: string): string {
+    const { host, port } = parseAddress(address);
+    return this.#hosts.has(host) ? `${host} ${port ?? ''}` : host;
+  }
+
+  #allowsHost(host: string): boolean {
+    return this.#allowsNetwork(privateNetworkOf(host));
+  }
+
+  #allowsNetwork(network: PrivateNetwork | undefined): boolean {
+    return network === undefined || (network !== 'nowhere' && this.#networks.has(network));
+  }
+
+  #networkOf(address: string): PrivateNetwork | undefined {
+    if (this.#known.has(address)) return this.#known.get(address);
+    const network = privateNetworkOf(parseAddress(address).host);
+    this.#known.set(address, network);
+    keepNewest(this.#known, MAX_KNOWN);
+    return network;
+  }
+
+  #take(key: string, max: number = this.#options.maxDialsPerHost): boolean {
+    const nowMs = this.#options.clock.now();
+    // A clock that was set back must not stop us for long.
+    const recent = (this.#dials.get(key) ?? []).filter((atMs) => nowMs - atMs < WINDOW_MS && atMs <= nowMs);
+    if (recent.length >= max) return false;
+    this.#dials.delete(key);
+    this.#dials.set(key, [...recent, nowMs]);
+    keepNewest(this.#dials, MAX_HOSTS);
+    return true;
+  }
+}
+
+/**
+ * Whether the address is public, or has no path but that of a door.
+ * @param host its own, or what its name resolved to
+ */
+function isHarmless(address: string, host: string): boolean {
+  const { url, scheme } = parseAddress(address);
+  // The path of such an address stays here: it is the fingerprint that we expect, or a multiaddr.
+  if (scheme === 'rtc' || scheme === 'libp2p') return true;
+  const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
+  return path === doorPathIn(url) || privateNetworkOf(host) === undefined;
+}

@@ -1,0 +1,403 @@
+/**
+ * The overlays of all topics that run here, and the messages of other nodes to them. Shell. For a topic that does not
+ * run here we decline, as a full overlay would. So a peer learns only about topics that it can name.
+ */
+import { elapsedOn } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { topicOf } from '../../../runtime/host/open-topics.ts';
+import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
+import { assert } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { lazily } from '../../../base/util/lazily.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import type { OverlayChoice } from '../../hyparview/config.ts';
+import type { Contact, OverlayMessage, Role } from '../../hyparview/messages.ts';
+import type { Random } from '../../../base/random.ts';
+import { FIRST_VERSION } from '../../../transport/channel/hello.ts';
+import type { AnyLinks } from '../../../transport/links/links.ts';
+import type { Addresses } from '../addresses/addresses.ts';
+import type { NodeEvents } from '../events.ts';
+import { connectPeer } from '../links/connect-peer.ts';
+import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';
+import type { TopicNames } from '../wire/topic-names.ts';
+import {
+  checkedContacts,
+  checkedOverlay,
+  decodeOverlay,
+  decodeStrangers,
+  encodeOverlay,
+  encodeStrangers,
+  NO_TOPIC,
+} from './messages.ts';
+import type { StrangersMessage, WireOverlayMessage } from './messages.ts';
+import { SharedTimers } from './shared-timers.ts';
+import { Strangers } from './strangers.ts';
+import type { OverlayChange, TopicOverlay, TopicPort } from './topic-overlay.ts';
+
+/** HyParView. A page that only gossips among pals never waits for it. */
+const loadOverlay = /* @__PURE__ */ lazily(() => import('./topic-overlay.ts'));
+
+export interface OverlaysPort {
+  readonly self: PeerId;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly limits: Pick<NodeLimits, 'maxOverlayMessages'>;
+  /** The network's id. */
+  readonly network: string;
+  /** Whether to dial members that we only learn of. */
+  readonly discover: boolean;
+  readonly overlay?: OverlayChoice | undefined;
+  readonly addresses: Addresses;
+  readonly links: AnyLinks;
+  /** Peers with a link that are at addresses that our user named. */
+  hosts(): readonly PeerId[];
+  /** We no longer need the link to that peer. */
+  released(peer: PeerId): void;
+  /** We joined a topic. */
+  opened(): void;
+  readonly names: TopicNames;
+  readonly events: NodeEvents;
+  /** Whether our user added that peer. */
+  isTarget(peer: PeerId): boolean;
+  /** The peer broke the protocol. */
+  misbehaved(peer: PeerId, reason: string): void;
+}
+
+/** We count a peer's messages over this time. */
+const WINDOW_MS = 10_000;
+/** Names of topics that we declined on one link (our choice: more than anybody runs topics). */
+const MAX_DECLINED = 256;
+/** Topics for which `maxOverlayMessages` are enough (our choice). */
+const TOPICS = 100;
+/** A peer that sends this many times as much as we take loses its link (our choice). */
+const PATIENCE = 10;
+
+/** The name under which agents watch the overlays. */
+export const OVERLAY = 'overlay';
+const EFFECT = 'overlay-effect';
+
+interface RunningOverlay {
+  readonly name: string;
+  readonly overlay: TopicOverlay;
+  /** Whether strangers may join. */
+  readonly isOpen: boolean;
+  readonly wish: Role;
+}
+
+export class Overlays implements LocalSource {
+  readonly #port: OverlaysPort;
+  /** By topic. */
+  readonly #running = new Map<string, RunningOverlay>();
+  readonly #strangers: Strangers;
+  readonly #timers: SharedTimers;
+  /** What each peer with a link calls topics that it asked for and that did not run here. */
+  readonly #declined = new Map<PeerId, Set<string>>();
+  /** Messages of each peer with a link, since `sinceMs`. */
+  readonly #counts = new Map<PeerId, { sinceMs: number; count: number }>();
+  /** Dials under way. */
+  readonly #dials = new Map<PeerId, Promise<void>>();
+  readonly #now: () => number;
+  /** Set by {@link load}. */
+  #TopicOverlay: typeof TopicOverlay | undefined;
+  #closed = false;
+
+  constructor(port: OverlaysPort) {
+    this.#port = port;
+    this.#now = elapsedOn(port.clock);
+    this.#strangers = this.#makeStrangers();
+    this.#timers = new SharedTimers(port.clock, port.random);
+  }
+
+  /** Loads the code of overlays. Peers who ask for a topic meanwhile are declined, and asked once we join it. */
+  async load(): Promise<void> {
+    this.#TopicOverlay ??= (await loadOverlay()).TopicOverlay;
+  }
+
+  /** Begins {@link load} beside other downloads. The caller that needs the code reports a failure. */
+  preload(): void {
+    this.load().catch(() => undefined);
+  }
+
+  /**
+   * Joins a topic, after {@link load}. If others cannot dial us, we join as a leaf.
+   * @param changed called for each neighbour that comes or goes
+   * @param isOpen whether strangers may join
+   * @returns says goodbye to the neighbours
+   */
+  join(
+    name: string,
+    wish: Role,
+    changed: (type: 'up' | 'down', peer: PeerId) => void,
+    isOpen: boolean = false,
+  ): () => void {
+    const { addresses, random } = this.#port;
+    const topic = topicOf(this.#port.network, name);
+    if (this.#closed) return () => undefined;
+    assert(this.#TopicOverlay !== undefined, 'the code of overlays is loaded before a topic is joined');
+    this.#leave(topic);
+    const port = this.#topicPort(name, topic, random.fork(`${topic} ${random.below(2 ** 32)}`), changed);
+    const overlay = new this.#TopicOverlay({ ...port, isPrivate: !isOpen }, this.#port.overlay);
+    this.#running.set(topic, { name, overlay, isOpen, wish });
+    overlay.start(addresses.own.length === 0 ? 'leaf' : wish, addresses.record);
+    for (const [peer, names] of this.#declined) if (names.has(this.#port.names.by(peer, topic))) overlay.hostUp(peer);
+    if (isOpen) this.#strangers.seekAnew();
+    this.#port.opened();
+    return () => {
+      if (this.#running.get(topic)?.overlay === overlay) this.#leave(topic);
+    };
+  }
+
+  /**
+   * Joins the overlay of an agent's topic while the agent watches `/member/<name>` or `/leaf/<name>`. It gets each
+   * change as a fact. `withGossip` uses it. In a page, the answer waits for {@link load}, and is a refusal if that
+   * fails.
+   */
+  watch(path: string, watcher: LocalWatcher): () => void {
+    if (this.#TopicOverlay === undefined) return this.#watchOnceLoaded(path, watcher);
+    const [, role, name] = /^\/(member|leaf)\/(.+)$/s.exec(path) ?? [];
+    watcher.acked(name === undefined ? 'no-such-path' : undefined);
+    if (name === undefined) return () => undefined;
+    return this.join(name, role as Role, (type, peer) => watcher.fact(EFFECT, { type, peer }), true);
+  }
+
+  #watchOnceLoaded(path: string, watcher: LocalWatcher): () => void {
+    let isEnded = false;
+    let leave: (() => void) | undefined;
+    this.load().then(
+      () => (leave = isEnded ? undefined : this.watch(path, watcher)),
+      (error: Error) => isEnded || watcher.acked(`the overlay's code did not load: ${error.message}`, error),
+    );
+    return () => {
+      isEnded = true;
+      leave?.();
+    };
+  }
+
+  /** Our topics, by their names on the wire. */
+  get topics(): readonly { readonly topic: string; readonly isAlone: boolean }[] {
+    return Array.from(this.#running, ([topic, { overlay }]) => ({ topic, isAlone: overlay.isAlone }));
+  }
+
+  /** A peer with a link seems to be in the topic. @param topic its name on the wire */
+  memberAt(topic: string, peer: PeerId): void {
+    this.#running.get(topic)?.overlay.hostUp(peer);
+  }
+
+  dismiss(name: string, peer: PeerId): void {
+    this.#running.get(topicOf(this.#port.network, name))?.overlay.dismiss(peer);
+  }
+
+  replaceOne(name: string, peers: readonly PeerId[]): void {
+    this.#running.get(topicOf(this.#port.network, name))?.overlay.replaceOne(peers);
+  }
+
+  #leave(topic: string): void {
+    const running = this.#running.get(topic);
+    this.#running.delete(topic);
+    running?.overlay.leave();
+  }
+
+  /** Leaves all topics, and joins no more. */
+  close(): void {
+    this.#closed = true;
+    this.#strangers.close();
+    for (const topic of [...this.#running.keys()]) this.#leave(topic);
+  }
+
+  /** Whether a topic needs the link to that peer. */
+  uses(peer: PeerId): boolean {
+    for (const { overlay } of this.#running.values()) if (overlay.uses(peer)) return true;
+    return false;
+  }
+
+  /**
+   * Whether we take another message from the peer. Counts it.
+   * @param bytes of a message that may be longer than those of overlays. It counts as several of them.
+   */
+  admits(peer: PeerId, bytes = 0): boolean {
+    const nowMs = this.#now();
+    let count = this.#counts.get(peer);
+    if (count === undefined || nowMs - count.sinceMs >= WINDOW_MS)
+      this.#counts.set(peer, (count = { sinceMs: nowMs, count: 0 }));
+    count.count += 1 + Math.floor(bytes / MAX_OVERLAY_BYTES);
+    const most = this.#port.limits.maxOverlayMessages * (1 + Math.floor(this.#running.size / TOPICS));
+    if (count.count <= most) return true;
+    if (count.count > most * PATIENCE) this.#port.misbehaved(peer, 'too-many-messages');
+    else this.#ignored(peer, 'too-many-messages');
+    return false;
+  }
+
+  /** A message of a peer. Never throws. @param name what the peer calls the topic */
+  received(peer: PeerId, name: string, payload: Uint8Array): void {
+    if (!this.admits(peer)) return;
+    if (name === NO_TOPIC) return this.#onStrangers(peer, decodeStrangers(payload));
+    const decoded = decodeOverlay(payload);
+    if (!decoded.ok && decoded.isUnknown) return this.#ignored(peer, UNKNOWN_TYPE);
+    if (!decoded.ok) return this.#port.misbehaved(peer, 'bad-overlay-message');
+    const { names } = this.#port;
+    const known = names.read(peer, name);
+    const topic = known ?? (isDecline(decoded.message) ? names.returned(peer, name) : undefined);
+    const running = this.#running.get(topic ?? '');
+    if (running === undefined) return this.#decline(peer, name, decoded.message);
+    if (known === undefined) running.overlay.declined(peer);
+    const message = checkedOverlay(peer, decoded.message, (record) => this.#check(peer, record));
+    if (message !== undefined) running.overlay.received(peer, message);
+  }
+
+  /** There is a link to a peer, and it answers. */
+  linkUp(peer: PeerId): void {
+    for (const { overlay } of this.#running.values()) overlay.linkUp(peer);
+    this.#strangers.linkUp();
+  }
+
+  /** There is a link to a bootstrap node. */
+  hostUp(peer: PeerId): void {
+    for (const { overlay } of this.#running.values()) overlay.hostUp(peer);
+  }
+
+  linkDown(peer: PeerId): void {
+    this.#counts.delete(peer);
+    this.#declined.delete(peer);
+    this.#strangers.linkDown(peer);
+    for (const { overlay } of this.#running.values()) overlay.linkDown(peer);
+  }
+
+  recordChanged(record: Uint8Array): void {
+    // A node with several devices opens its groups before it listens. Two leaves would never become neighbours.
+    const isDialable = this.#port.addresses.own.length > 0;
+    for (const { overlay, wish } of this.#running.values())
+      overlay.recordChanged(record, isDialable && wish === 'member');
+    this.#strangers.seekAnew();
+  }
+
+  /**
+   * Declines at once, so that the peer need not wait. We do not know the topic, so we send its name back. If the topic
+   * opens here while the link lasts, we ask the peer.
+   */
+  #decline(peer: PeerId, name: string, { type, ...message }: WireOverlayMessage): void {
+    const generation = 'generation' in message ? message.generation : 0;
+    if (type === 'Join' || type === 'Neighbor') {
+      const names = this.#declined.get(peer) ?? new Set();
+      this.#declined.set(peer, names.add(name));
+      keepNewest(names, MAX_DECLINED);
+    }
+    if (type === 'Join') this.#sendAs(name, peer, { type: 'JoinReply', generation, accepted: false, contacts: [] });
+    if (type === 'Neighbor')
+      this.#sendAs(name, peer, { type: 'NeighborReply', generation, accepted: false, offer: null });
+  }
+
+  #onStrangers(from: PeerId, message: StrangersMessage | undefined): void {
+    if (message === undefined) return this.#ignored(from, UNKNOWN_TYPE);
+    if (message.type === 'Seek') return this.#strangers.sought(from);
+    const strangers = checkedContacts(message.contacts, (record) => this.#check(from, record));
+    const ignored = this.#strangers.told(
+      from,
+      strangers.filter(({ peer }) => peer !== this.#port.self),
+    );
+    if (ignored !== undefined) this.#ignored(from, ignored);
+  }
+
+  #makeStrangers(): Strangers {
+    const { addresses, clock, isTarget, links } = this.#port;
+    const open = (): readonly RunningOverlay[] => [...this.#running.values()].filter(({ isOpen }) => isOpen);
+    return new Strangers({
+      clock,
+      isTarget,
+      isSeeking: () => this.#port.discover && open().length > 0,
+      // Nodes of the first version would end the link.
+      hosts: () => this.#hosts().filter((peer) => links.versionOf(peer) > FIRST_VERSION),
+      recordOf: (peer) => {
+        const { record } = addresses.contact(peer);
+        return record !== undefined && addresses.checkContact(record).ok ? record : undefined;
+      },
+      send: (peer, contacts) => {
+        const message: StrangersMessage = contacts === undefined ? { type: 'Seek' } : { type: 'Strangers', contacts };
+        links.send(peer, encodeMessage({ type: 'Overlay', topic: NO_TOPIC, payload: encodeStrangers(message) }));
+      },
+      meet: (stranger) => open().forEach(({ overlay }) => overlay.meet(stranger)),
+    });
+  }
+
+  #hosts(): readonly PeerId[] {
+    const { hosts, links, isTarget } = this.#port;
+    return [...new Set([...hosts(), ...links.peers().filter(isTarget)])];
+  }
+
+  #check(from: PeerId, record: Uint8Array): Contact | undefined {
+    const checked = this.#port.addresses.checkContact(record);
+    if (checked.ok) return checked.contact;
+    this.#ignored(from, `record: ${checked.reason}`);
+    return undefined;
+  }
+
+  #sendAs(name: string, peer: PeerId, message: OverlayMessage): boolean {
+    const payload = encodeOverlay(
+      message,
+      (contact) => this.#port.addresses.contact(contact.peer).record ?? contact.record,
+    );
+    const { links } = this.#port;
+    return payload === undefined
+      ? links.isUp(peer)
+      : links.send(peer, encodeMessage({ type: 'Overlay', topic: name, payload }));
+  }
+
+  /** Many topics may need the same peer at once. */
+  #dial(contact: Contact): Promise<void> {
+    const { links, addresses, discover } = this.#port;
+    const { peer } = contact;
+    const known = this.#dials.get(peer);
+    if (known !== undefined) return known;
+    const dial = connectPeer(links, peer, discover ? addresses.ofContact(contact) : [], { vet: true });
+    const ended = dial.finally(() => this.#dials.delete(peer));
+    this.#dials.set(peer, ended);
+    return ended;
+  }
+
+  #ignored(peer: PeerId, reason: string): void {
+    this.#port.events.count({ type: 'ignored', peer, reason: `overlay: ${reason}` });
+  }
+
+  #changed(name: string, change: OverlayChange): void {
+    const { type, peer } = change;
+    this.#port.events.emit(
+      type === 'up'
+        ? { type: 'neighbor-up', topic: name, peer }
+        : { type: 'neighbor-down', topic: name, peer, reason: change.reason },
+    );
+  }
+
+  #topicPort(
+    name: string,
+    topic: string,
+    random: Random,
+    changed: (type: 'up' | 'down', peer: PeerId) => void,
+  ): TopicPort {
+    const { addresses, self, names } = this.#port;
+    return {
+      self,
+      clock: this.#timers,
+      random,
+      book: addresses.topic(topic),
+      now: () => this.#now(),
+      send: (peer, message) => this.#sendAs(names.of(peer, topic), peer, message),
+      dial: (contact) => this.#dial(contact),
+      released: (peer) => this.#port.released(peer),
+      hosts: () => this.#hosts(),
+      remembers: (peer) => this.#strangers.introduces(peer),
+      contactOf: (peer) => addresses.contact(peer),
+      isDialable: (peer) => addresses.of(peer).length > 0,
+      learned: (contacts) => contacts.forEach(({ record }) => record && addresses.learn(record)),
+      bookChanged: () => addresses.topicChanged(),
+      changed: (change) => {
+        this.#changed(name, change);
+        changed(change.type, change.peer);
+      },
+      ignored: (peer, reason) => this.#ignored(peer, reason),
+    };
+  }
+}
+
+function isDecline(message: WireOverlayMessage): boolean {
+  return (message.type === 'JoinReply' || message.type === 'NeighborReply') && !message.accepted;
+}

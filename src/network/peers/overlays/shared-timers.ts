@@ -1,0 +1,57 @@
+/**
+ * The longer timers of all topics. Those that are due at about the same time fire together, so that a node with many
+ * topics wakes up rarely, and its messages share frames. Shell.
+ */
+import { elapsedOn } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Random } from '../../../base/random.ts';
+
+/** How late a timer may be, in ms, and how long it is at least (our choice: topics shuffle once a minute). */
+const STEP_MS = 10_000;
+
+interface Step {
+  readonly runs: Set<() => void>;
+  readonly cancel: () => void;
+}
+
+export class SharedTimers implements Pick<Clock, 'after'> {
+  readonly #clock: Clock;
+  readonly #now: () => number;
+  /** Nodes that started together must not wake up together. */
+  readonly #phaseMs: number;
+  /** By number. */
+  readonly #steps = new Map<number, Step>();
+
+  constructor(clock: Clock, random: Random) {
+    this.#clock = clock;
+    this.#now = elapsedOn(clock);
+    this.#phaseMs = random.below(STEP_MS);
+  }
+
+  after(delayMs: number, run: () => void): () => void {
+    if (delayMs <= STEP_MS) return this.#clock.after(delayMs, run);
+    const nowMs = this.#now() + this.#phaseMs;
+    const number = Math.ceil((nowMs + delayMs) / STEP_MS);
+    const step = this.#steps.get(number) ?? this.#add(number, number * STEP_MS - nowMs);
+    step.runs.add(run);
+    return () => {
+      if (!step.runs.delete(run) || step.runs.size > 0) return;
+      step.cancel();
+      this.#steps.delete(number);
+    };
+  }
+
+  #add(number: number, delayMs: number): Step {
+    const runs = new Set<() => void>();
+    const cancel = this.#clock.after(delayMs, () => {
+      this.#steps.delete(number);
+      for (const run of runs) {
+        runs.delete(run);
+        run();
+      }
+    });
+    const step = { runs, cancel };
+    this.#steps.set(number, step);
+    return step;
+  }
+}

@@ -1,0 +1,313 @@
+/**
+ * Runs the overlay of one topic: the HyParView core with its timers and dials, and the topic's address book with its
+ * probes. Shell.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import { assertNever } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS, overlayConfig } from '../../hyparview/config.ts';
+import type { OverlayChoice } from '../../hyparview/config.ts';
+import { pickJoins, pickProbe, probeDelayMs, RARELY, wantsStranger } from '../../hyparview/contacts/address-picks.ts';
+import type { ContactBook } from '../../hyparview/contacts/contact-book.ts';
+import { sample } from '../../hyparview/dice.ts';
+import { HyParView } from '../../hyparview/hyparview.ts';
+import { PARTING_NONCE } from '../../hyparview/messages.ts';
+import type {
+  Contact,
+  DownReason,
+  OverlayEffect,
+  OverlayEvent,
+  OverlayInput,
+  OverlayMessage,
+  Role,
+} from '../../hyparview/messages.ts';
+import type { Random } from '../../../base/random.ts';
+
+export type OverlayChange =
+  | { readonly type: 'up'; readonly peer: PeerId }
+  | { readonly type: 'down'; readonly peer: PeerId; readonly reason: DownReason };
+
+export interface TopicPort {
+  readonly self: PeerId;
+  readonly clock: Pick<Clock, 'after'>;
+  readonly random: Random;
+  /** Members outside the views. */
+  readonly book: ContactBook;
+  /** Whether only those who were given the topic's name know it, as in a group. */
+  readonly isPrivate?: boolean;
+  /** Ms. Never goes back. */
+  now(): number;
+  /** @returns `false` without a link */
+  send(peer: PeerId, message: OverlayMessage): boolean;
+  /** Resolves when there is a link to the peer. Rejects if it cannot be reached. */
+  dial(contact: Contact): Promise<void>;
+  /** We no longer need the link to that peer. */
+  released(peer: PeerId): void;
+  /** Peers with a link that may be in the topic: bootstrap nodes and pals. */
+  hosts(): readonly PeerId[];
+  /** Whether the peer tells us by itself if it opens a topic that it declined on this link. */
+  remembers(peer: PeerId): boolean;
+  /** A peer with its newest record. */
+  contactOf(peer: PeerId): Contact;
+  /** Whether we know an address of that peer. */
+  isDialable(peer: PeerId): boolean;
+  /** Peers told us about members. */
+  learned(contacts: readonly Contact[]): void;
+  /** We changed the book. */
+  bookChanged(): void;
+  changed(change: OverlayChange): void;
+  /** A message changed nothing. */
+  ignored(peer: PeerId, reason: string): void;
+}
+
+export class TopicOverlay {
+  readonly #port: TopicPort;
+  readonly #core: HyParView;
+  /** Peers whose links we need: neighbours, and those we ask. The core bounds both. */
+  readonly #used = new Set<PeerId>();
+  readonly #timers = new Set<() => void>();
+  /** The message that each dial under way is for. All are to peers in `#used`. */
+  readonly #dials = new Map<PeerId, OverlayMessage>();
+  /**
+   * Peers that do not know the topic: the latest. What we ask them must not depend on our neighbours. Or they could
+   * name somebody to us, and see whether we stop asking.
+   */
+  readonly #outside = new Set<PeerId>();
+  /** Members that we lost, and have not heard since: the latest. */
+  readonly #lost = new Set<PeerId>();
+  readonly #inputs: OverlayInput[] = [];
+  /** Neighbours that the current step has brought for the first time. */
+  readonly #newcomers: PeerId[] = [];
+  #stepping = false;
+
+  constructor(port: TopicPort, choice?: OverlayChoice) {
+    this.#port = port;
+    this.#core = new HyParView(port.self, overlayConfig(choice), port.random.fork('core'));
+  }
+
+  get isAlone(): boolean {
+    return this.#core.activeView.length === 0;
+  }
+
+  /** Whether we need the link to that peer. */
+  uses(peer: PeerId): boolean {
+    return this.#used.has(peer);
+  }
+
+  /** @param record our own */
+  start(role: Role, record: Uint8Array): void {
+    this.#step({ type: 'Started', role, record });
+    this.#join();
+    this.#probeLater();
+  }
+
+  received(from: PeerId, message: OverlayMessage): void {
+    this.#lost.delete(from);
+    this.#step({ type: 'MessageReceived', from, message });
+  }
+
+  /** The peer declined, because it does not know the topic. */
+  declined(from: PeerId): void {
+    this.#outside.add(from);
+    keepNewest(this.#outside, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
+  }
+
+  /** Most of what that neighbour sends is of no use. */
+  dismiss(peer: PeerId): void {
+    this.#step({ type: 'Dismissed', peer });
+  }
+
+  /** These neighbours pass nothing on, the oldest first. */
+  replaceOne(peers: readonly PeerId[]): void {
+    this.#step({ type: 'SilenceNoticed', peers });
+  }
+
+  /** We have a new address record. @param isDialable makes a leaf a member */
+  recordChanged(record: Uint8Array, isDialable: boolean = false): void {
+    this.#step({ type: 'RecordChanged', record, isDialable });
+  }
+
+  /**
+   * There is a link to a bootstrap node, or a peer with a link asked for the topic before it was open here. It may know
+   * a part of the topic that we do not.
+   */
+  hostUp(peer: PeerId): void {
+    const contact = this.#port.contactOf(peer);
+    const joins = this.#core.activeView.length === 0 && !this.#outside.has(peer);
+    this.#step(joins ? { type: 'JoinRequested', contacts: [contact] } : { type: 'ProbeRequested', contact });
+  }
+
+  /** There is a link to a peer. It may be in the topic by now. */
+  linkUp(peer: PeerId): void {
+    if (this.#outside.has(peer)) this.hostUp(peer);
+  }
+
+  /** Tries somebody who looks for members of topics, perhaps of this one. */
+  meet(contact: Contact): void {
+    if (wantsStranger(this.#core.activeView.length, this.#port.random)) this.#step({ type: 'ProbeRequested', contact });
+  }
+
+  linkDown(peer: PeerId): void {
+    // The core stops waiting for an answer, so a dial under way must not ask either.
+    this.#forget(peer);
+    this.#step({ type: 'LinkLost', peer });
+  }
+
+  /** Says goodbye and stops. */
+  leave(): void {
+    this.#step({ type: 'LeaveRequested' });
+    for (const cancel of this.#timers) cancel();
+    for (const peer of [...this.#used]) this.#release(peer);
+  }
+
+  /** Effects may cause inputs at once, so we queue them: the core must finish one step before the next. */
+  #step(input: OverlayInput): void {
+    this.#inputs.push(input);
+    if (this.#stepping) return;
+    this.#stepping = true;
+    try {
+      for (let head = this.#inputs.shift(); head !== undefined; head = this.#inputs.shift()) {
+        for (const effect of this.#core.step(head, this.#port.now())) this.#perform(effect);
+        for (const peer of this.#newcomers.splice(0)) this.#nameAbsent(peer);
+      }
+    } finally {
+      this.#stepping = false;
+    }
+  }
+
+  #perform(effect: OverlayEffect): void {
+    switch (effect.type) {
+      case 'Send':
+        this.#port.send(effect.to, effect.message);
+        return undefined;
+      case 'Connect':
+        return this.#connect(effect.to, effect.message);
+      case 'Close':
+        return this.#release(effect.peer);
+      case 'SetTimer':
+        return this.#after(effect.delayMs, () => this.#step({ type: 'TimerFired', timer: effect.timer }));
+      case 'Emit':
+        return this.#onEvent(effect.event);
+      default:
+        return assertNever(effect);
+    }
+  }
+
+  #connect(contact: Contact, message: OverlayMessage): void {
+    const { peer } = contact;
+    this.#used.add(peer);
+    if (this.#port.send(peer, message)) return;
+    // The core may give up and ask again before this dial has ended.
+    const ended = (act: () => void): void => {
+      if (this.#dials.get(peer) !== message) return this.#port.released(peer);
+      this.#dials.delete(peer);
+      act();
+    };
+    this.#dials.set(peer, message);
+    this.#port.dial(contact).then(
+      () => ended(() => this.#port.send(peer, message) || this.#connectFailed(peer)),
+      () => ended(() => this.#connectFailed(peer)),
+    );
+  }
+
+  #connectFailed(peer: PeerId): void {
+    this.#lose(peer);
+    this.#used.delete(peer);
+    this.#step({ type: 'ConnectFailed', peer });
+  }
+
+  #release(peer: PeerId): void {
+    this.#forget(peer);
+    this.#port.released(peer);
+  }
+
+  #forget(peer: PeerId): void {
+    this.#used.delete(peer);
+    this.#dials.delete(peer);
+  }
+
+  #onEvent(event: OverlayEvent): void {
+    switch (event.type) {
+      case 'NeighborUp':
+        this.#used.add(event.peer);
+        this.#outside.delete(event.peer);
+        if (this.#port.book.worked({ peer: event.peer, record: undefined }, this.#port.random)) {
+          this.#port.bookChanged();
+          if (this.#port.isPrivate === true) this.#newcomers.push(event.peer);
+        }
+        return this.#port.changed({ type: 'up', peer: event.peer });
+      case 'NeighborDown':
+        if (event.reason === 'lost') this.#lose(event.peer);
+        return this.#port.changed({ ...event, type: 'down' });
+      case 'Isolated':
+        return this.#join();
+      case 'Learned':
+        return this.#learn(event.contacts);
+      case 'Ignored':
+        return this.#port.ignored(event.peer, event.reason);
+      default:
+        return assertNever(event);
+    }
+  }
+
+  /** The views hold no offline member. A newcomer who knew only this node would never find them once it is gone. */
+  #nameAbsent(newcomer: PeerId): void {
+    const { self, random } = this.#port;
+    const absent = this.#known().filter(({ peer, record }) => record !== undefined && !this.#core.isNeighbor(peer));
+    if (absent.length === 0) return;
+    const contacts = sample(absent, MAX_CONTACTS, random);
+    this.#port.send(newcomer, { type: 'ShuffleReply', origin: self, nonce: PARTING_NONCE, contacts });
+  }
+
+  #learn(contacts: readonly Contact[]): void {
+    this.#port.learned(contacts);
+    const fresh = contacts.filter(({ peer }) => this.#port.book.heardOf({ peer, record: undefined }));
+    if (fresh.length > 0) this.#port.bookChanged();
+  }
+
+  /** Asks peers that may be in the topic. At most half of them have a link already. */
+  #join(): void {
+    const { random } = this.#port;
+    const open = this.#port.hosts().filter((peer) => !this.#outside.has(peer) || !this.#port.remembers(peer));
+    const hosts = sample(open, MAX_CONTACTS / 2, random).map((peer) => this.#port.contactOf(peer));
+    const contacts = [...hosts, ...pickJoins(this.#known(), random)].slice(0, MAX_CONTACTS);
+    if (contacts.length > 0) this.#step({ type: 'JoinRequested', contacts });
+  }
+
+  #probeLater(): void {
+    this.#after(probeDelayMs(this.#port.random), () => {
+      const contact = pickProbe(this.#toProbe(), (peer) => this.#core.isNeighbor(peer), this.#port.random);
+      if (contact !== undefined) this.#step({ type: 'ProbeRequested', contact });
+      this.#probeLater();
+    });
+  }
+
+  #lose(peer: PeerId): void {
+    this.#lost.add(peer);
+    keepNewest(this.#lost, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
+  }
+
+  #toProbe(): Contact[] {
+    const isAny = this.#port.random.below(RARELY) === 0;
+    if (this.#lost.size === 0 && !isAny) return [];
+    const known = this.#known();
+    const lost = known.filter(({ peer }) => this.#lost.has(peer));
+    return lost.length === 0 && isAny ? known : lost;
+  }
+
+  /** The topic's book, without peers whose addresses we have lost. */
+  #known(): Contact[] {
+    const { book } = this.#port;
+    book.retain((peer) => this.#port.isDialable(peer));
+    return book.entries.map(({ peer }) => this.#port.contactOf(peer));
+  }
+
+  #after(delayMs: number, run: () => void): void {
+    const cancel = this.#port.clock.after(delayMs, () => {
+      this.#timers.delete(cancel);
+      run();
+    });
+    this.#timers.add(cancel);
+  }
+}

@@ -1,0 +1,602 @@
+/** Everything between this node and the others: links, messages, addresses and overlays. Shell. */
+import { isCodeLocal } from '#platform';
+import { wsTransport } from '#ws';
+import { CARRIER, WISH_WIRE } from '../relay/carrier-agent.ts';
+import type { CarrierPort, DoorWish } from '../relay/carrier-agent.ts';
+import type { Carrier, Carry } from '../relay/carrier.ts';
+import { withDoors } from '../relay/with-doors.ts';
+import type { Clock } from '../../base/clock.ts';
+import { DIRECT, WORD_WIRE } from '../hole-punch/direct-agent.ts';
+import type { DirectPort, Word } from '../hole-punch/direct-agent.ts';
+import { Meetings } from '../hole-punch/meetings.ts';
+import { answerAt, stunServers } from '../hole-punch/stun.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { LocalSource } from '../../runtime/host/host-port.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import type { OverlayChoice } from '../hyparview/config.ts';
+import type { PalsEvent } from '../../pals/core/types.ts';
+import type { Random } from '../../base/random.ts';
+import type { Store } from '../../store/store.ts';
+import { formatAddress, isAddress, parseAddress } from '../../transport/address/address.ts';
+import { isGate } from '../../transport/address/door.ts';
+import { FIRST_VERSION } from '../../transport/channel/hello.ts';
+import type { Identity } from '../../transport/identity.ts';
+import { Links } from '../../transport/links/links.ts';
+import type { AnyLinks } from '../../transport/links/links.ts';
+import type { LinkEvents, LinksOptions } from '../../transport/links/options.ts';
+import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
+import type { Listening, Transport } from '../../transport/transport.ts';
+import { Addresses } from './addresses/addresses.ts';
+import type { Reach } from './addresses/reach.ts';
+import { Whereabouts } from './addresses/whereabouts.ts';
+import type { WhereaboutsConfig } from './addresses/whereabouts.ts';
+import type { NodeEvents } from './events.ts';
+import { connectPeer } from './links/connect-peer.ts';
+import { DialGuard } from './links/dial-guard.ts';
+import { NextSteps } from './links/next-steps.ts';
+import { LinkNews, LINKS } from './overlays/link-news.ts';
+import type { LinkChange } from './overlays/link-news.ts';
+import { OVERLAY, Overlays } from './overlays/overlays.ts';
+import type { Reason } from './people/known.ts';
+import { outlookOf } from './people/outlook.ts';
+import type { Outlook } from './people/outlook.ts';
+import { People } from './people/people.ts';
+import { UNKNOWN_TYPE } from './wire/messages.ts';
+import { Parcels } from './wire/parcels.ts';
+import { Router } from './wire/router.ts';
+import { TopicNames } from './wire/topic-names.ts';
+
+const loadCarrier = /* @__PURE__ */ lazily(() => import('../relay/carrier.ts'));
+
+/** Peers at addresses that others told us, at most (our choice: those of a hundred groups). */
+const MAX_TOLD = 1_000;
+
+/** How this node meets others. */
+export interface PeersConfig extends WhereaboutsConfig {
+  readonly carry: Carry;
+  /** Whether pals to whom the link is carried may see our addresses. */
+  readonly direct: boolean;
+  readonly bootstrap: readonly string[];
+  readonly discover: boolean;
+  readonly overlay?: OverlayChoice;
+  readonly limits: NodeLimits;
+  /** The network's id. */
+  readonly network: string;
+  /** Of the network's password. */
+  readonly networkKey: Uint8Array | undefined;
+}
+
+export interface PeersOptions {
+  readonly identity: Identity;
+  readonly config: PeersConfig;
+  /** @defaultValue WebSockets and WebRTC */
+  readonly transports: readonly Transport[] | undefined;
+  readonly clock: Clock;
+  readonly store: Store;
+  readonly random: Random;
+  readonly host: Host;
+  readonly events: NodeEvents;
+  /** We joined a topic. */
+  readonly opened?: () => void;
+  /** Replaces the links. @defaultValue real ones */
+  readonly makeLinks?: ((options: LinksOptions) => AnyLinks) | undefined;
+}
+
+/** Peers that `discover('all')` keeps links to (our choice: far below `limits.maxLinks`). */
+export const MAX_MEMBERS = 64;
+
+export class Peers {
+  readonly router: Router;
+  readonly overlays: Overlays;
+  readonly parcels: Parcels;
+  readonly #linkNews = new LinkNews(() => this.peers);
+  readonly #options: PeersOptions;
+  readonly #people: People;
+  /** Does what the table of people decides. */
+  readonly #steps: NextSteps;
+  readonly #guard: DialGuard;
+  readonly #addresses: Addresses;
+  readonly #links: AnyLinks;
+  readonly #names: TopicNames;
+  /** The relay service. A page loads it only if it listens. */
+  #carrier: Carrier | undefined;
+  readonly #meetings: Meetings;
+  /** Undefined if our user chose transports that cannot do that, perhaps to hide where we are. */
+  readonly #meet: Transport['meet'];
+  readonly #whereabouts: Whereabouts;
+  /** See {@link told}. */
+  readonly #told = new Map<PeerId, readonly string[]>();
+  #discovers: boolean | 'all';
+  /** Releases each link that only `discover('all')` needs. The member that was named longest ago comes first. */
+  readonly #members = new Map<PeerId, () => void>();
+  #endAnswers: () => void = () => undefined;
+
+  /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+  constructor(options: PeersOptions) {
+    const { identity, config, store, clock, random, host, events } = options;
+    const { limits, network } = config;
+    this.#discovers = config.discover;
+    const discovers = (): boolean => this.#discovers !== false;
+    const isPal = (peer: PeerId): boolean => this.isPal(peer);
+    this.#options = options;
+    this.#guard = new DialGuard({
+      clock,
+      maxDialsPerHost: limits.maxDialsPerHost,
+      get discover() {
+        return discovers();
+      },
+      isPal,
+      hasWorked: (peer, address) => this.#addresses.hasWorked(peer, address),
+    });
+    this.#guard.named([...config.listen, ...config.announce, ...config.bootstrap]);
+    this.#addresses = new Addresses({
+      identity,
+      store,
+      clock,
+      maxRecords: limits.maxAddressRecords,
+      maxTopicRecords: limits.maxTopicRecords,
+      isPal,
+      allows: (address) => this.#guard.allows(address),
+      renewed: (record) => this.#recordRenewed(record),
+    });
+    this.#whereabouts = new Whereabouts(config, () => {
+      this.#announce();
+      this.#steps.tell({ type: 'Moved' });
+    });
+    const transports = options.transports ?? [
+      wsTransport({ onRefused: (reason, host) => events.count({ type: 'refused', reason, host }) }),
+      rtcTransport(),
+    ];
+    for (const transport of transports) transport.announced?.(config.announce);
+    this.#meet = transports.find(({ meet }) => meet !== undefined)?.meet;
+    this.#people = new People(
+      {
+        self: identity.id,
+        limits,
+        canMeet: config.direct && this.#meet !== undefined,
+        isUsed: (peer) => this.overlays.uses(peer) || this.router.serves(peer),
+        isUseful: (address) => !this.#whereabouts.covers(address),
+      },
+      random.fork('people'),
+    );
+    this.#links = this.#makeLinks(transports);
+    this.parcels = new Parcels(this.#links);
+    this.#names = new TopicNames(identity.id, () => host.topics);
+    this.router = this.#makeRouter();
+    this.#meetings = this.#makeMeetings();
+    this.#steps = this.#makeSteps();
+    this.overlays = new Overlays({
+      self: identity.id,
+      clock,
+      random: random.fork('overlays'),
+      limits,
+      network,
+      get discover() {
+        return discovers();
+      },
+      overlay: config.overlay,
+      addresses: this.#addresses,
+      links: this.#links,
+      hosts: () => this.#people.named,
+      released: (peer) => this.#steps.tell({ type: 'Unused', peer }),
+      opened: options.opened ?? ((): void => undefined),
+      names: this.#names,
+      events,
+      isTarget: isPal,
+      misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
+    });
+  }
+
+  /** Where others can dial us, best first, without our id. */
+  get addresses(): readonly string[] {
+    return this.#addresses.own;
+  }
+
+  get reach(): Reach {
+    return this.#whereabouts.reachAt(this.addresses);
+  }
+
+  /**
+   * The addresses, but first waits for a pal who is about to carry links for us, or who may do so when there is no
+   * other address. Bounded.
+   */
+  async reachableAt(): Promise<readonly string[]> {
+    const hasFriends = (): boolean =>
+      this.#options.config.bootstrap.length > 0 || [...this.#people.all].some(({ isPal }) => isPal);
+    await this.#steps.until(() => !(this.#people.isDoorOpening ?? (this.addresses.length === 0 && hasFriends())));
+    return this.addresses;
+  }
+
+  /** What agents of this node can watch besides each other. */
+  get sources(): ReadonlyMap<string, LocalSource> {
+    return new Map<string, LocalSource>([
+      [LINKS, this.#linkNews],
+      [OVERLAY, this.overlays],
+    ]);
+  }
+
+  /** Behind the agent by which nodes ask each other for a door. */
+  get carrierPort(): CarrierPort {
+    return {
+      promise: (peer, call) =>
+        this.#carrier === undefined || this.#whereabouts.listening.length === 0
+          ? 'forbidden'
+          : this.#carrier.promise(peer, call, this.isPal(peer)),
+      answered: (peer, refused) => this.#steps.answered(peer, refused),
+    };
+  }
+
+  /** Behind the agent by which pals tell each other where they are. */
+  get directPort(): DirectPort {
+    return this.#meetings;
+  }
+
+  /** The peers we have a link to. */
+  get peers(): readonly PeerId[] {
+    return this.#links.peers();
+  }
+
+  /** Our pals and the peers with a link, and whether each has one. */
+  get known(): ReadonlyMap<PeerId, boolean> {
+    const known = [...this.#people.all].filter(({ peer, link }) => link !== undefined || this.isNear(peer));
+    return new Map(known.map(({ peer, link }) => [peer, link !== undefined]));
+  }
+
+  /** What we do next to have a link to each pal, or a better one. */
+  get outlook(): readonly Outlook[] {
+    return [...this.#people.all]
+      .filter(({ isPal }) => isPal)
+      .map((known) => {
+        const { peer } = known;
+        const hasAddress = this.#addresses.of(peer).length > 0;
+        return outlookOf(known, this.#steps.now(), hasAddress, this.#addresses.reachedMs(peer));
+      });
+  }
+
+  get links(): Pick<Links, 'list' | 'traffic'> {
+    return this.#links;
+  }
+
+  /** Reads the address book, and loads the code that this node needs from the start. Call this before anything else. */
+  async open(): Promise<void> {
+    const { config, events } = this.#options;
+    await this.#addresses.load((error) => events.emit({ type: 'damaged', error }));
+    if (isCodeLocal) await this.overlays.load();
+    // Before we listen, because pals may dial at once and ask for a door.
+    if (isCodeLocal || config.listen.length > 0) await this.#openCarrier();
+  }
+
+  async #openCarrier(): Promise<void> {
+    const { config, clock } = this.#options;
+    this.#carrier ??= new (await loadCarrier()).Carrier(config.carry, clock, config.limits);
+  }
+
+  /**
+   * Lets others in, tells them where we are, and dials.
+   * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
+   */
+  async start(): Promise<void> {
+    const {
+      config: { bootstrap, carry },
+      store,
+    } = this.#options;
+    await this.#whereabouts.listen(this.#links, store);
+    // A page can listen by default only with a transport of its app.
+    if (this.#carrier === undefined && this.#whereabouts.listening.length > 0) await this.#openCarrier();
+    if (this.#meet !== undefined && carry !== false) this.#endAnswers = answerAt(this.#whereabouts.listening);
+    // A carrier whom we know may have opened a door by now.
+    this.#addresses.announce([...this.#whereabouts.direct, ...this.#people.doors]);
+    this.#whereabouts.settle();
+    for (const address of bootstrap) this.need(address, 'bootstrap');
+  }
+
+  /**
+   * Leaves all topics and ignores what peers send from now on. Keeps the links, so that others see a lost link and not
+   * a kick.
+   */
+  leave(): void {
+    this.#whereabouts.leave();
+    this.overlays.close();
+    this.#steps.close();
+    this.#endAnswers();
+    this.#meetings.close();
+    this.router.close();
+  }
+
+  async close(): Promise<void> {
+    this.#carrier?.close();
+    await Promise.all([this.#links.close(), this.#whereabouts.close()]);
+    this.#addresses.close();
+  }
+
+  /** Dials a peer that our user named, as {@link connectPeer} does. */
+  async connect(addresses: readonly string[], peer: PeerId): Promise<void> {
+    await connectPeer(this.#links, peer, addresses);
+    // The address that worked comes first. If this pal is on a network of ours, others may be, too.
+    this.#guard.named(this.#addresses.of(peer).slice(0, 1));
+  }
+
+  /** The peers that our user added and that have no link. */
+  missing(): readonly PeerId[] {
+    return [...this.#people.all].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
+  }
+
+  /** See {@link Links.openGate}. */
+  openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
+    return this.#links.openGate(address, admits);
+  }
+
+  /** Dials a pal that seems to be at this address. If nobody answers, an event says so. */
+  tryAt(peer: PeerId, address: string): void {
+    this.#links.connect(formatAddress(address, peer), { vet: true }).catch(() => undefined);
+  }
+
+  /**
+   * Dials somebody whom our user chose, and keeps the link until the result's `release` is called.
+   * @throws HearsayError as {@link Links.connect}
+   */
+  async greet(address: string): Promise<{ readonly peer: PeerId; release(): void }> {
+    const peer = await this.#links.connect(address);
+    return { peer, release: this.need(peer, Symbol('greeting')) };
+  }
+
+  /**
+   * Others say that a peer is at these addresses. If something needs it, we dial them as those of a stranger, and talk
+   * only to the peer with that id.
+   */
+  told(peer: PeerId, addresses: readonly string[]): void {
+    this.#told.delete(peer);
+    this.#told.set(peer, addresses.filter(isAddress));
+    keepNewest(this.#told, MAX_TOLD);
+    this.#steps.tell({ type: 'AddressesChanged', peer });
+  }
+
+  /** Joins a topic at a member that seems to be at this address. If nobody answers, an event says so. */
+  visit(topic: string, address: string): void {
+    const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
+      // The overlay keeps the link while it asks.
+      this.overlays.memberAt(topic, peer);
+      release();
+    };
+    this.greet(address).then(joined, () => undefined);
+  }
+
+  /** Keeps links to the nodes at these addresses, which our user named, until the result is called. */
+  contact(addresses: readonly string[]): () => void {
+    this.#guard.named(addresses);
+    const releases = addresses.map((address) => this.need(address, Symbol('contact')));
+    return () => releases.forEach((release) => release());
+  }
+
+  /** Changes the option `discover`. With `all`, we also keep links to the peers given to {@link linkTo}. */
+  discover(how: boolean | 'all'): void {
+    this.#discovers = how;
+    if (how === 'all') return;
+    for (const release of this.#members.values()) release();
+    this.#members.clear();
+  }
+
+  /** Where this node would dial a peer, best first. */
+  addressesOf(peer: PeerId): readonly string[] {
+    return [...new Set([...this.#addresses.of(peer), ...(this.#told.get(peer) ?? [])])];
+  }
+
+  /** The signed address record of a peer. */
+  recordOf(peer: PeerId): Uint8Array | undefined {
+    return this.#addresses.contact(peer).record;
+  }
+
+  /** Keeps a link to the peer with that address record, which is dialled as a stranger. Ignores a bad record. */
+  linkTo(record: Uint8Array): void {
+    const checked = this.#addresses.checkContact(record);
+    if (this.#discovers !== 'all' || !checked.ok || checked.contact.peer === this.#options.identity.id) return;
+    const { peer } = checked.contact;
+    this.#addresses.learn(record);
+    const release = this.#members.get(peer) ?? this.need(peer, Symbol('member'));
+    this.#members.delete(peer);
+    this.#members.set(peer, release);
+    if (this.#members.size <= MAX_MEMBERS) return;
+    const [oldest, releaseOldest] = this.#members.entries().next().value!;
+    this.#members.delete(oldest);
+    releaseOldest();
+  }
+
+  /** Whether our user added that peer. */
+  isPal(peer: PeerId): boolean {
+    return this.#people.get(peer)?.isPal === true;
+  }
+
+  /** Whether our user added that peer, or it added our user. */
+  isNear(peer: PeerId): boolean {
+    const known = this.#people.get(peer);
+    return known !== undefined && (known.isPal || known.hasAddedUs);
+  }
+
+  /** Our user added or dropped a peer, or a peer did so with our user. */
+  palChanged(change: PalsEvent): void {
+    const { type, peer } = change;
+    if (type === 'meet') this.#addresses.befriended();
+    if (type === 'part') this.#carrier?.forget(peer);
+    this.#steps.tell({ type: 'PalChanged', change });
+  }
+
+  /** Keeps a link to a peer, or to the node at an address. @returns ends that */
+  need(target: string, why: Reason): () => void {
+    const peer = isPeerId(target) ? target : parseAddress(target).peer;
+    this.#steps.tell({ type: 'Needed', target, peer, why });
+    return () => this.#steps.tell({ type: 'Released', target, why });
+  }
+
+  #makeLinks(transports: readonly Transport[]): AnyLinks {
+    const {
+      identity,
+      config,
+      clock,
+      makeLinks = (options: LinksOptions): AnyLinks => new Links(options),
+    } = this.#options;
+    const { network, networkKey, limits } = config;
+    return makeLinks({
+      identity,
+      networkId: network,
+      ...(networkKey !== undefined && { networkKey }),
+      transports: transports.map((transport) => withDoors(transport, clock)),
+      limits,
+      now: () => clock.now(),
+      addressesOf: (peer) => this.addressesOf(peer),
+      vet: (peer, url) => this.#guard.vet(peer, url),
+      needOf: (peer) => this.#people.needOf(peer),
+      onVisitor: (visitor) => (this.#carrier === undefined ? visitor.refuse() : this.#carrier.visited(visitor)),
+      events: this.#lifeOfLinks(),
+    });
+  }
+
+  #makeMeetings(): Meetings {
+    const { host } = this.#options;
+    const meet = this.#options.config.direct ? this.#meet : undefined;
+    return new Meetings({
+      meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
+      // Whoever offers knows that we added each other. We may not know yet that it added us.
+      admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
+      stun: () => stunServers([...this.#people.all].flatMap(({ link }) => link?.address ?? [])),
+      knowsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
+      tell: (word: Word) => host.deliver(DIRECT, WORD_WIRE, 'word', word, () => undefined),
+      opened: (peer, connection, begins) => this.#links.add(peer, connection, begins),
+    });
+  }
+
+  #makeSteps(): NextSteps {
+    const { clock, identity, host, events } = this.#options;
+    return new NextSteps({
+      people: this.#people,
+      clock,
+      identity,
+      links: this.#links,
+      found: (peer, address) => {
+        events.emit({ type: 'bootstrapped', peer, address });
+        this.overlays.hostUp(peer);
+      },
+      find: (at, sought) => this.router.find(at, sought),
+      askForDoor: (peer, call) =>
+        host.deliver(CARRIER, WISH_WIRE, 'wish', { peer, call } satisfies DoorWish, () => undefined),
+      doorsChanged: () => this.#announce(),
+      meet: (peer) => this.#meetings.offer(peer),
+    });
+  }
+
+  #announce(): void {
+    const { identity, events } = this.#options;
+    this.#addresses.announce([...this.#whereabouts.direct, ...this.#people.doors]);
+    events.emit({ type: 'addresses', addresses: this.addresses.map((url) => formatAddress(url, identity.id)) });
+  }
+
+  /** Everything that happens in the life of a link, in order. */
+  #lifeOfLinks(): LinkEvents {
+    const { events } = this.#options;
+    return {
+      onRefused: (reason, host) => events.count({ type: 'refused', reason, host }),
+      onDialFailed: (peer, address, error) => events.emit({ type: 'dial-failed', peer, address, error }),
+      onUp: (peer, { dialled, host, isCarried }) => {
+        if (dialled === undefined && !isCarried) this.#whereabouts.cameIn(host);
+        const at = dialled === undefined ? undefined : parseAddress(dialled).url;
+        // A gate is soon somewhere else.
+        const address = at === undefined || isGate(at) ? undefined : at;
+        if (address !== undefined) this.#addresses.worked(peer, address);
+        if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
+        events.emit({ type: 'link-up', peer, dialled: dialled !== undefined, via: isCarried ? 'carried' : 'direct' });
+        this.router.record(peer, this.#addresses.record);
+        this.#steps.tell({ type: 'Linked', peer, address, isCarried });
+        const link = this.#people.get(peer)?.link;
+        this.#deliverLink({ type: 'up', peer }, () => {
+          // Pals has sent its hello by now, and our watches must come after it. If the link was replaced, the next call
+          // does this.
+          if (this.#people.get(peer)?.link !== link) return;
+          this.router.linkUp(peer);
+          this.overlays.linkUp(peer);
+          this.#steps.tell({ type: 'Greeted', peer });
+        });
+      },
+      onMoved: (peer, isCarried) => {
+        events.emit({ type: 'link-moved', peer, via: isCarried ? 'carried' : 'direct' });
+        this.#steps.tell({ type: 'Linked', peer, address: undefined, isCarried });
+      },
+      onWoken: () => {
+        this.#addresses.woke();
+        this.#whereabouts.review();
+        this.#steps.tell({ type: 'Woken' });
+      },
+      onMessage: (peer, message) => this.router.received(peer, message),
+      onParcel: (...piece) => this.parcels.received(...piece),
+      onDrained: (peer) => this.router.drained(peer),
+      onDown: (peer, reason, isBroken) => {
+        this.#steps.tell({ type: 'LinkLost', peer, reason, isBroken });
+        events.emit({ type: 'link-down', peer, reason });
+        this.router.linkDown(peer);
+        this.#deliverLink({ type: 'down', peer });
+        this.overlays.linkDown(peer);
+      },
+    };
+  }
+
+  /** Calls `done` once pals has dealt with the change. */
+  #deliverLink(change: LinkChange, done: () => void = () => undefined): void {
+    this.#linkNews.tell(change);
+    this.#options.host.after('pals', done);
+  }
+
+  #misbehaved(peer: PeerId, reason: string): void {
+    this.#options.events.count({ type: 'misbehaved', peer, reason });
+    this.#links.disconnect(peer, reason);
+  }
+
+  #makeRouter(): Router {
+    const { clock, config, events, host } = this.#options;
+    return new Router({
+      clock,
+      limits: config.limits,
+      names: this.#names,
+      links: this.#links,
+      want: (peer, isWanted) => {
+        if (isWanted) this.need(peer, 'request');
+        else this.#steps.tell({ type: 'Released', target: peer, why: 'request' });
+      },
+      misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
+      watched: (topic, subscriber, answer) => {
+        subscriber.onEnd(() => this.#steps.tell({ type: 'Unused', peer: subscriber.peer }));
+        // After the gestures that came before it on the link, because they may make the peer a mutual.
+        host.after('pals', () => host.watched(topic(), subscriber, answer));
+      },
+      poked: (topic, src, mark, payload, answer) => host.poked(topic, src, mark, payload, answer),
+      unknown: (peer, bytes) => {
+        if (this.overlays.admits(peer, bytes)) events.count({ type: 'ignored', peer, reason: UNKNOWN_TYPE });
+      },
+      record: (peer, record) => this.#learn(peer, record),
+      overlay: (peer, name, payload) => this.overlays.received(peer, name, payload),
+      find: (peer, sought) => {
+        if (this.overlays.admits(peer)) this.#asked(peer, sought);
+      },
+      barrier: (done) => host.barrier(done),
+    });
+  }
+
+  #recordRenewed(record: Uint8Array): void {
+    for (const peer of this.peers) this.router.record(peer, record);
+    this.overlays.recordChanged(record);
+  }
+
+  #learn(from: PeerId, record: Uint8Array): void {
+    const learnt = this.#addresses.learn(record, from);
+    if (!learnt.ok) this.#options.events.count({ type: 'misbehaved', peer: from, reason: `record: ${learnt.reason}` });
+    else if (learnt.changed) this.#steps.tell({ type: 'AddressesChanged', peer: learnt.id });
+  }
+
+  /** A peer asks where another one is. We answer only if both are pals of ours that added us. */
+  #asked(peer: PeerId, sought: PeerId): void {
+    const isFriend = this.#people.isMutual(peer) && this.#people.isMutual(sought);
+    const { record } = this.#addresses.contact(sought);
+    if (isFriend && record !== undefined) this.router.record(peer, record);
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Barriers between two nodes. One asks, and the other answers once it has worked off everything that came before and
+ * its watches on the asker are answered. Shell.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import type { Message } from './messages.ts';
+import type { Session } from './session.ts';
+
+export interface BarriersPort {
+  readonly clock: Clock;
+  readonly limits: NodeLimits;
+  /** A barrier within this node: calls back once all events that wait now are done. */
+  barrier(done: () => void): void;
+  send(peer: PeerId, message: Message): void;
+  /** A barrier that we asked for has ended. */
+  ended(peer: PeerId, session: Session): void;
+}
+
+export class Barriers {
+  readonly #port: BarriersPort;
+
+  constructor(port: BarriersPort) {
+    this.#port = port;
+  }
+
+  /** Asks the peer. Calls `done` with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`. */
+  ask(peer: PeerId, session: Session, done: (error?: HearsayError) => void): void {
+    const number = session.number();
+    const { pokeTimeoutMs } = this.#port.limits;
+    const finish = (error?: HearsayError): void => {
+      if (!session.barriers.delete(number)) return;
+      cancel();
+      done(error);
+      this.#port.ended(peer, session);
+    };
+    const cancel = this.#port.clock.after(pokeTimeoutMs, () =>
+      finish(
+        new HearsayError('HEARSAY_TIMEOUT', {
+          field: 'peer',
+          message: `The peer did not answer within ${pokeTimeoutMs} ms (limits.pokeTimeoutMs).`,
+          value: peer,
+        }),
+      ),
+    );
+    session.barriers.set(number, { finish, answered: false });
+    this.#port.barrier(() => this.#port.send(peer, { type: 'Barrier', number }));
+  }
+
+  /** The peer asks. If it asks again before we answer, one answer covers both. */
+  asked(peer: PeerId, session: Session, number: number): void {
+    session.asked = number;
+    session.workedOff = false;
+    if (!session.workingOff) this.#workOff(peer, session);
+  }
+
+  /** Runs one barrier at a time, however often the peer asks. */
+  #workOff(peer: PeerId, session: Session): void {
+    const number = session.asked;
+    session.workingOff = true;
+    this.#port.barrier(() => {
+      session.workingOff = false;
+      if (session.asked === undefined) return;
+      if (session.asked !== number) return this.#workOff(peer, session);
+      session.workedOff = true;
+      this.check(peer, session);
+    });
+  }
+
+  /** Answers the peer if nothing is left to wait for. */
+  check(peer: PeerId, session: Session): void {
+    const { asked } = session;
+    if (asked === undefined || !session.workedOff || [...session.watches.values()].some(({ answered }) => !answered))
+      return;
+    session.asked = undefined;
+    this.#port.send(peer, { type: 'BarrierAck', number: asked });
+  }
+
+  /** The peer answers that barrier, and so the ones before it. */
+  answered(session: Session, number: number): void {
+    if (!session.barriers.has(number)) return;
+    for (const [each, barrier] of [...session.barriers]) {
+      if (!barrier.answered) this.#port.barrier(() => barrier.finish());
+      barrier.answered = true;
+      if (each === number) return;
+    }
+  }
+}

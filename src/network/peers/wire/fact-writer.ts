@@ -1,0 +1,55 @@
+/**
+ * Where the facts and rumors of a peer's subscription go: over its link, unless it reads too slowly.
+ */
+import type { OutgoingFact } from '../../../runtime/host/subscriptions/outgoing-fact.ts';
+import type { FactSink, Unsent } from '../../../runtime/host/subscriptions/subscriber.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { encodeMessage, factHead, rumorsHead } from './messages.ts';
+
+export interface LinkPort {
+  /** A message, in one part or two. `false`: there is no link. */
+  send(peer: PeerId, bytes: Uint8Array, rest?: Uint8Array): boolean;
+  /** Past its buffer bound: nothing that can wait is sent. */
+  congested(peer: PeerId): boolean;
+}
+
+const NONE = new Uint8Array(0);
+
+export class FactWriter implements FactSink {
+  readonly #peer: PeerId;
+  readonly #sub: number;
+  readonly #port: LinkPort;
+  readonly #isClosed: () => boolean;
+  /** The head of its facts. It changes only with the mark, which is hardly ever. */
+  #mark: string | undefined;
+  #head: Uint8Array = NONE;
+  /** Made with the first rumors, because most topics are quiet. */
+  #rumorsHead: Uint8Array | undefined;
+
+  /** @param isClosed whether we must stop sending */
+  constructor(peer: PeerId, sub: number, port: LinkPort, isClosed: () => boolean) {
+    this.#peer = peer;
+    this.#sub = sub;
+    this.#port = port;
+    this.#isClosed = isClosed;
+  }
+
+  fact({ mark, payload }: OutgoingFact): Unsent | undefined {
+    if (this.#port.congested(this.#peer)) return 'slow-reader';
+    // Too large for any link. The host reports that to the agent.
+    if (payload === undefined) return 'too-large';
+    if (mark !== this.#mark) this.#head = factHead(this.#sub, mark);
+    this.#mark = mark;
+    if (!this.#isClosed()) this.#port.send(this.#peer, this.#head, payload);
+    return undefined;
+  }
+
+  rumors(frame: Uint8Array): boolean {
+    if (!this.#isClosed()) this.#port.send(this.#peer, (this.#rumorsHead ??= rumorsHead(this.#sub)), frame);
+    return !this.#port.congested(this.#peer);
+  }
+
+  kicked(reason: string): void {
+    if (!this.#isClosed()) this.#port.send(this.#peer, encodeMessage({ type: 'Kick', sub: this.#sub, reason }));
+  }
+}

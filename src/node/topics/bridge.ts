@@ -1,0 +1,257 @@
+/**
+ * Bridges copy messages from one topic to another. Loops of bridges do no harm. A copy is the same message as its
+ * original, so it is published once per topic. And each crossing costs a hop, so even a message that changes at every
+ * bridge comes to an end.
+ */
+import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { expectObject } from '../../base/arguments.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import type { TopicMessage } from './message.ts';
+import type { Backlog } from './shared-topic.ts';
+import type { Published, Topic } from './topic.ts';
+import { TopicHandle } from './topic-handle.ts';
+
+/** Options of {@link bridge}. */
+export interface BridgeOptions {
+  /**
+   * A message crosses only if this returns a truthy value. A promise counts as a failure, so the message does not
+   * cross. @defaultValue all messages do
+   */
+  readonly filter?: (bytes: Uint8Array) => boolean;
+  /**
+   * Changes a message on its way. If several bridges connect the same topics, give them the same `map`, or messages
+   * arrive more than once.
+   */
+  readonly map?: (bytes: Uint8Array) => Uint8Array;
+}
+
+/** An event of a bridge, from `bridge.events$`. There is none for messages that the other topic already has. */
+export type BridgeEvent =
+  | { readonly type: 'Crossed'; readonly to: string; readonly published: Published }
+  /**
+   * `no-hops`: the message has travelled as far as its author allows. `too-large`: it exceeds `maxMessageBytes` of the
+   * other topic.
+   * `failed`: `filter` or `map` threw, the disk failed, or another network refused the message. {@link Published} lists
+   * the other reasons.
+   */
+  | {
+      readonly type: 'Dropped';
+      readonly to: string;
+      readonly reason: 'no-hops' | 'too-large' | 'failed' | NonNullable<Published['reason']>;
+      readonly error?: unknown;
+    };
+
+/** A bridge between two topics. It closes when you leave one of them. */
+export interface Bridge extends AsyncDisposable {
+  /** The number of messages that crossed. */
+  readonly crossed: number;
+  /** The number of messages that should have crossed and did not. */
+  readonly dropped: number;
+  readonly events$: Observable<BridgeEvent>;
+  /**
+   * Closes the bridge, but does not leave the topics. Resolves once each message that was given to `gossip` before has
+   * crossed or counts as dropped. Safe to call twice.
+   */
+  close(): Promise<void>;
+}
+
+/** The type of {@link bridge}. */
+export interface BridgeMaker {
+  /**
+   * Copies all messages from one topic to another, also those that this node sends. The topics can belong to different
+   * nodes.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG` if one is not from `node.join`, or if both are the same topic
+   */
+  (from: Topic, to: Topic, options?: BridgeOptions): Bridge;
+  /**
+   * Copies messages both ways. `there` has the options for messages from `one` to `other`, `back` those for the way
+   * back.
+   */
+  both(one: Topic, other: Topic, options?: { readonly there?: BridgeOptions; readonly back?: BridgeOptions }): Bridge;
+}
+
+/** What a bridge connects: a topic of a node, or one of another network. */
+export interface BridgeEnd {
+  readonly name: string;
+  readonly maxMessageBytes: number;
+  /** All messages, also those that a bridge brought. */
+  readonly passing$: Observable<TopicMessage>;
+  /** Emits when the end is gone for good. */
+  readonly ended$: Observable<unknown>;
+  /** The messages that the end has taken, and that `passing$` has yet to emit. */
+  backlog?(): Backlog | undefined;
+  /** Whether the end has had these bytes, so that they need not cross. */
+  knows?(bytes: Uint8Array): boolean;
+  /** Publishes a message of the other end, unless it is known here. */
+  bring(message: TopicMessage): Promise<Published>;
+}
+
+/** A message may wait for `waitMs`, so that another bridge can bring it first. */
+type Way = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
+
+/** Our choice: 64 MB with the longest messages. */
+const MAX_WAITING = 1_000;
+
+export class StandingBridge implements Bridge {
+  crossed = 0;
+  dropped = 0;
+  readonly #events = new Subject<BridgeEvent>();
+  readonly events$: Observable<BridgeEvent> = this.#events.asObservable();
+  readonly #pending = new Set<Promise<void>>();
+  readonly #subscription = new Subscription();
+  readonly #closing = new ReplaySubject<void>(1);
+  readonly #sources: readonly BridgeEnd[];
+  /** The messages that have yet to cross, by source. Set when the bridge begins to close. */
+  #backlogs: ReadonlyMap<BridgeEnd, Backlog | undefined> | undefined;
+  #closed: Promise<void> | undefined;
+
+  constructor(ways: readonly Way[]) {
+    this.#sources = ways.map(([from]) => from);
+    for (const [from, to, options, waitMs = 0] of ways) {
+      this.#subscription.add(
+        from.passing$.subscribe({
+          next: (message) => {
+            if (this.#backlogs === undefined || this.#backlogs.get(from)?.has(message) === true)
+              this.#carry(message, to, options, waitMs);
+          },
+          complete: () => void this.close(),
+        }),
+      );
+      if (from instanceof TopicHandle && to instanceof TopicHandle) this.#subscription.add(to.feedFrom(from));
+      this.#subscription.add(merge(from.ended$, to.ended$).subscribe(() => void this.close()));
+    }
+  }
+
+  close(): Promise<void> {
+    return (this.#closed ??= this.#close());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    this.#backlogs = new Map(this.#sources.map((from) => [from, from.backlog?.()]));
+    this.#closing.next();
+    const waits = [...this.#backlogs.values()].flatMap((backlog) => backlog?.done ?? []);
+    if (waits.length > 0) await Promise.all(waits);
+    this.#subscription.unsubscribe();
+    await Promise.all(this.#pending);
+    this.#events.complete();
+  }
+
+  #carry(message: TopicMessage, to: BridgeEnd, options: BridgeOptions, waitMs: number): void {
+    if (waitMs > 0 && this.#pending.size >= MAX_WAITING)
+      return this.#emit({ type: 'Dropped', to: to.name, reason: 'overloaded' });
+    const crossing = this.#cross(message, to, options, waitMs)
+      .catch((error: unknown): BridgeEvent => ({ type: 'Dropped', to: to.name, reason: 'failed', error }))
+      .then((event) => {
+        this.#pending.delete(crossing);
+        if (event !== undefined) this.#emit(event);
+      });
+    this.#pending.add(crossing);
+  }
+
+  async #cross(
+    message: TopicMessage,
+    to: BridgeEnd,
+    { filter, map }: BridgeOptions,
+    waitMs: number,
+  ): Promise<BridgeEvent | undefined> {
+    if (waitMs > 0) await lastValueFrom(timer(waitMs).pipe(takeUntil(this.#closing)), { defaultValue: undefined });
+    if (to.knows?.(message.bytes) === true || (filter !== undefined && !accepts(filter, message.bytes)))
+      return undefined;
+    const drop = (reason: Extract<BridgeEvent, { type: 'Dropped' }>['reason']): BridgeEvent => ({
+      type: 'Dropped',
+      to: to.name,
+      reason,
+    });
+    const hops = message.hops - 1;
+    if (hops < 1) return drop('no-hops');
+    const bytes = map === undefined ? message.bytes : copyOf(map(message.bytes));
+    if (bytes.length > to.maxMessageBytes) return drop('too-large');
+    const published = await to.bring({ ...message, bytes, hops });
+    if (published.accepted) return { type: 'Crossed', to: to.name, published };
+    return published.reason === undefined || published.reason === 'known' ? undefined : drop(published.reason);
+  }
+
+  #emit(event: BridgeEvent): void {
+    if (event.type === 'Crossed') this.crossed += 1;
+    else this.dropped += 1;
+    this.#events.next(event);
+  }
+}
+
+/**
+ * Connects two topics. It works until you leave one of them or close the bridge.
+ * @example
+ * const [news, archive] = [await node.join({ name: 'news' }), await node.join({ name: 'archive' })];
+ * bridge(news, archive, { filter: (bytes) => bytes.length < 1000 });
+ * bridge.both(news, archive); // or both ways
+ */
+export const bridge: BridgeMaker = Object.assign(
+  (from: Topic, to: Topic, options: BridgeOptions = {}): Bridge => new StandingBridge([wayOf(from, to, options)]),
+  {
+    both: (
+      one: Topic,
+      other: Topic,
+      options: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
+    ): Bridge => {
+      // A `filter` here would be ignored, and everything would cross.
+      expectOptions(options, ['there', 'back']);
+      const { there = {}, back = {} } = options;
+      return new StandingBridge([wayOf(one, other, there), wayOf(other, one, back)]);
+    },
+  },
+);
+
+function wayOf(from: Topic, to: Topic, options: BridgeOptions): Way {
+  const ends = [endOf('from', from), endOf('to', to)] as const;
+  if (ends[0].sharesWith(ends[1])) throw notBridgeable('to', to);
+  expectOptions(options, ['filter', 'map']);
+  return [...ends, options];
+}
+
+/** A misspelt `filter`, or one in place of the options, must not let everything cross. @throws HearsayError */
+export function expectOptions(options: object, known: readonly string[]): void {
+  expectObject('options', options);
+  for (const [field, value] of Object.entries(options)) {
+    expect(known.includes(field), field, `to be one of the known options: ${known.join(', ')}`, value);
+    if (field === 'filter' || field === 'map')
+      expect(value === undefined || typeof value === 'function', field, 'to be a function', value);
+  }
+}
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join` */
+export function endOf(field: string, topic: Topic): TopicHandle {
+  if (topic instanceof TopicHandle) return topic;
+  throw notBridgeable(field, topic);
+}
+
+function notBridgeable(field: string, topic: Topic): HearsayError {
+  return new HearsayError('HEARSAY_BAD_CONFIG', {
+    field,
+    rule: 'to be a topic from `node.join`, and not the same as the other one',
+    value: topic?.name,
+  });
+}
+
+/** @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` for a promise, which would count as a yes whatever it says */
+function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
+  const answer = filter(bytes);
+  if (typeof (answer as Partial<PromiseLike<unknown>> | null | undefined)?.then !== 'function') return Boolean(answer);
+  // An unhandled rejection would end the process.
+  Promise.resolve(answer).catch(() => undefined);
+  throw new HearsayError('HEARSAY_ASYNC_VALIDATOR', {
+    field: 'filter',
+    message: 'The filter of a bridge answered with a promise, so the message did not cross. Answer at once.',
+  });
+}
+
+/** `map` may use its buffer again for the next message. */
+function copyOf(bytes: unknown): Uint8Array {
+  if (isBytes(bytes)) return new Uint8Array(bytes);
+  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'map', rule: 'to return a Uint8Array', value: typeof bytes });
+}

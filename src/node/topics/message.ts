@@ -1,0 +1,78 @@
+/**
+ * Messages of topics: bytes, with a nonce if the same bytes can be sent again. All members know both marks. The nonce
+ * is part of the data, unlike that of a `repeat` mark. So a bridge can copy it, and other bridges know the message
+ * again.
+ */
+import type { Effect } from '../../base/agent.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { RumorId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { defineMarks } from '../../marks/define-marks.ts';
+import type { Heard, Marks } from '../../marks/define-marks.ts';
+import { rumorId } from '../../marks/rumor-bytes.ts';
+
+export interface Content {
+  readonly bytes: Uint8Array;
+  /** 16 random bytes. Without a nonce, equal bytes are one message. */
+  readonly nonce: Uint8Array | undefined;
+}
+
+/** A message on a node. */
+export interface TopicMessage extends Content {
+  /** How many more times it may be passed on, 0 to 15. */
+  readonly hops: number;
+  /** Sent by this node, so its own readers do not get it. */
+  readonly ours: boolean;
+}
+
+/** As for `repeat` marks: 128 random bits do not collide. */
+const NONCE_BYTES = 16;
+
+export type TopicMarks = {
+  readonly bytes: (data: unknown) => Uint8Array;
+  readonly 'bytes-again': (data: unknown) => [nonce: Uint8Array, bytes: Uint8Array];
+};
+
+const schemas: TopicMarks = { bytes: checkBytes, 'bytes-again': checkAgain };
+export const topicMarks: Marks<TopicMarks> = defineMarks(schemas);
+
+/** Adds a nonce, so that the message differs from all earlier ones. */
+export function again(bytes: Uint8Array): Content {
+  return { bytes, nonce: primitives().randomBytes(NONCE_BYTES) };
+}
+
+/** The id of a message in a topic. @throws HearsayError `HEARSAY_TOO_LARGE` */
+export function idOf(topic: string, { bytes, nonce }: Content, maxPayloadBytes: number): RumorId {
+  const [mark, data] = nonce === undefined ? (['bytes', bytes] as const) : (['bytes-again', [nonce, bytes]] as const);
+  return rumorId(topic, mark, topicMarks.encode(mark, data, maxPayloadBytes));
+}
+
+/** Publishes a message. @param hops how far it may travel, if that is less than the config's */
+export function invent({ bytes, nonce }: Content, hops?: number): Effect {
+  return nonce === undefined
+    ? topicMarks.invent('bytes', bytes, hops)
+    : topicMarks.invent('bytes-again', [nonce, bytes], hops);
+}
+
+/** Returns `undefined` for messages that are not of a topic. */
+export function contentOf(heard: Heard<TopicMarks> | undefined): Content | undefined {
+  if (heard?.mark === 'bytes') return { bytes: heard.data, nonce: undefined };
+  return heard?.mark === 'bytes-again' ? { nonce: heard.data[0], bytes: heard.data[1] } : undefined;
+}
+
+function checkBytes(data: unknown): Uint8Array {
+  if (!isBytes(data)) throw notBytes();
+  return data;
+}
+
+function checkAgain(data: unknown): [nonce: Uint8Array, bytes: Uint8Array] {
+  if (!Array.isArray(data) || data.length !== 2) throw notBytes();
+  const [nonce, bytes] = data as readonly unknown[];
+  if (!isBytes(nonce) || nonce.length !== NONCE_BYTES || !isBytes(bytes)) throw notBytes();
+  return [nonce, bytes];
+}
+
+function notBytes(): HearsayError {
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule: 'to be the bytes of a topic' });
+}

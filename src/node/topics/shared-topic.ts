@@ -1,0 +1,314 @@
+/** A topic on one node, shared by all its handles: the running agent, its neighbours and its messages. */
+import { Subject } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Agent, MarkedData, Publication } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { keepWatching } from '../../base/util/keep-watching.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { Inbox } from './inbox.ts';
+import { idOf } from './message.ts';
+import type { TopicMessage } from './message.ts';
+import type { Published, TopicEvent } from './topic.ts';
+import { HOLD, KNOWN, MESSAGES, SAY, topicAgent } from './topic-agent.ts';
+import type { Saying } from './topic-agent.ts';
+
+/** The running agent of a topic. An `App` fits. */
+export interface TopicApp {
+  poke(mark: string, data: unknown): Promise<void>;
+  watch(path: string): Observable<MarkedData>;
+  readonly published$: Observable<{ readonly id: RumorId } & Publication>;
+  close(): Promise<void>;
+}
+
+/** The parts of the node that topics need. */
+export interface TopicsPort {
+  readonly limits: NodeLimits;
+  /** Sets a timer. The result cancels it. */
+  after(delayMs: number, run: () => void): () => void;
+  /**
+   * Resolves once the agent of that name is done with its queue, and its messages are on their way; after
+   * `limits.closeTimeoutMs` in any case.
+   */
+  settled(name: string): Promise<void>;
+  /**
+   * Like `settled`, and then waits until the connected neighbours have acknowledged the agent's messages.
+   * @returns how many each has not acknowledged after `limits.closeTimeoutMs`
+   */
+  flush(name: string): Promise<ReadonlyMap<PeerId, number>>;
+  /** Pokes the agent, also while the node closes. */
+  poke(name: string, mark: string, data: unknown): Promise<void>;
+  run(name: string, agent: Agent): Promise<TopicApp>;
+  /** The peers that subscribe to our agent of that name. */
+  listeners(name: string): readonly PeerId[];
+  /**
+   * Calls `up` for each subscriber of the agent, then `up` or `down` for each change. `kicked`: we ended the
+   * subscription.
+   */
+  listen(name: string, on: { up(peer: PeerId): void; down(peer: PeerId, kicked: boolean): void }): void;
+  /** Keeps links to these addresses. The result ends that. */
+  contact(addresses: readonly string[]): () => void;
+  /** How the link to a peer ended. `undefined` while there is one. */
+  linkEnd(peer: PeerId): string | undefined;
+}
+
+/** An event for all handles. */
+export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
+
+/** The messages that a topic has taken and not yet emitted, at the moment when a bridge begins to close. */
+export interface Backlog {
+  /** False for a message that this node sent after that moment. */
+  has(message: TopicMessage): boolean;
+  /** Resolves once all are emitted. */
+  readonly done: Promise<void>;
+}
+
+export class SharedTopic {
+  readonly name: string;
+  readonly #port: TopicsPort;
+  readonly #inbox: Inbox;
+  readonly #events = new Subject<SharedEvent>();
+  readonly #holders = new Set<object>();
+  /** One entry for each bridge into this topic. */
+  readonly #feeds = new Set<{ readonly source: SharedTopic }>();
+  /** Messages that the agent is publishing, with the result once there is one. */
+  readonly #publishing = new Map<RumorId, Publication | undefined>();
+  /** The pokes of those messages. */
+  readonly #pokes = new Set<Promise<void>>();
+  /** Why the overlay dropped peers that are still subscribed. */
+  readonly #reasons = new Map<PeerId, string>();
+  readonly #ready: Promise<TopicApp>;
+  readonly #onClose: (closed: Promise<void>) => void;
+  #app: TopicApp | undefined;
+  #closing: Promise<void> | undefined;
+  #meeting: Promise<readonly PeerId[]> | undefined;
+  #wasJoined = false;
+  /** False once the topic closes and its bridges have brought their last messages. */
+  #isPublishing = true;
+  /** True once the topic closes and its readers get nothing new. */
+  #isEnding = false;
+
+  /**
+   * @param after The agent starts once this has resolved.
+   * @param onClose Called when the topic begins to close, with a promise that resolves once it has.
+   */
+  constructor(
+    name: string,
+    port: TopicsPort,
+    after: Promise<void> | undefined,
+    onClose: (closed: Promise<void>) => void,
+  ) {
+    this.name = name;
+    this.#port = port;
+    this.#onClose = onClose;
+    this.#inbox = new Inbox(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
+    this.#ready = this.#start(after);
+    // `ready` passes the error on.
+    this.#ready.catch(() => undefined);
+  }
+
+  /** All messages, also those of this node. A subscriber counts as a reader. */
+  get messages$(): Observable<TopicMessage> {
+    return this.#inbox.messages$;
+  }
+
+  get events$(): Observable<SharedEvent> {
+    return this.#events;
+  }
+
+  get neighbors(): readonly PeerId[] {
+    return this.#app === undefined ? [] : this.#port.listeners(this.name);
+  }
+
+  /** Whether the topic has ever had a neighbour. */
+  get wasJoined(): boolean {
+    return this.#wasJoined;
+  }
+
+  get isClosed(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  /** The overlay dropped a neighbour. Its subscription ends soon after. */
+  neighborDown(peer: PeerId, reason: string): void {
+    if (this.neighbors.includes(peer)) this.#reasons.set(peer, reason);
+  }
+
+  /** Keeps the topic open until `holder` is released. */
+  hold(holder: object): void {
+    this.#holders.add(holder);
+  }
+
+  /** Releasing the last holder closes the topic. Resolves once that is done. */
+  release(holder: object): Promise<void> {
+    if (!this.#holders.delete(holder) || this.#holders.size > 0) return Promise.resolve();
+    return this.close();
+  }
+
+  /** Like {@link release}, but waits for the neighbours' acknowledgements also if the topic stays open. */
+  async leave(holder: object): Promise<void> {
+    this.#holders.delete(holder);
+    await (this.#holders.size === 0 || this.isClosed ? this.close() : this.#flush());
+  }
+
+  /** `undefined` if there is none. */
+  backlog(): Backlog | undefined {
+    if (this.#closing !== undefined) return { has: () => true, done: this.#closing };
+    if (this.#publishing.size === 0) return undefined;
+    const ids = new Set(this.#publishing.keys());
+    return {
+      has: (message) => !message.ours || ids.has(idOf(this.name, message, this.#port.limits.maxPayloadBytes)),
+      done: Promise.allSettled(this.#pokes).then(() => this.#port.settled(this.name)),
+    };
+  }
+
+  /** Notes a bridge into this topic. @returns forgets it */
+  feedFrom(source: SharedTopic): () => void {
+    const feed = { source };
+    this.#feeds.add(feed);
+    return () => void this.#feeds.delete(feed);
+  }
+
+  /** Resolves once the agent runs. Rejects with the errors of `node.run`. */
+  async ready(): Promise<void> {
+    await this.#ready;
+  }
+
+  /** Leaves the topic. Waits up to `limits.closeTimeoutMs` for the neighbours to acknowledge our messages. */
+  close(): Promise<void> {
+    if (this.#closing === undefined) {
+      this.#closing = this.#close();
+      this.#onClose(this.#closing);
+    }
+    return this.#closing;
+  }
+
+  /**
+   * Resolves with our neighbours once there is one. Without any, it gives up after `limits.neighborTimeoutMs`, or when
+   * we leave.
+   */
+  meet(): Promise<readonly PeerId[]> {
+    if (this.neighbors.length > 0 || this.#closing !== undefined) return Promise.resolve(this.neighbors);
+    this.#meeting ??= new Promise((resolve) => {
+      const done = (): void => {
+        cancel();
+        events.unsubscribe();
+        this.#meeting = undefined;
+        void this.#port.settled(this.name).then(() => resolve(this.neighbors));
+      };
+      const cancel = this.#port.after(this.#port.limits.neighborTimeoutMs, done);
+      const events = this.#events.subscribe({ next: ({ type }) => type === 'NeighborUp' && done(), complete: done });
+    });
+    return this.#meeting;
+  }
+
+  /** @param isCopy from a bridge, which may deliver its backlog while this topic or its node closes */
+  async publish(saying: Saying, isCopy: boolean): Promise<Published> {
+    if (isCopy ? !this.#isPublishing : this.isClosed) return refused(saying, 'left');
+    const { id } = saying;
+    const app = this.#app ?? (await this.#ready);
+    this.#publishing.set(id, undefined);
+    const poke = this.isClosed ? this.#port.poke(this.name, SAY, saying) : app.poke(SAY, saying);
+    this.#pokes.add(poke);
+    try {
+      await poke;
+      const published = this.#publishing.get(id);
+      return published === undefined
+        ? refused(saying, 'silent')
+        : { id, accepted: true, sent: published.sent, refused: published.refused, passed: published.passed };
+    } catch (error) {
+      const reason = reasonOf(error);
+      if (reason === undefined) throw error;
+      return refused(saying, reason);
+    } finally {
+      this.#publishing.delete(id);
+      this.#pokes.delete(poke);
+    }
+  }
+
+  async #start(after: Promise<void> | undefined): Promise<TopicApp> {
+    await after;
+    const app = await this.#port.run(
+      this.name,
+      topicAgent(() => this.#isEnding),
+    );
+    app.published$.subscribe((published) => {
+      if (this.#publishing.has(published.id)) this.#publishing.set(published.id, published);
+    });
+    keepWatching(app.watch(MESSAGES), ({ data }) => this.#inbox.push(data as TopicMessage));
+    this.#app = app;
+    this.#port.listen(this.name, { up: (peer) => this.#up(peer), down: (peer, kicked) => this.#down(peer, kicked) });
+    return app;
+  }
+
+  #up(peer: PeerId): void {
+    this.#wasJoined = true;
+    this.#reasons.delete(peer);
+    this.#events.next({ type: 'NeighborUp', peer });
+  }
+
+  #down(peer: PeerId, kicked: boolean): void {
+    const reason = this.#reasons.get(peer) ?? (kicked ? 'kicked' : (this.#port.linkEnd(peer) ?? 'left'));
+    this.#reasons.delete(peer);
+    this.#events.next({ type: 'NeighborDown', peer, reason });
+  }
+
+  /** Waits until the topics that feed this one, also over several bridges, have emitted what they have taken. */
+  async #catchUp(visited: Set<SharedTopic>): Promise<void> {
+    visited.add(this);
+    const waits = [...this.#feeds].map(async ({ source }) => {
+      if (!visited.has(source)) await source.#catchUp(visited);
+      await source.#port.settled(source.name);
+    });
+    await Promise.all(waits);
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#feeds.size > 0) await this.#catchUp(new Set());
+    if (this.isClosed) this.#isPublishing = false;
+    for (const [peer, count] of await this.#port.flush(this.name))
+      this.#events.next({ type: 'Undelivered', peer, count });
+  }
+
+  async #close(): Promise<void> {
+    const app = await this.#ready.catch(() => undefined);
+    // Without an agent of ours, the name may be that of another.
+    if (app !== undefined) {
+      await this.#flush();
+      this.#isEnding = true;
+      // Messages that the agent took before are still on their way here.
+      await this.#port.settled(this.name);
+      await this.#hold(this.#inbox.close());
+      await app.close();
+    }
+    this.#events.complete();
+  }
+
+  /** See {@link Inbox.takeBack}. */
+  takeBack(unread: readonly TopicMessage[]): void {
+    this.#inbox.takeBack(unread);
+  }
+
+  /** Saves messages for the next reader. If the disk does not take them, they are missed. */
+  async #hold(messages: readonly TopicMessage[]): Promise<void> {
+    if (messages.length === 0) return;
+    let isSaved = false;
+    const saving = this.#port.poke(this.name, HOLD, messages).then(
+      () => void (isSaved = true),
+      () => undefined,
+    );
+    await Promise.race([saving, this.#port.settled(this.name)]);
+    if (!isSaved) this.#events.next({ type: 'Missed', count: messages.length });
+  }
+}
+
+function refused({ id }: Saying, reason: NonNullable<Published['reason']>): Published {
+  return { id, accepted: false, reason, sent: [], refused: [], passed: false };
+}
+
+function reasonOf(error: unknown): Published['reason'] {
+  if (!(error instanceof HearsayError)) return undefined;
+  if (error.code === 'HEARSAY_REFUSED' && error.value === KNOWN) return 'known';
+  if (error.code === 'HEARSAY_OVERLOADED') return 'overloaded';
+  return error.code === 'HEARSAY_CLOSED' ? 'left' : undefined;
+}

@@ -1,0 +1,83 @@
+/**
+ * The agent of a topic. It publishes the messages that it is poked with, and emits those that it hears. `withGossip`
+ * does the rest.
+ */
+import { fact, forget, refuse, save } from '../../base/agent.ts';
+import type { Agent, Bowl, Effect } from '../../base/agent.ts';
+import type { RumorId } from '../../base/ids.ts';
+import { MAX_HOPS } from '../../wrapper/config.ts';
+import { withGossip } from '../../wrapper/with-gossip.ts';
+import type { GossipAgent } from '../../wrapper/with-gossip.ts';
+import { contentOf, invent, topicMarks } from './message.ts';
+import type { TopicMessage, TopicMarks } from './message.ts';
+import { CONFIG_PATH, shownConfig } from './shown-config.ts';
+
+/** The mark of a poke that publishes a {@link Saying}. */
+export const SAY = 'say';
+/**
+ * The path that emits each message once, as a {@link TopicMessage}: our own, those of others, and those from bridges.
+ */
+export const MESSAGES = '/messages';
+/** The mark of a poke that saves messages which no reader got. The next watch of {@link MESSAGES} gets them first. */
+export const HOLD = 'hold';
+/** The agent refuses to publish a message that it has sent or heard before. */
+export const KNOWN = 'known';
+
+/** A message to publish. */
+export interface Saying {
+  readonly message: TopicMessage;
+  /** The id of the message in this topic. */
+  readonly id: RumorId;
+}
+
+/** Saved messages have this key, followed by a number that gives their order. */
+const HELD = 'held/';
+
+/**
+ * The config allows the most hops, because each author limits its own messages.
+ * @param isEnding whether the readers have ended. From then on, the agent saves what it hears in the same commit
+ */
+export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
+  let late = 0;
+  const speaker: Agent = {
+    open: { paths: [CONFIG_PATH] },
+    onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
+    onPoke: ({ mark, data }, bowl) => {
+      // Negative numbers, since these came before the late ones.
+      if (mark === HOLD)
+        return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
+      return mark === SAY ? say(data as Saying, bowl) : refuse('not-open');
+    },
+    onAgent: (wire, sign, bowl) => {
+      const heard = topicMarks.heard(wire, sign);
+      const content = contentOf(heard);
+      if (heard?.id === undefined || content === undefined) return undefined;
+      const message = { ...content, hops: bowl.seen(heard.id)?.hops ?? 0, ours: false };
+      return isEnding() ? hold((late += 1), message) : messageFact(message);
+    },
+  };
+  return withGossip(speaker, { hops: MAX_HOPS, hear: 'anybody', tell: 'anybody', marks: topicMarks });
+}
+
+function hold(number: number, { bytes, nonce, hops }: TopicMessage): Effect {
+  return save(`${HELD}${number}`, [bytes, nonce ?? null, hops]);
+}
+
+function takeHeld({ saved }: Bowl): readonly Effect[] {
+  const numberOf = (key: string): number => Number(key.slice(HELD.length));
+  const keys = [...saved.keys()].filter((key) => key.startsWith(HELD)).sort((a, b) => numberOf(a) - numberOf(b));
+  return keys.flatMap((key) => {
+    const [bytes, nonce, hops] = saved.get(key) as readonly [Uint8Array, Uint8Array | null, number];
+    return [fact([], 'message', { bytes, nonce: nonce ?? undefined, hops, ours: false }), forget(key)];
+  });
+}
+
+/** Publishes each message only once, so that loops of bridges end. */
+function say({ id, message }: Saying, bowl: Bowl): Effect | readonly Effect[] {
+  if (bowl.seen(id) !== undefined) return refuse(KNOWN);
+  return [invent(message, message.hops), messageFact(message)];
+}
+
+function messageFact(message: TopicMessage): Effect {
+  return fact([MESSAGES], 'message', message);
+}

@@ -1,0 +1,194 @@
+/** The object that `node.join` returns. */
+import { concat, defer, filter, from, map, merge, mergeMap, ReplaySubject, Subject, takeUntil } from 'rxjs';
+import type { Observable, Subscription } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { again, idOf } from './message.ts';
+import type { Content, TopicMessage } from './message.ts';
+import type { CheckedJoin } from './options.ts';
+import { TopicReader } from './reader.ts';
+import type { TopicSubscription } from './reader.ts';
+import type { Backlog, SharedEvent, SharedTopic } from './shared-topic.ts';
+import type { Published, Topic, TopicEvent } from './topic.ts';
+
+export class TopicHandle implements Topic {
+  readonly name: string;
+  readonly maxMessageBytes: number;
+  readonly messages$: Observable<Uint8Array>;
+  readonly events$: Observable<TopicEvent>;
+  readonly #shared: SharedTopic;
+  readonly #limits: NodeLimits;
+  readonly #options: CheckedJoin;
+  readonly #lagged = new Subject<TopicEvent>();
+  /** Emits when `leave` is called. */
+  readonly #ended = new ReplaySubject<void>(1);
+  /** Emits when `leave` is done, and replays `Left` to late subscribers. */
+  readonly #left = new ReplaySubject<TopicEvent>(1);
+  readonly #ending: Subscription;
+  readonly #disconnect: () => void;
+  #leaving: Promise<void> | undefined;
+
+  /** @param disconnect Releases the links to this handle's bootstrap addresses. */
+  constructor(shared: SharedTopic, options: CheckedJoin, limits: NodeLimits, disconnect: () => void) {
+    this.name = shared.name;
+    this.maxMessageBytes = options.maxMessageBytes;
+    this.#shared = shared;
+    this.#limits = limits;
+    this.#options = options;
+    this.#disconnect = disconnect;
+    this.messages$ = shared.messages$.pipe(
+      filter(isForReaders),
+      map(({ bytes }) => bytes),
+      takeUntil(this.#ended),
+    );
+    // `#left` ends the other streams, so `Left` is the last event.
+    this.events$ = merge(defer(() => this.#neighborEvents()).pipe(takeUntil(this.#left)), this.#lagged, this.#left);
+    this.#ending = shared.events$.subscribe({ complete: () => void this.leave() });
+  }
+
+  get neighbors(): readonly PeerId[] {
+    return this.#shared.neighbors;
+  }
+
+  async gossip(bytes: Uint8Array): Promise<Published> {
+    this.#assertOpen();
+    if (!isBytes(bytes))
+      throw new HearsayError('HEARSAY_BAD_DATA', { field: 'bytes', rule: 'to be a Uint8Array', value: typeof bytes });
+    if (bytes.length > this.maxMessageBytes) {
+      throw new HearsayError('HEARSAY_TOO_LARGE', {
+        field: 'bytes',
+        rule: `to be at most ${this.maxMessageBytes} bytes (maxMessageBytes)`,
+        value: `${bytes.length} bytes`,
+      });
+    }
+    // The caller may change its array afterwards. `slice` of a Buffer would not copy.
+    const copy = new Uint8Array(bytes);
+    const published = await this.#publish(
+      this.#options.repeat ? again(copy) : { bytes: copy, nonce: undefined },
+      this.#options.hops,
+      true,
+      false,
+    );
+    const { accepted, sent, refused, passed } = published;
+    // Nobody was there. The first neighbour gets the message as well.
+    return accepted && !passed && sent.length + refused.length === 0
+      ? { ...published, sent: await this.#shared.meet() }
+      : published;
+  }
+
+  subscribe(): TopicSubscription {
+    this.#assertOpen();
+    const reader = this.#read(this.#shared.messages$, () => void this.#shared.release(reader));
+    this.#shared.hold(reader);
+    return reader;
+  }
+
+  /** Ends when we leave. Earlier messages can still be read. */
+  [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
+    return this.#read(this.passing$.pipe(takeUntil(this.#ended)), () => undefined);
+  }
+
+  leave(): Promise<void> {
+    this.#leaving ??= this.#leave();
+    return this.#leaving;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.leave();
+  }
+
+  /** For bridges: all messages, also those of this node. Ends when the topic has closed. */
+  get passing$(): Observable<TopicMessage> {
+    return this.#shared.messages$;
+  }
+
+  /** For bridges. */
+  backlog(): Backlog | undefined {
+    return this.#shared.backlog();
+  }
+
+  /** For bridges: leaving waits for the messages that `source` has taken. @returns ends that */
+  feedFrom(source: TopicHandle): () => void {
+    return this.#shared.feedFrom(source.#shared);
+  }
+
+  /** For bridges: emits when we leave. */
+  get ended$(): Observable<void> {
+    return this.#ended;
+  }
+
+  /** Whether both handles are of the same topic and the same node. */
+  sharesWith(other: TopicHandle): boolean {
+    return this.#shared === other.#shared;
+  }
+
+  /** Publishes a message of another topic, for bridges. @throws HearsayError `HEARSAY_TOO_LARGE` */
+  bring(message: TopicMessage): Promise<Published> {
+    return this.#publish(message, Math.min(message.hops, this.#options.hops), message.ours, true);
+  }
+
+  #read(messages$: Observable<TopicMessage>, closed: () => void): TopicReader {
+    const reader: TopicReader = new TopicReader(this.#limits, {
+      lagged: (count) => this.#lagged.next({ type: 'Lagged', count, subscription: reader }),
+      closed: (unread) => {
+        messages.unsubscribe();
+        this.#shared.takeBack(unread);
+        closed();
+      },
+    });
+    const messages = messages$
+      .pipe(filter(isForReaders))
+      .subscribe({ next: (message) => reader.push(message), complete: () => reader.end() });
+    return reader;
+  }
+
+  #publish(content: Content, hops: number, ours: boolean, isCopy: boolean): Promise<Published> {
+    const { bytes, nonce } = content;
+    const id = idOf(this.name, content, this.#limits.maxPayloadBytes);
+    return this.#shared.publish({ id, message: { bytes, nonce, hops, ours } }, isCopy);
+  }
+
+  /** The current neighbours, then each change. `Joined` comes before the first neighbour. */
+  #neighborEvents(): Observable<TopicEvent> {
+    const { wasJoined, neighbors } = this.#shared;
+    let joined = wasJoined;
+    const now: TopicEvent[] = [
+      ...(joined ? [{ type: 'Joined' } as const] : []),
+      ...neighbors.map((peer) => ({ type: 'NeighborUp', peer }) as const),
+    ];
+    const withJoined = (event: SharedEvent): TopicEvent[] => {
+      const first = !joined && event.type === 'NeighborUp';
+      joined ||= first;
+      return first ? [{ type: 'Joined' }, event] : [event];
+    };
+    // Once we leave, only losses matter.
+    const isOfInterest = (event: SharedEvent): boolean => this.#leaving === undefined || 'count' in event;
+    const changes$ = this.#shared.events$.pipe(filter(isOfInterest), mergeMap(withJoined));
+    return this.#leaving === undefined ? concat(from(now), changes$) : changes$;
+  }
+
+  async #leave(): Promise<void> {
+    this.#ended.next();
+    this.#ending.unsubscribe();
+    // The links to the bootstrap addresses carry our last messages.
+    await this.#shared.leave(this);
+    this.#disconnect();
+    this.#left.next({ type: 'Left' });
+    this.#left.complete();
+    this.#lagged.complete();
+  }
+
+  #assertOpen(): void {
+    if (this.#leaving !== undefined)
+      throw new HearsayError('HEARSAY_CLOSED', {
+        field: this.name,
+        message: `We have left the topic \`${this.name}\`. Join it again with \`node.join\`.`,
+      });
+  }
+}
+
+function isForReaders({ ours }: TopicMessage): boolean {
+  return !ours;
+}

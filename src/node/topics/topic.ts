@@ -1,0 +1,110 @@
+/** The types of topics: `node.join` broadcasts bytes to everybody who joins the same name. */
+import type { Observable } from 'rxjs';
+import type { Publication } from '../../base/agent.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { TopicSubscription } from './reader.ts';
+
+/** Options of `node.join`. */
+export interface JoinOptions {
+  /**
+   * The name of the topic, 1 to 64 bytes. Everybody who joins the same name hears the same messages. No agent of this
+   * node may have the name.
+   */
+  readonly name: string;
+  /**
+   * Addresses of members, such as `ws://203.0.113.7:7700`. One is enough. The node stays connected to them. Without
+   * any, it waits for others to connect.
+   */
+  readonly bootstrap?: readonly string[];
+  /** How far our messages travel, from 1 (only our neighbours) to 15. @defaultValue 15 */
+  readonly hops?: number;
+  /** The longest message that this handle sends, in bytes. @defaultValue `limits.maxPayloadBytes` less 32, so 65,504 */
+  readonly maxMessageBytes?: number;
+  /**
+   * Whether the same bytes can be sent again, as a new message. Otherwise they count as one message for 14 days.
+   * @defaultValue false
+   */
+  readonly repeat?: boolean;
+}
+
+/** The result of `topic.gossip`. */
+export interface Published extends Omit<Publication, 'known'> {
+  readonly id: RumorId;
+  /** Whether the message was published. If not, nobody gets it, and `reason` says why. */
+  readonly accepted: boolean;
+  /**
+   * - `known`: this node has already sent or heard these bytes. See `repeat`.
+   * - `overloaded`: too many messages wait for the disk.
+   * - `silent`: the config of the topic has `hops: 0`.
+   * - `left`: we have left the topic.
+   */
+  readonly reason?: 'known' | 'overloaded' | 'silent' | 'left';
+}
+
+/** An event of a topic, from `topic.events$`. */
+export type TopicEvent =
+  /** We have our first neighbour. */
+  | { readonly type: 'Joined' }
+  /** A peer hears us now. */
+  | { readonly type: 'NeighborUp'; readonly peer: PeerId }
+  /**
+   * A peer does not hear us any more. It `left` the topic, was `displaced` or `evicted` by another neighbour,
+   * `dismissed` because most of what it sent was of no use, or `kicked` by us. Otherwise `reason` says how its
+   * link ended.
+   */
+  | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: string }
+  /** A slow subscription has lost `count` messages since it last read one. */
+  | { readonly type: 'Lagged'; readonly count: number; readonly subscription: TopicSubscription }
+  /** `count` messages came while there was no reader, and could not be kept: see `limits.maxUnread`. */
+  | { readonly type: 'Missed'; readonly count: number }
+  /**
+   * We leave, and this neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`, or before its
+   * link broke in the last minute.
+   */
+  | { readonly type: 'Undelivered'; readonly peer: PeerId; readonly count: number }
+  /** The last event: we left, or the node closed. */
+  | { readonly type: 'Left' };
+
+/**
+ * A topic that we have joined, from `node.join`. If you join the same topic twice, both handles share their neighbours,
+ * and the node leaves with the last one. All readers get the same `Uint8Array`, so do not change it.
+ * @example
+ * await using topic = await node.join({ name: 'news', bootstrap: ['ws://203.0.113.7:7700'] });
+ * topic.messages$.subscribe((bytes) => console.log(new TextDecoder().decode(bytes)));
+ * await topic.gossip(new TextEncoder().encode('Hello, everybody!'));
+ */
+export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
+  readonly name: string;
+  /** The longest message that {@link gossip} accepts, in bytes. */
+  readonly maxMessageBytes: number;
+  /** The peers that hear us directly. */
+  readonly neighbors: readonly PeerId[];
+  /**
+   * Sends a message to everybody in the topic, except the readers on this node. Members who come within ten minutes get
+   * it, too. So without a neighbour, this waits up to 10 seconds for the first one.
+   * @throws HearsayError `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` if `bytes` is not a Uint8Array, `HEARSAY_CLOSED` after
+   *   {@link leave}, `HEARSAY_STORE_FAILED`
+   * @example
+   * const { sent } = await topic.gossip(bytes);
+   * if (sent.length === 0) console.log('Nobody is here yet.');
+   */
+  gossip(bytes: Uint8Array): Promise<Published>;
+  /**
+   * Emits each message of others once. Completes when we leave. `for await (const bytes of topic)` reads the same
+   * messages. Those that come while the topic has no reader wait for the next one, up to `limits.maxUnread`.
+   */
+  readonly messages$: Observable<Uint8Array>;
+  /**
+   * Starts a reader that keeps its messages until you read them, up to `limits.maxUnread`. It keeps working after
+   * {@link leave}, until you close it.
+   * @throws HearsayError `HEARSAY_CLOSED`
+   */
+  subscribe(): TopicSubscription;
+  /** Emits `Joined` and the current neighbours, then every change. Completes after `Left`. */
+  readonly events$: Observable<TopicEvent>;
+  /**
+   * Leaves the topic. Resolves once the connected neighbours have acknowledged all accepted messages, or after
+   * `limits.closeTimeoutMs` and an `Undelivered` event. Safe to call twice.
+   */
+  leave(): Promise<void>;
+}

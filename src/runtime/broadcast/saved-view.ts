@@ -1,0 +1,112 @@
+/**
+ * The saved values of an agent, as its handlers see them.
+ */
+import { HearsayError, assert } from '../../base/errors.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { RESERVED } from '../../marks/paths.ts';
+import { decodePayload } from '../../marks/payload.ts';
+import type { Saved } from '../../store/store.ts';
+
+/**
+ * A live, read-only map. Values stay CBOR until they are first read, and are deeply frozen, because a change to them
+ * would not be saved.
+ */
+export class SavedView implements ReadonlyMap<string, unknown> {
+  readonly #bytes: Map<string, Uint8Array>;
+  readonly #decoded: Map<string, unknown> = new Map();
+  readonly #maxBytes: number;
+  #size = 0;
+
+  /**
+   * @param saved belongs to the view from then on
+   * @param maxBytes for all keys and values, without those of wrappers, which bound their own
+   */
+  constructor(saved: ReadonlyMap<string, Uint8Array>, maxBytes: number) {
+    this.#bytes = saved as Map<string, Uint8Array>;
+    this.#maxBytes = maxBytes;
+    for (const [key, bytes] of saved) this.#size += sizeOf(key, bytes);
+  }
+
+  get size(): number {
+    return this.#bytes.size;
+  }
+
+  /** What {@link apply} needs to make the same view. */
+  get changes(): readonly Saved[] {
+    return [...this.#bytes].map(([key, value]) => ({ key, value }));
+  }
+
+  has(key: string): boolean {
+    return this.#bytes.has(key);
+  }
+
+  get(key: string): unknown {
+    const bytes = this.#bytes.get(key);
+    if (bytes === undefined) return undefined;
+    if (this.#decoded.has(key)) return this.#decoded.get(key);
+    const decoded = decodePayload(bytes);
+    assert(decoded.ok, `what was saved under ${key} can be read again`);
+    const value = deepFreeze(decoded.value);
+    this.#decoded.set(key, value);
+    return value;
+  }
+
+  /** All keys, with the bytes of their values. Nothing is read for that. */
+  *lengths(): MapIterator<[string, number]> {
+    for (const [key, { length }] of this.#bytes) yield [key, length];
+  }
+
+  *keys(): MapIterator<string> {
+    yield* this.#bytes.keys();
+  }
+
+  *values(): MapIterator<unknown> {
+    for (const key of this.#bytes.keys()) yield this.get(key);
+  }
+
+  *entries(): MapIterator<[string, unknown]> {
+    for (const key of this.#bytes.keys()) yield [key, this.get(key)];
+  }
+
+  [Symbol.iterator](): MapIterator<[string, unknown]> {
+    return this.entries();
+  }
+
+  forEach(visit: (value: unknown, key: string, map: ReadonlyMap<string, unknown>) => void): void {
+    for (const [key, value] of this) visit(value, key, this);
+  }
+
+  /** Call {@link check} first. */
+  apply(changes: readonly Saved[]): void {
+    for (const { key, value } of changes) {
+      this.#size += sizeOf(key, value) - sizeOf(key, this.#bytes.get(key));
+      this.#decoded.delete(key);
+      if (value === undefined) this.#bytes.delete(key);
+      else this.#bytes.set(key, value);
+    }
+  }
+
+  /** @throws HearsayError `HEARSAY_TOO_LARGE` if the values would take too much room with these changes */
+  check(changes: readonly Saved[]): void {
+    let size = this.#size;
+    // If a key changes more than once, the last change counts.
+    const last = new Map(changes.map(({ key, value }) => [key, value]));
+    for (const [key, value] of last) size += sizeOf(key, value) - sizeOf(key, this.#bytes.get(key));
+    if (size <= this.#maxBytes) return;
+    throw new HearsayError('HEARSAY_TOO_LARGE', {
+      field: 'save',
+      message: `The agent would save ${size} bytes in all. limits.maxSavedBytes allows ${this.#maxBytes}.`,
+      value: size,
+    });
+  }
+}
+
+function sizeOf(key: string, value: Uint8Array | undefined): number {
+  return value === undefined || key.startsWith(RESERVED) ? 0 : key.length + value.length;
+}
+
+function deepFreeze(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || isBytes(value)) return value;
+  for (const part of Object.values(value)) deepFreeze(part);
+  return Object.freeze(value);
+}

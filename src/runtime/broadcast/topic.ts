@@ -1,0 +1,330 @@
+/**
+ * A topic: bytes for everybody on other nodes who knows its name, and bytes for one neighbour alone. Shell.
+ *
+ * We listen to all peers that may know the name: pals, and neighbours in the topic's overlay. They listen to us in the
+ * same way. Nothing that travels is on disk. Whoever needs it saves it, and publishes only then: see values.ts.
+ */
+import type { Report } from '../../base/agent.ts';
+import { Alarm } from '../../base/util/alarm.ts';
+import type { Clock } from '../../base/clock.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { FrameReader, HEAD_BYTES, RUMOR } from '../exchange/wire.ts';
+import { HALF_ID_BYTES, writeHex } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { RUMORS_PATH } from '../../marks/paths.ts';
+import { encodeRumor, KNOWN_KINDS, parseRumor, rumorId } from '../../marks/rumor-bytes.ts';
+import type { PeerMetrics } from '../../base/metrics.ts';
+import type { Listener, RemoteAgents, RemoteWatch } from './port.ts';
+import { Spread } from './spread.ts';
+import type { Arrival } from './spread.ts';
+import { VerifyQueue } from './verify-queue.ts';
+
+export interface TopicPort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly limits: Pick<NodeLimits, 'maxPayloadBytes'>;
+  readonly peers: RemoteAgents;
+  /** The name of the topic on the wire. */
+  readonly place: string;
+  /** Whether our user and that peer are pals, in one direction at least. */
+  isPal(peer: PeerId): boolean;
+  pals(): Iterable<PeerId>;
+  /** Joins the topic's overlay. @returns leaves it */
+  join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
+  /** See {@link Topic.seek}. */
+  seek(peer: PeerId): void;
+  /** {@link Topic.serve} is due at the end of the next turn. */
+  soon(): void;
+  /** Knows whether anybody wants to hear of each message. Without it, somebody does. */
+  readonly app: { readonly isFollowed: boolean } | undefined;
+  report(report: Report): void;
+}
+
+/** A received broadcast message. */
+export interface Heard {
+  readonly mark: string;
+  readonly payload: Uint8Array;
+}
+
+/** What a topic tells whoever opened it. No call throws. */
+export interface TopicEvents {
+  /** A neighbour hears us from now on, or no longer. */
+  met(peer: PeerId): void;
+  left(peer: PeerId): void;
+  /** Bytes for everybody, valid until the call returns. @returns whether they may travel on */
+  heard(mark: string, payload: Uint8Array, from: PeerId): boolean;
+  /** The new messages of one frame as a batch, in place of {@link heard}. @returns whether each may be relayed */
+  heardAll?(all: readonly Heard[], from: PeerId): readonly boolean[];
+  /** Pre-verifies the signatures of a frame's messages, where WebCrypto is faster. Must change no state. */
+  preverify?(all: readonly Heard[], from: PeerId): Promise<unknown>;
+  /** The content of a neighbour's {@link Topic.sendReceipt}, valid until the call returns. */
+  heardReceipt?(from: PeerId, content: Uint8Array): void;
+  /** Bytes for us alone. Answer once what follows from them is on disk, or with a reason to refuse them. */
+  told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
+}
+
+/** How far bytes may travel: to everybody, as long as fewer than this many friends are between us (Urbit). */
+const MAX_HOPS = 15;
+/** How long we wait after a kick, in ms (Urbit). */
+const KICKED_RETRY_MS = 15_000;
+
+export class Topic {
+  readonly name: string;
+  /** Messages so far. */
+  readonly counts: Record<'published' | 'received' | 'relayed', number> = { published: 0, received: 0, relayed: 0 };
+  readonly #port: TopicPort;
+  readonly #events: TopicEvents;
+  readonly #spread: Spread;
+  readonly #overlay = new Set<PeerId>();
+  /** The peers that we listen to, and those that listen to us. */
+  readonly #heard = new Map<PeerId, RemoteWatch>();
+  /** Peers that ended our subscription. We ask them again later. */
+  readonly #kicked = new Set<PeerId>();
+  readonly #listeners = new Map<PeerId, Listener>();
+  readonly #verifying = new VerifyQueue();
+  #leave: () => void = () => undefined;
+  #isClosed = false;
+  readonly #alarm: Alarm;
+
+  constructor(name: string, port: TopicPort, events: TopicEvents) {
+    this.name = name;
+    this.#port = port;
+    this.#events = events;
+    this.#alarm = new Alarm(port.clock, () => port.soon());
+    this.#spread = new Spread({
+      read: (id, body, from, hops) => this.#read(id, body, from, hops),
+      ...(events.heardAll && { readAll: (arrivals, from) => this.#readAll(arrivals, from) }),
+      ...(events.heardReceipt && { readReceipt: (from, content) => events.heardReceipt!(from, content) }),
+      tell: (to, frame) => this.#listeners.get(to)?.sink.rumors?.(frame) ?? true,
+      answer: (to, frame) => this.#heard.get(to)?.receipts(frame),
+    });
+  }
+
+  /** Call it once peers can find the topic here. */
+  start(): void {
+    const { peers, place, join, pals } = this.#port;
+    this.#leave = join((type, peer) => {
+      if (type === 'up') this.#overlay.add(peer);
+      else this.#overlay.delete(peer);
+      this.review(peer);
+    });
+    for (const peer of pals()) this.review(peer);
+    peers.reconsider(place);
+  }
+
+  /** The peers that hear us directly. */
+  get neighbours(): readonly PeerId[] {
+    return [...this.#listeners.keys()];
+  }
+
+  /** Joins the overlay by way of a peer with a link: now, or when that peer opens the topic. */
+  seek(peer: PeerId): void {
+    if (!this.#isClosed && !this.#listeners.has(peer)) this.#port.seek(peer);
+  }
+
+  get metrics(): readonly PeerMetrics[] {
+    return this.#spread.metrics;
+  }
+
+  /**
+   * Sends bytes to everybody, at the end of this turn or of the next.
+   * @param hops how many relays may pass them on in a row. With 0, only neighbours get them
+   */
+  publish(mark: string, payload: Uint8Array, hops: number = MAX_HOPS - 1): void {
+    const id = rumorId(this.name, mark, payload);
+    writeHex(id, half, 0, HALF_ID_BYTES);
+    this.#spread.publish(half, encodeRumor(mark, payload).bytes, hops);
+    const rumor = { id, mark, data: payload, hops, src: this.#port.our };
+    this.counts.published += 1;
+    if (this.#port.app?.isFollowed !== false)
+      this.#port.report({ type: 'published', rumor: { ...rumor, sent: [], refused: [], passed: false, known: false } });
+    this.#port.soon();
+  }
+
+  /** Sends bytes to one neighbour. @param answer called once: it has them, or why not */
+  tell(to: PeerId, mark: string, payload: Uint8Array, answer: (refused: string | undefined) => void): void {
+    this.#port.peers.poke(to, this.#port.place, mark, payload, answer);
+  }
+
+  /** Sends a receipt to a neighbour, with a frame that leaves anyway or soon. @returns `false` if it cannot read one */
+  sendReceipt(to: PeerId, content: Uint8Array): boolean {
+    this.#port.soon();
+    return this.#spread.sendReceipt(to, content, this.#port.clock.now());
+  }
+
+  /** Receipts that wait leave at the end of this turn or of the next. */
+  hurryReceipts(): void {
+    this.#spread.hurryReceipts();
+    this.#port.soon();
+  }
+
+  /** Says goodbye to the neighbours. */
+  close(): void {
+    this.#isClosed = true;
+    this.#alarm.stop();
+    this.#leave();
+    for (const watch of this.#heard.values()) watch.end();
+    for (const listener of [...this.#listeners.values()]) listener.end('stopped');
+  }
+
+  // For the node.
+
+  /** A peer subscribes to us, or to something that a topic does not have. */
+  watched(listener: Listener, answer: (refused?: string) => void): void {
+    const { peer, path } = listener;
+    if (path !== RUMORS_PATH) return answer('forbidden');
+    answer();
+    const before = this.#listeners.get(peer);
+    this.#listeners.set(peer, listener);
+    before?.end('replaced');
+    this.#spread.setTold(peer, true);
+    listener.receipts = (frame) => {
+      this.#spread.answered(peer, frame);
+      this.#port.soon();
+    };
+    listener.onDrained = () => {
+      this.#spread.drained(peer);
+      this.#port.soon();
+    };
+    listener.onEnd(() => {
+      if (this.#listeners.get(peer) !== listener) return;
+      this.#listeners.delete(peer);
+      this.#spread.setTold(peer, false);
+      if (!this.#isClosed) this.#events.left(peer);
+    });
+    this.#events.met(peer);
+    // A peer that kicked us because it stopped runs the topic again when it asks.
+    if (this.#kicked.has(peer)) this.#listen(peer);
+  }
+
+  /** A peer sends bytes to us alone. */
+  poked(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
+    // A link delivers in order: a poke must not overtake rumors that wait for pre-verification.
+    this.#verifying.flush();
+    this.#events.told(from, mark, payload, answer);
+  }
+
+  /** A peer became a pal or a neighbour, or is it no longer. */
+  review(peer: PeerId): void {
+    const isNear = peer !== this.#port.our && (this.#overlay.has(peer) || this.#port.isPal(peer));
+    const watch = this.#heard.get(peer);
+    if (isNear === (watch !== undefined) || this.#isClosed) return;
+    if (isNear) return this.#listen(peer);
+    this.#heard.delete(peer);
+    this.#kicked.delete(peer);
+    this.#stopHearing(peer);
+    watch?.end();
+  }
+
+  /** Sends everything that waits. */
+  serve(): void {
+    if (this.#isClosed) return;
+    const nowMs = this.#port.clock.now();
+    const delayMs = this.#spread.serve(nowMs);
+    if (delayMs === Infinity) this.#alarm.clear();
+    else this.#alarm.set(nowMs + delayMs);
+  }
+
+  #listen(peer: PeerId): void {
+    const { peers, place, clock } = this.#port;
+    // The wait after a kick.
+    if (this.#kicked.delete(peer)) this.#heard.get(peer)?.end();
+    const watch = peers.watch(peer, place, RUMORS_PATH, {
+      acked: (refused) => {
+        if (refused === undefined) this.#spread.setHeard(peer, true);
+        else this.#notice('watch-refused', peer, refused);
+      },
+      rumors: (frame) => this.#hear(peer, frame),
+      fact: () => undefined,
+      lost: () => this.#stopHearing(peer),
+      kicked: (reason) => {
+        if (this.#heard.get(peer) !== watch) return;
+        this.#stopHearing(peer);
+        this.#notice('kicked', peer, reason);
+        this.#kicked.add(peer);
+        this.#heard.set(peer, {
+          receipts: () => undefined,
+          end: clock.after(KICKED_RETRY_MS, () => this.#listen(peer)),
+        });
+      },
+    });
+    this.#heard.set(peer, watch);
+  }
+
+  #stopHearing(peer: PeerId): void {
+    this.#verifying.flush();
+    this.#spread.setHeard(peer, false);
+    this.#port.soon();
+  }
+
+  /** A frame of rumors. @throws RangeError when no honest peer sends it */
+  #hear(peer: PeerId, frame: Uint8Array): void {
+    if (this.#events.preverify === undefined || primitives().ed25519Preverify === undefined)
+      return this.#deliver(peer, frame);
+    // The link reuses the frame's memory once this call returns.
+    const copy = new Uint8Array(frame);
+    const rumors = this.#rumorsIn(copy);
+    const preverify = (): Promise<unknown> | undefined =>
+      rumors.length === 0 ? undefined : this.#events.preverify?.(rumors, peer);
+    this.#verifying.add(copy.length, preverify, () => this.#deliver(peer, copy));
+  }
+
+  /** @throws RangeError for a malformed frame, so that it ends the link before the frame is queued */
+  #rumorsIn(frame: Uint8Array): readonly Heard[] {
+    const rumors: Heard[] = [];
+    const reader = new FrameReader();
+    for (reader.open(frame); reader.next();) {
+      if (reader.kind !== RUMOR) continue;
+      const read = parseRumor(frame.subarray(reader.bodyAt, reader.end), this.#port.limits.maxPayloadBytes);
+      if (typeof read !== 'string') rumors.push(read);
+    }
+    return rumors;
+  }
+
+  #deliver(peer: PeerId, frame: Uint8Array): void {
+    if (this.#isClosed) return;
+    this.#port.soon();
+    this.#spread.heard(peer, frame, this.#port.clock.now());
+  }
+
+  /** See {@link SpreadPort.read}. */
+  #read(half: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined {
+    const read = this.#parse(half, body, from);
+    return read && this.#events.heard(read.mark, read.payload, from) && this.#count(read, from, hops);
+  }
+
+  #readAll(arrivals: readonly Arrival[], from: PeerId): readonly (boolean | undefined)[] {
+    const all = arrivals.map(({ id, record }) => this.#parse(id, record.subarray(HEAD_BYTES), from));
+    const valid = all.filter((read) => typeof read === 'object');
+    const verdicts = this.#events.heardAll!(valid, from);
+    let next = 0;
+    return all.map((read, i) => read && verdicts[next++] === true && this.#count(read, from, arrivals[i]!.hops));
+  }
+
+  /** @returns `undefined` if it is not the rumor with that id, `false` if we do not know its kind */
+  #parse(half: string, body: Uint8Array, from: PeerId): (Heard & { readonly id: RumorId }) | false | undefined {
+    const read = parseRumor(body, this.#port.limits.maxPayloadBytes);
+    if (typeof read === 'string') return this.#notice('bad-rumor', from, read);
+    const { kind, mark, payload } = read;
+    const id = rumorId(this.name, mark, payload);
+    if (!id.startsWith(half)) return this.#notice('bad-rumor', from, 'wrong-id');
+    return KNOWN_KINDS.includes(kind) && { id, mark, payload };
+  }
+
+  #count({ id, mark }: Heard & { readonly id: RumorId }, from: PeerId, hops: number): true {
+    const rumor = { id, mark, data: undefined, hops, src: from };
+    this.counts.received += 1;
+    if (hops > 0) this.counts.relayed += 1;
+    if (this.#port.app?.isFollowed === false) return true;
+    this.#port.report({ type: 'received', rumor });
+    if (hops > 0) this.#port.report({ type: 'relayed', rumor: { ...rumor, hops: hops - 1 } });
+    return true;
+  }
+
+  #notice(name: string, peer: PeerId, reason: string): undefined {
+    this.#port.report({ type: 'event', event: { name, peer, reason } });
+  }
+}
+
+const half = new Uint8Array(HALF_ID_BYTES);

@@ -1,0 +1,85 @@
+/**
+ * A checkpoint of the rumor table, as in the recovery of a write-ahead log: a start takes the table from the newest
+ * one, and replays only the entries behind it. Pure.
+ *
+ * It holds the table's arrays as they lie in RAM, so reading it visits no rumor. It holds no bodies, and nothing that
+ * the entries before it do not say too. Any reader can skip it and replay those.
+ *
+ *     0  9 × f64  see {@link encodeCheckpoint}
+ *    72  the arrays, in the order of {@link ARRAYS}
+ *
+ * Numbers have the byte order of the machine. Another machine finds no capacity that fits, and skips the checkpoint.
+ */
+import { concat } from '../../base/util/concat.ts';
+import type { TableImage } from './rumors.ts';
+
+export interface Checkpoint {
+  readonly table: TableImage;
+  /** See `RumorLog.privateTo`. */
+  readonly privateTo: number;
+  /** No rumor's source is higher, but for `FRIEND` and `STRANGER`. */
+  readonly columns: number;
+  /** The bytes of all parts before the checkpoint. If the journal has fewer, it has dropped or lost some. */
+  readonly offset: number;
+}
+
+/** Where a part of the log lies in the journal. */
+export interface Span {
+  readonly position: number;
+  readonly length: number;
+}
+
+const FIELDS = 9;
+const FIELDS_BYTES = 8 * FIELDS;
+/** Each with its type and its elements per slot. The widest come first, so that all are aligned. */
+const ARRAYS = [
+  ['numbers', Float64Array, 1],
+  ['positions', Float64Array, 1],
+  ['ids', Int32Array, 4],
+  ['table', Int32Array, 2],
+  ['seconds', Uint32Array, 1],
+  ['sizes', Int32Array, 1],
+  ['source', Uint16Array, 1],
+  ['reach', Uint8Array, 1],
+  ['hold', Uint8Array, 1],
+] as const;
+
+/** The size of the checkpoint of a table with this capacity. */
+export function checkpointBytes(capacity: number): number {
+  return ARRAYS.reduce((sum, [, type, count]) => sum + capacity * count * type.BYTES_PER_ELEMENT, FIELDS_BYTES);
+}
+
+export function encodeCheckpoint({ table, privateTo, columns, offset }: Checkpoint): Uint8Array {
+  const { numbers, last, lastRefused, lowest, key } = table;
+  const fields = Float64Array.of(numbers.length, last, lastRefused, lowest, ...key, privateTo, columns, offset);
+  const arrays = [fields, ...ARRAYS.map(([name]) => table[name])];
+  return concat(arrays.map(({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength)));
+}
+
+/** @param bytes the table's arrays are views of them @returns `undefined` if they hold no table of such a size */
+export function decodeCheckpoint(bytes: Uint8Array, maxCapacity: number): Checkpoint | undefined {
+  if (bytes.length < FIELDS_BYTES) return undefined;
+  const aligned = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
+  const buffer = aligned.buffer as ArrayBuffer;
+  const fields = new Float64Array(buffer, aligned.byteOffset, FIELDS);
+  const [capacity = 0, last, lastRefused, lowest, a, b, privateTo = 0, columns = 0, offset = 0] = fields;
+  if (capacity > maxCapacity || bytes.length !== checkpointBytes(capacity)) return undefined;
+  const table: Record<string, unknown> = { last, lastRefused, lowest, key: [a, b] };
+  let at = aligned.byteOffset + FIELDS_BYTES;
+  for (const [name, type, count] of ARRAYS) {
+    table[name] = new type(buffer, at, capacity * count);
+    at += capacity * count * type.BYTES_PER_ELEMENT;
+  }
+  return { table: table as unknown as TableImage, privateTo, columns, offset };
+}
+
+/** @param spans in order */
+export function isWithin(spans: readonly Span[], position: number): boolean {
+  let [low, high] = [0, spans.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (spans[middle]!.position <= position) low = middle + 1;
+    else high = middle;
+  }
+  return low > 0 && position < spans[low - 1]!.position + spans[low - 1]!.length;
+}

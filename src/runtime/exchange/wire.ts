@@ -1,0 +1,178 @@
+/**
+ * Frames between two nodes: any number of records, one behind the other. Pure. The journal holds rumors in the same
+ * form.
+ *
+ *     0  u8   kind
+ *     1  u8   hops: how much further the receiver may pass the rumor on
+ *     2  u16  0
+ *     4  u32  bytes of the body; the count of an Ack or a Lost, which end here
+ *     8  16 B the first half of the rumor's id
+ *    24  body: a byte with the length of the mark, the mark, the payload. Only a Rumor has one
+ *
+ * Records of other kinds are for later versions. Of them we only know that as many bytes as they say follow the length.
+ *
+ * Numbers are little-endian. Every Rumor and Offer takes the next place on its subscription.
+ */
+import { HALF_ID_BYTES } from '../../base/ids.ts';
+
+/** A rumor. Without a body: the sender no longer has it. */
+export const RUMOR = 1;
+/** The sender has this rumor. If the receiver has it too, its reach may grow. */
+export const OFFER = 2;
+/** The count of rumors that the receiver missed and the sender no longer has. */
+export const LOST = 3;
+/** Asks for a rumor that was offered. */
+export const WANT = 4;
+/** The count of places that the subscriber is done with: their rumors are on its disk. */
+export const ACK = 5;
+/** This many places are acknowledged at once. Fewer wait for another frame to the peer, or for a second. */
+export const ACK_AT = 256;
+export const ACK_DELAY_MS = 1_000;
+
+export const HOPS_AT = 1;
+export const SOURCE_AT = 2;
+export const LENGTH_AT = 4;
+export const ID_AT = 8;
+export const HEAD_BYTES = 24;
+const COUNT_BYTES = 8;
+
+/** The transport cuts messages of more than 32 KiB, and the receiver has to join them again. */
+const FRAME_BYTES = 32_000;
+const NOTHING = new Uint8Array(0);
+
+/** Reads a frame in place. One reader serves all frames, since each is read to its end before the next. */
+export class FrameReader {
+  bytes: Uint8Array = NOTHING;
+  view: DataView = new DataView(NOTHING.buffer);
+  kind = 0;
+  hops = 0;
+  /** Bytes of the body; or the count. */
+  length = 0;
+  /** Where the record begins. */
+  at = 0;
+  /** Where it ends. */
+  end = 0;
+
+  open(frame: Uint8Array): void {
+    this.bytes = frame;
+    this.view = new DataView(frame.buffer, frame.byteOffset, frame.length);
+    this.end = 0;
+  }
+
+  /** Moves to the next record of a known kind. @returns `false` at the end @throws RangeError for a malformed frame */
+  next(lastKind: number = ACK): boolean {
+    do if (!this.#next()) return false;
+    while (this.kind > lastKind);
+    return true;
+  }
+
+  #next(): boolean {
+    const { view, end: at } = this;
+    if (at === this.bytes.length) return false;
+    const kind = view.getUint8(at);
+    this.at = at;
+    this.kind = kind;
+    this.hops = view.getUint8(at + HOPS_AT);
+    this.length = view.getUint32(at + LENGTH_AT, true);
+    this.end = at + bytesOf(kind, this.length);
+    if (this.end > this.bytes.length || kind < RUMOR) throw new RangeError('malformed frame');
+    return true;
+  }
+
+  get idAt(): number {
+    return this.at + ID_AT;
+  }
+
+  get bodyAt(): number {
+    return this.at + HEAD_BYTES;
+  }
+
+  /** A copy of the id. */
+  get id(): Uint8Array {
+    return this.bytes.slice(this.idAt, this.idAt + HALF_ID_BYTES);
+  }
+}
+
+function bytesOf(kind: number, length: number): number {
+  if (kind > ACK) return COUNT_BYTES + length;
+  return kind === ACK || kind === LOST ? COUNT_BYTES : HEAD_BYTES + (kind === RUMOR ? length : 0);
+}
+
+/** Builds a frame. One writer serves all links, since each frame is sent before the next begins. */
+export class FrameWriter {
+  #bytes = new Uint8Array(FRAME_BYTES);
+  #view = new DataView(this.#bytes.buffer);
+  #end = 0;
+
+  get isEmpty(): boolean {
+    return this.#end === 0;
+  }
+
+  /** An empty frame has room for anything. */
+  hasRoom(bytes: number): boolean {
+    return this.isEmpty || this.#end + bytes <= FRAME_BYTES;
+  }
+
+  /** @param record in the layout of the journal */
+  rumor(record: Uint8Array, hops: number): void {
+    if (this.#end + record.length > this.#bytes.length) this.#grow(record.length);
+    const at = this.#end;
+    this.#bytes.set(record, at);
+    this.#view.setUint32(at, RUMOR | (hops << 8), true);
+    this.#end = at + record.length;
+  }
+
+  /** An Offer, a Want, or a Rumor that is gone. */
+  head(kind: number, hops: number, length: number, id: Uint8Array, idAt = 0): void {
+    const at = this.#end;
+    this.#view.setUint32(at, kind | (hops << 8), true);
+    this.#view.setUint32(at + LENGTH_AT, length, true);
+    for (let i = 0; i < HALF_ID_BYTES; i += 1) this.#bytes[at + ID_AT + i] = id[idAt + i]!;
+    this.#end = at + HEAD_BYTES;
+  }
+
+  /** An Ack or a Lost. */
+  count(kind: number, count: number): void {
+    this.#view.setUint32(this.#end, kind, true);
+    this.#view.setUint32(this.#end + LENGTH_AT, count, true);
+    this.#end += COUNT_BYTES;
+  }
+
+  /** A record of a kind above {@link ACK}. Its body must fit the frame. */
+  other(kind: number, body: Uint8Array): void {
+    this.count(kind, body.length);
+    this.#bytes.set(body, this.#end);
+    this.#end += body.length;
+  }
+
+  /** Ends the frame. The next record overwrites it. */
+  take(): Uint8Array {
+    const frame = this.#bytes.subarray(0, this.#end);
+    this.#end = 0;
+    return frame;
+  }
+
+  #grow(bytes: number): void {
+    const grown = new Uint8Array(this.#end + bytes);
+    grown.set(this.#bytes.subarray(0, this.#end));
+    this.#bytes = grown;
+    this.#view = new DataView(grown.buffer);
+  }
+}
+
+/** A rumor as the journal and frames have it. @param id at least its first 16 bytes */
+export function recordOf(id: Uint8Array, body: Uint8Array): Uint8Array {
+  const record = new Uint8Array(HEAD_BYTES + body.length);
+  new DataView(record.buffer).setUint32(LENGTH_AT, body.length, true);
+  record[0] = RUMOR;
+  record.set(id.subarray(0, HALF_ID_BYTES), ID_AT);
+  record.set(body, HEAD_BYTES);
+  return record;
+}
+
+/** An id as a key for maps. */
+export function keyOf(bytes: Uint8Array, idAt: number): string {
+  let key = '';
+  for (let i = idAt; i < idAt + HALF_ID_BYTES; i += 1) key += String.fromCharCode(bytes[i]!);
+  return key;
+}

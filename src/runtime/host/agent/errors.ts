@@ -1,0 +1,48 @@
+/**
+ * Errors about agents.
+ */
+import { HearsayError } from '../../../base/errors.ts';
+
+/** Wraps anything that a handler threw. A `HearsayError` stays as it is. */
+export function agentFailed(name: string, handler: string, error: unknown): HearsayError {
+  if (error instanceof HearsayError) return error;
+  const value = error instanceof Error ? error.message : textOf(error);
+  return new HearsayError('HEARSAY_AGENT_FAILED', {
+    field: `${name}.${handler}`,
+    message: `\`${name}.${handler}\` threw: ${value}`,
+    value,
+    cause: error,
+  });
+}
+
+export function notRunning(name: string): HearsayError {
+  return new HearsayError('HEARSAY_CLOSED', { field: name, message: `The agent \`${name}\` was stopped.` });
+}
+
+export function overloaded(field: string, message: string, value: number): HearsayError {
+  return new HearsayError('HEARSAY_OVERLOADED', { field, message, value });
+}
+
+export function tooSlow(field: string, message: string): HearsayError {
+  return new HearsayError('HEARSAY_TIMEOUT', { field, message });
+}
+
+/** Handlers can throw anything, even objects that cannot become a string. */
+function textOf(thrown: unknown): string {
+  try {
+    return String(thrown);
+  } catch {
+    return `something of type ${typeof thrown}`;
+  }
+}
+
+const NOT_OPEN_HELP = ' Give it an `onPoke`. To share an ordinary object, give `withGossip` its `methods`.';
+
+export function refusal(name: string, reason: string): HearsayError {
+  const help = reason === 'not-open' ? NOT_OPEN_HELP : '';
+  const message =
+    reason === 'no-such-agent'
+      ? `The agent \`${name}\` is not running.`
+      : `The agent \`${name}\` refused: ${reason}.${help}`;
+  return new HearsayError('HEARSAY_REFUSED', { field: name, message, value: reason });
+}

@@ -1,0 +1,65 @@
+/**
+ * The events that wait for one agent. `limits.maxQueuedEvents` and `limits.maxQueuedBytes` bound those that may be
+ * refused.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import { bytesOf, isRefusable } from './event.ts';
+import type { AgentInput } from './event.ts';
+
+export class EventQueue {
+  readonly #our: PeerId;
+  readonly #limits: Pick<NodeLimits, 'maxQueuedEvents' | 'maxQueuedBytes'>;
+  #events: AgentInput[] = [];
+  #bytes = 0;
+  #refused = 0;
+
+  constructor(our: PeerId, limits: Pick<NodeLimits, 'maxQueuedEvents' | 'maxQueuedBytes'>) {
+    this.#our = our;
+    this.#limits = limits;
+  }
+
+  get length(): number {
+    return this.#events.length;
+  }
+
+  /** Whether there is room for this event. Counts those that it refuses. */
+  admits(event: AgentInput): boolean {
+    const { maxQueuedEvents, maxQueuedBytes } = this.#limits;
+    if ((this.#events.length < maxQueuedEvents && this.#bytes < maxQueuedBytes) || !isRefusable(event, this.#our))
+      return true;
+    this.#refused += 1;
+    return false;
+  }
+
+  /** Ask {@link admits} first. */
+  push(event: AgentInput): void {
+    this.#bytes += bytesOf(event);
+    this.#events.push(event);
+  }
+
+  unshift(event: AgentInput): void {
+    this.#bytes += bytesOf(event);
+    this.#events.unshift(event);
+  }
+
+  shift(): AgentInput | undefined {
+    const event = this.#events.shift();
+    if (event !== undefined) this.#bytes -= bytesOf(event);
+    return event;
+  }
+
+  /** How many events it refused since the last call. */
+  takeRefused(): number {
+    const refused = this.#refused;
+    this.#refused = 0;
+    return refused;
+  }
+
+  takeAll(): readonly AgentInput[] {
+    const events = this.#events;
+    this.#events = [];
+    this.#bytes = 0;
+    return events;
+  }
+}

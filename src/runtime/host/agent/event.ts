@@ -1,0 +1,109 @@
+/**
+ * The events of an agent, and the handler that each one calls.
+ */
+import { refuse } from '../../../base/agent.ts';
+import type { Agent, Bowl, Effects, Emission, MarkedData, ReadRumor, Sign } from '../../../base/agent.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { Transaction } from '../state/transaction.ts';
+import type { Subscriber } from '../subscriptions/subscriber.ts';
+import type { Watch } from '../subscriptions/watches.ts';
+
+/** Called once, when the event is committed, refused or failed. */
+export type Answer = (refused?: string, error?: Error) => void;
+
+export type AgentInput = { readonly src: PeerId; readonly answer?: Answer } & (
+  | { readonly handler: 'onInit' | 'onLoad' }
+  | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number }
+  | { readonly handler: 'onWatch'; readonly path: string; readonly subscriber: Subscriber }
+  | { readonly handler: 'onLeave'; readonly path: string; readonly subscriber: Subscriber }
+  /** `watch`: the subscription it belongs to. */
+  | {
+      readonly handler: 'onAgent';
+      readonly wire: string;
+      readonly sign: Sign;
+      readonly bytes: number;
+      readonly watch?: Watch;
+    }
+  /**
+   * `from`: if it is known. `run`: the agent's, when the rumor came. `done` is called once the agent has dealt with it,
+   * before the commit. With `isStuck`, it is an object whose log has no room for the call.
+   */
+  | {
+      readonly handler: 'onRumor';
+      readonly rumor: ReadRumor;
+      readonly reach: number;
+      readonly from: PeerId | undefined;
+      readonly run: object;
+      readonly done: (isStuck?: boolean) => void;
+    }
+  | { readonly handler: 'onWake'; readonly wire: string }
+  | { readonly handler: 'onFail'; readonly error: Error }
+  /** One emission of an Observable from the handler `of`. */
+  | {
+      readonly handler: 'emission';
+      readonly of: string;
+      readonly emission: Emission;
+      readonly subscriber: Subscriber | undefined;
+    }
+  /** Calls no handler. Its answer says that all events before it are done. With `holds`, later ones wait. */
+  | { readonly handler: 'barrier'; readonly holds?: true }
+);
+
+/** An event whose handler has returned. Its messages leave after the commit. */
+export interface Ended {
+  readonly event: AgentInput;
+  readonly result: Transaction;
+  readonly refused: string | undefined;
+  readonly failure: Error | undefined;
+  readonly run: object;
+}
+
+/** Calls the handler an input is for. A poke that the agent has no handler for is refused. */
+export function callHandler(agent: Agent, event: AgentInput, bowl: Bowl): Effects {
+  switch (event.handler) {
+    case 'onInit':
+    case 'onLoad':
+      return agent[event.handler]?.(bowl);
+    case 'onPoke':
+      return agent.onPoke === undefined ? refuse('not-open') : agent.onPoke(event.command, bowl);
+    case 'onWatch':
+    case 'onLeave':
+      return agent[event.handler]?.(event.path, bowl);
+    case 'onAgent':
+      return agent.onAgent?.(event.wire, event.sign, bowl);
+    case 'onRumor':
+      return agent.onRumor?.(event.rumor, bowl);
+    case 'onWake':
+      return agent.onWake?.(event.wire, bowl);
+    case 'onFail':
+      return agent.onFail?.(event.error, bowl);
+    case 'emission':
+      return event.emission;
+    case 'barrier':
+      return undefined;
+  }
+}
+
+/**
+ * Whether a full queue may refuse the event. Answers to our own requests are bounded by those requests, and watches by
+ * `limits.maxWatchesPerPeer`.
+ */
+export function isRefusable(event: AgentInput, our: PeerId): boolean {
+  if (event.handler === 'onAgent') return event.sign.type === 'fact' && event.src !== our;
+  return event.handler === 'onPoke' || event.handler === 'emission';
+}
+
+/** Its share of `limits.maxQueuedBytes`. */
+export function bytesOf(event: AgentInput): number {
+  return event.handler === 'onAgent' || event.handler === 'onPoke' ? event.bytes : 0;
+}
+
+export function handlerOf(event: AgentInput): string {
+  // Inside a wrapper, rumors come to `onAgent`.
+  return event.handler === 'emission' ? event.of : event.handler === 'onRumor' ? 'onAgent' : event.handler;
+}
+
+/** The subscriber that gets the event's facts without a path. */
+export function subscriberOf(event: AgentInput): Subscriber | undefined {
+  return event.handler === 'onWatch' || event.handler === 'emission' ? event.subscriber : undefined;
+}

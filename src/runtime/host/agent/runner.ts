@@ -1,0 +1,462 @@
+/**
+ * Runs one agent, one event at a time. Shell. Each event is one transaction: its changes are committed together, and
+ * its messages leave after that, in the order of the events.
+ */
+import type {
+  Agent,
+  Bowl,
+  Effects,
+  Emission,
+  PublishEffect,
+  RawRumor,
+  ReadRumor,
+  Report,
+} from '../../../base/agent.ts';
+import { isPromise, isStream } from '../../../base/effects.ts';
+import type { Stream } from '../../../base/effects.ts';
+import type { HearsayError } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { SavedAgent } from '../../../store/store.ts';
+import { AgentState } from '../state/agent-state.ts';
+import { NOTHING } from '../state/transaction.ts';
+import type { OutgoingEffect, Transaction } from '../state/transaction.ts';
+import type { Subscriber } from '../subscriptions/subscriber.ts';
+import { Bowls } from './bowls.ts';
+import type { BowlsPort } from './bowls.ts';
+import { agentFailed, notRunning, overloaded, tooSlow } from './errors.ts';
+import { handlerOf, callHandler, subscriberOf } from './event.ts';
+import type { AgentInput, Answer, Ended } from './event.ts';
+import { EventQueue } from './event-queue.ts';
+import { Pause } from './pause.ts';
+import { Streams } from './streams.ts';
+
+/** All calls are synchronous and do not throw. */
+export interface RunnerPort extends BowlsPort {
+  /** The agent is about to answer this watch. */
+  admit(subscriber: Subscriber): void;
+  /** There is something to do: {@link AgentRunner.work} is due soon. */
+  soon(): void;
+  /**
+   * Takes rumors that an event publishes. They leave once the event is on disk.
+   * @throws HearsayError when there is no room
+   */
+  publish(rumors: readonly PublishEffect[]): void;
+  /** The event that published them was not written. */
+  withdraw(rumors: readonly PublishEffect[]): void;
+  /** @param answering gets the facts without a path */
+  perform(effect: OutgoingEffect, answering: Subscriber | undefined): void;
+  report(report: Report): void;
+  started(): void;
+  /** An event is over, and on disk. Of the events of one commit, at least one calls this. */
+  changed(): void;
+  /** The agent restarts after a failed commit, so its watches and subscriptions end. {@link started} follows. */
+  restarted(): void;
+  /** The agent was read from disk again. */
+  reloaded(state: SavedAgent | undefined): void;
+  /** The agent cannot restart. It has to be stopped. */
+  gaveUp(error: HearsayError): void;
+}
+
+/** How long an agent handles events before sockets, timers and other agents get their turn (our choice). */
+const TURN_MS = 10;
+/** An event counts as at least this long, so that a turn has 256 at most. */
+const LEAST_EVENT_MS: number = TURN_MS / 256;
+/** How long to wait after a failed commit (our choice). */
+const RESTART_DELAY_MS = 1_000;
+
+export class AgentRunner {
+  readonly name: string;
+  readonly agent: Agent;
+  readonly #port: RunnerPort;
+  readonly #queue: EventQueue;
+  readonly #state: AgentState;
+  readonly #streams: Streams = new Streams();
+  readonly #pause: Pause;
+  readonly #bowls: Bowls;
+  /** A new object after each start. Events and subscribers of an earlier run no longer count. */
+  #run: object = {};
+  #stopped = false;
+  /** The barrier of a {@link hold} that keeps the next event waiting. */
+  #held: AgentInput | undefined;
+  /** How long events may still be handled in this turn. */
+  #budgetMs = 0;
+  /** When the last event began, or the turn. */
+  #nowMs = 0;
+
+  constructor(name: string, agent: Agent, state: SavedAgent | undefined, port: RunnerPort) {
+    const { our, clock, limits } = port;
+    this.name = name;
+    this.agent = agent;
+    this.#port = port;
+    this.#queue = new EventQueue(our, limits);
+    this.#state = new AgentState(
+      name,
+      state,
+      port,
+      (wire) => this.enqueue({ handler: 'onWake', wire, src: our }),
+      (event, error) => this.#ended(event, error),
+    );
+    this.#pause = new Pause(clock);
+    this.#bowls = new Bowls(name, port, (effects, handler) => this.#state.check(effects, handler));
+  }
+
+  /** Queues the first event. @returns the timers that were due before the process started, for {@link replayTimer} */
+  start(state: SavedAgent | undefined, answer: Answer): readonly string[] {
+    return this.#start(state, answer, true);
+  }
+
+  #start(state: SavedAgent | undefined, answer: Answer, hold: boolean): readonly string[] {
+    const started: Answer = (refused, error) => {
+      answer(refused, error);
+      if (refused === undefined) this.#port.started();
+    };
+    this.#queue.unshift({ handler: state === undefined ? 'onInit' : 'onLoad', src: this.#port.our, answer: started });
+    const overdue = this.#state.startTimers(state, hold);
+    this.#port.soon();
+    return overdue;
+  }
+
+  /** Whether everything so far is done and committed. */
+  get isIdle(): boolean {
+    return this.#queue.length === 0 && !this.#pause.isActive && !this.#state.isWriting;
+  }
+
+  /** Queues an event. If the queue is full, the answer is `overloaded`. */
+  enqueue(event: AgentInput): void {
+    if (this.#stopped) return event.answer?.('failed', notRunning(this.name));
+    if (this.#queue.admits(event)) this.#push(event);
+    else
+      event.answer?.(
+        'overloaded',
+        overloaded(
+          this.name,
+          `The agent \`${this.name}\` is too far behind to take more events (limits.maxQueuedEvents, limits.maxQueuedBytes).`,
+          this.#queue.length,
+        ),
+      );
+  }
+
+  /** Reads a rumor that just came. @returns why it is none, if it is none */
+  read(rumor: RawRumor): ReadRumor | string {
+    try {
+      return this.agent.readRumor?.(rumor, this.#bowls.forReading(this.#state.saved, this.#run)) ?? 'not-heard';
+    } catch (error) {
+      this.#report('failed', undefined, agentFailed(this.name, 'readRumor', error));
+      return 'failed';
+    }
+  }
+
+  /** Hands over a rumor: at once, if the agent has nothing else to do and the turn has room. */
+  hear(rumor: ReadRumor, reach: number, from: PeerId | undefined, done: (isStuck?: boolean) => void): void {
+    const isFree = this.#queue.length === 0;
+    this.#queue.push({ handler: 'onRumor', rumor, reach, from, src: from ?? this.#port.our, run: this.#run, done });
+    if (!isFree || !this.#next()) this.#port.soon();
+  }
+
+  /** Calls back after the timer's event. */
+  replayTimer(wire: string, done: () => void): void {
+    this.#state.fire(wire);
+    this.enqueue({ handler: 'barrier', src: this.#port.our, answer: () => done() });
+  }
+
+  /** Runs `read` between two events: those before it are on disk, and those after it wait. */
+  async hold<T>(read: () => Promise<T>): Promise<T> {
+    let barrier!: AgentInput;
+    try {
+      await new Promise((answer) =>
+        this.enqueue((barrier = { handler: 'barrier', holds: true, src: this.#port.our, answer })),
+      );
+      return await read();
+    } finally {
+      if (this.#held === barrier) this.#held = undefined;
+      this.#port.soon();
+    }
+  }
+
+  peek(path: string): unknown {
+    return this.agent.onPeek?.(path, this.#bowl(this.#port.our, 'onPeek'));
+  }
+
+  /** Writes everything again that the agent has saved, since the disk has lost it. */
+  saveAll(): void {
+    if (this.#stopped) return;
+    this.#state.saveAll((error) => {
+      if (error !== undefined) this.#port.clock.after(RESTART_DELAY_MS, () => this.saveAll());
+    });
+  }
+
+  /** Stops for good. No handler is called and nothing is sent any more. */
+  stop(): void {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    this.write();
+    this.#reset(notRunning(this.name));
+    for (const event of this.#queue.takeAll()) event.answer?.('failed', notRunning(this.name));
+  }
+
+  #reset(why: Error): void {
+    this.agent.onStop?.(this.#run);
+    this.#run = {};
+    this.#pause.abandon(why);
+    this.#state.stopTimers();
+    this.#streams.endAll();
+  }
+
+  #push(event: AgentInput): void {
+    this.#queue.push(event);
+    this.#port.soon();
+  }
+
+  /** Handles queued events, for a while. */
+  work(): void {
+    this.#bowls.endReading();
+    this.#budgetMs = TURN_MS;
+    this.#nowMs = this.#port.clock.now();
+    while (this.#next());
+    if (this.#queue.length > 0 && this.#budgetMs < 0) this.#port.soon();
+  }
+
+  /** Gives the store what the events of this turn changed. */
+  write(): void {
+    this.#state.write();
+  }
+
+  /** @returns whether there was an event, and the agent was free and had time for it */
+  #next(): boolean {
+    if (this.#stopped || this.#pause.isActive || this.#state.isFull || this.#held !== undefined) return false;
+    if (this.#queue.length === 0) {
+      this.#reportLag();
+      return false;
+    }
+    // Reading the clock takes as long as a small handler, so one reading ends an event and begins the next.
+    const nowMs = this.#port.clock.now();
+    this.#budgetMs -= Math.max(LEAST_EVENT_MS, nowMs - this.#nowMs);
+    this.#nowMs = nowMs;
+    if (this.#budgetMs < 0) return false;
+    const event = this.#queue.shift()!;
+    if (this.#isCurrent(event)) this.#handle(event);
+    else event.answer?.('failed', notRunning(this.name));
+    return true;
+  }
+
+  /**
+   * Whether a queued event still matters. Not if its watch was left, its timer replaced, or its subscriber gone or
+   * never accepted.
+   */
+  #isCurrent(event: AgentInput): boolean {
+    switch (event.handler) {
+      case 'onAgent':
+        return event.watch?.left !== true;
+      case 'onWake':
+        return this.#state.wake(event.wire);
+      case 'onWatch':
+        return !event.subscriber.ended;
+      case 'onLeave':
+        return event.subscriber.acceptedBy === this.#run;
+      case 'onRumor':
+        return event.run === this.#run;
+      default:
+        return true;
+    }
+  }
+
+  #reportLag(): void {
+    const count = this.#queue.takeRefused();
+    if (count > 0) this.#port.report({ type: 'event', event: { name: 'lagged', count, reason: 'queue full' } });
+  }
+
+  #handle(event: AgentInput): void {
+    if (event.handler === 'barrier' && event.holds === true) this.#held = event;
+    if (event.handler === 'onWatch') this.#port.admit(event.subscriber);
+    let effects: Effects;
+    try {
+      effects = callHandler(this.agent, event, this.#bowl(event.src, handlerOf(event), this.#nowMs));
+    } catch (error) {
+      return this.#finishFailed(event, error);
+    }
+    // A foreign promise may throw synchronously.
+    if (isPromise(effects)) return this.#waitFor(event, Promise.resolve(effects));
+    if (!isStream(effects)) return this.#complete(event, effects);
+    this.#finish(event, NOTHING);
+    this.#follow(event, effects);
+  }
+
+  /** Pauses the agent until the promise settles, `limits.handlerTimeoutMs` at most. A later result is dropped. */
+  #waitFor(event: AgentInput, promise: Promise<Emission>): void {
+    const { handlerTimeoutMs } = this.#port.limits;
+    const end = this.#pause.begin(handlerTimeoutMs, {
+      late: () => {
+        this.#finishFailed(
+          event,
+          tooSlow(
+            `${this.name}.${handlerOf(event)}`,
+            `A promise from \`${this.name}.${handlerOf(event)}\` took longer than limits.handlerTimeoutMs (${handlerTimeoutMs} ms).`,
+          ),
+        );
+        this.#port.soon();
+      },
+      abandoned: (why) => event.answer?.('failed', why),
+    });
+    const over = (act: () => void): void =>
+      end(() => {
+        act();
+        this.#port.soon();
+      });
+    promise.then(
+      (emission) => over(() => this.#complete(event, emission)),
+      (error: unknown) => over(() => this.#finishFailed(event, error)),
+    );
+  }
+
+  /** Each emission is an event of its own. */
+  #follow(event: AgentInput, stream: Stream): void {
+    const of = handlerOf(event);
+    const subscriber = subscriberOf(event);
+    const { src } = event;
+    const { maxTimers } = this.#port.limits;
+    if (this.#streams.size >= maxTimers)
+      return this.#fail(
+        of,
+        src,
+        overloaded(
+          `${this.name}.${of}`,
+          `The agent \`${this.name}\` has ${maxTimers} open Observables, the most it may have.`,
+          this.#streams.size,
+        ),
+      );
+    this.#streams.follow(stream, subscriber, {
+      emitted: (emission) => this.enqueue({ handler: 'emission', of, emission, subscriber, src }),
+      failed: (error) => this.#fail(of, src, error),
+    });
+  }
+
+  #complete(event: AgentInput, emission: Emission): void {
+    const handler = handlerOf(event);
+    let result: Transaction;
+    try {
+      result = this.#state.checked(
+        typeof emission === 'function' ? emission(this.#bowl(event.src, handler)) : emission,
+        handler,
+      );
+      // The last step that can fail.
+      if (result.publish.length > 0) this.#port.publish(result.publish);
+    } catch (error) {
+      return this.#finishFailed(event, error);
+    }
+    this.#finish(event, result);
+  }
+
+  /** A failed event is done: its effects are dropped, and the rumor that it delivered is not delivered again. */
+  #finishFailed(event: AgentInput, error: unknown): void {
+    const failure = agentFailed(this.name, handlerOf(event), error);
+    const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
+    // An object needs every call, so one without room must not count as seen.
+    if (event.handler === 'onRumor' && this.agent.wrapped !== undefined && isFull) event.done(true);
+    else this.#finish(event, NOTHING, failure);
+    if (event.handler === 'onInit' || event.handler === 'onLoad') return;
+    if (event.handler === 'onFail') this.#report('failed', event.src, failure);
+    else this.#fail(handlerOf(event), event.src, failure);
+  }
+
+  #finish(event: AgentInput, result: Transaction, failure?: Error): void {
+    const run = this.#run;
+    const refused = failure === undefined ? result.refused : 'failed';
+    if (event.handler === 'onWatch' && refused === undefined) event.subscriber.acceptedBy = run;
+    if (event.handler === 'onRumor') event.done();
+    if (event.handler === 'emission' && result.refused !== undefined) this.#refuseLate(event, result.refused);
+    this.#state.commit({ event, result, refused, failure, run });
+  }
+
+  /** An Observable's poke or watch was accepted when the handler returned it. A subscription can still end. */
+  #refuseLate({ of, src, subscriber }: Extract<AgentInput, { handler: 'emission' }>, refused: string): void {
+    if (subscriber !== undefined) return subscriber.refuseLate(refused);
+    const reason = `An Observable of \`${this.name}.${of}\` emitted refuse('${refused}') too late. Return the refusal, or a promise of it.`;
+    this.#port.report({ type: 'event', event: { name: 'effect-ignored', peer: src, reason } });
+  }
+
+  #ended({ event, result, refused, failure, run }: Ended, error: Error | undefined): void {
+    if (error !== undefined) {
+      if (result.publish.length > 0) this.#port.withdraw(result.publish);
+      if (run === this.#run) this.#restart(error);
+      return event.answer?.('failed', error);
+    }
+    event.answer?.(refused, failure);
+    if (run === this.#run && !this.#stopped) this.#performAll(result, subscriberOf(event));
+    this.#port.changed();
+    if (this.#queue.length > 0) this.#port.soon();
+  }
+
+  /** Restarts the agent from its saved values, because those in RAM may never have reached the disk. */
+  #restart(cause: Error): void {
+    this.#reset(cause);
+    this.#port.restarted();
+    this.#report('store-failed', undefined, cause);
+    this.#pause.begin(RESTART_DELAY_MS, { late: () => this.#reload(), abandoned: () => undefined });
+  }
+
+  #reload(): void {
+    const { store, limits } = this.#port;
+    const late = (): void =>
+      this.#restart(
+        tooSlow(
+          this.name,
+          `Reading the agent \`${this.name}\` from disk took longer than ${limits.handlerTimeoutMs} ms.`,
+        ),
+      );
+    const end = this.#pause.begin(limits.handlerTimeoutMs, { late, abandoned: () => undefined });
+    store.readAgent(this.name).then(
+      (state) => end(() => this.#load(state)),
+      // The disk may work again later. Damage stays.
+      (error: HearsayError) =>
+        end(() => (error.code === 'HEARSAY_STORE_FAILED' ? this.#restart(error) : this.#giveUp(error))),
+    );
+  }
+
+  #load(state: SavedAgent | undefined): void {
+    // A peek since the failure may have started a wrapper on values that were never saved.
+    const run = {};
+    this.#run = run;
+    this.#state.reload(state);
+    this.#port.reloaded(state);
+    const answer: Answer = (refused, error) => {
+      // If the disk failed again, another restart is under way.
+      if (refused !== undefined && run === this.#run) this.#giveUp(error ?? refused);
+    };
+    this.#start(state, answer, false);
+  }
+
+  #giveUp(error: unknown): void {
+    const failure = agentFailed(this.name, 'onLoad', error);
+    this.#report('stopped', undefined, failure);
+    this.#port.gaveUp(failure);
+  }
+
+  #performAll({ later }: Transaction, answering: Subscriber | undefined): void {
+    for (const effect of later) {
+      if (effect.type === 'report') this.#port.report(effect.report);
+      else if (effect.type === 'deliver')
+        this.#push({ handler: 'onAgent', wire: effect.wire, sign: effect.sign, src: effect.src, bytes: effect.bytes });
+      else this.#port.perform(effect, answering);
+    }
+  }
+
+  /** Calls `onFail` before the next event, which must not rely on the dropped effects. */
+  #fail(handler: string, src: PeerId, error: unknown): void {
+    const failure = agentFailed(this.name, handler, error);
+    this.#report('failed', src, failure);
+    if (this.agent.onFail === undefined || this.#stopped) return;
+    this.#queue.unshift({ handler: 'onFail', error: failure, src });
+    this.#port.soon();
+  }
+
+  #report(name: string, peer: PeerId | undefined, error: Error): void {
+    this.#port.report({
+      type: 'event',
+      event: { name, reason: error.message, error, ...(peer !== undefined && { peer }) },
+    });
+  }
+
+  #bowl(src: PeerId, handler: string, nowMs?: number): Bowl {
+    return this.#bowls.of(src, handler, this.#state.saved, this.#run, nowMs);
+  }
+}

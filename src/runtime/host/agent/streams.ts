@@ -1,0 +1,52 @@
+/**
+ * The open Observables that an agent's handlers returned.
+ */
+import { Subscription } from 'rxjs';
+import type { Emission } from '../../../base/agent.ts';
+import type { Stream } from '../../../base/effects.ts';
+import type { Subscriber } from '../subscriptions/subscriber.ts';
+
+export interface StreamPort {
+  emitted(emission: Emission): void;
+  failed(error: unknown): void;
+}
+
+export class Streams {
+  readonly #ends = new Set<() => void>();
+
+  get size(): number {
+    return this.#ends.size;
+  }
+
+  /** Follows it until it ends, its subscriber leaves, or {@link endAll}. */
+  follow(stream: Stream, subscriber: Subscriber | undefined, port: StreamPort): void {
+    const subscription = new Subscription();
+    const end = (): void => {
+      this.#ends.delete(end);
+      subscription.unsubscribe();
+    };
+    const failed = (error: unknown): void => {
+      if (this.#ends.delete(end)) port.failed(error);
+    };
+    this.#ends.add(end);
+    try {
+      subscription.add(
+        stream.subscribe({
+          next: (emission) => {
+            if (this.#ends.has(end)) port.emitted(emission);
+          },
+          error: failed,
+          complete: () => this.#ends.delete(end),
+        }),
+      );
+    } catch (error) {
+      // A foreign Observable may throw here, where rxjs calls `error`.
+      failed(error);
+    }
+    subscriber?.onEnd(end);
+  }
+
+  endAll(): void {
+    for (const end of [...this.#ends]) end();
+  }
+}

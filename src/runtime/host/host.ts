@@ -1,0 +1,491 @@
+/**
+ * Runs all agents of a node, and connects them with each other, with the app and with peers.
+ */
+import type { Agent, Sign } from '../../base/agent.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import { isName } from '../../marks/names.ts';
+import { RUMORS_PATH, TRUST_WIRE } from '../../marks/paths.ts';
+import { decodePayload } from '../../marks/payload.ts';
+import type { RemoteAgents, Watcher } from '../broadcast/port.ts';
+import type { Topic, TopicEvents } from '../broadcast/topic.ts';
+import type { Values, ValuesEvents } from '../broadcast/values.ts';
+import { notRunning, refusal } from './agent/errors.ts';
+import type { Answer } from './agent/event.ts';
+import type { HostPort, LocalSource, LocalWatcher } from './host-port.ts';
+import { HostedAgent } from './hosted-agent.ts';
+import type { AgentHost } from './hosted-agent.ts';
+import { OpenTopics, topicOf } from './open-topics.ts';
+import type { JoinsOverlays } from './open-topics.ts';
+import type { AgentRumors } from './rumors/agent-rumors.ts';
+import type { OutgoingEffect } from './state/transaction.ts';
+import { accessOf, isOpenPath, refusalFor } from './subscriptions/access.ts';
+import type { Listeners } from './subscriptions/listeners.ts';
+import { maxWireBytes, OutgoingFact } from './subscriptions/outgoing-fact.ts';
+import { Subscriber } from './subscriptions/subscriber.ts';
+import type { Watch, WatchName } from './subscriptions/watches.ts';
+import { Turns } from './turns.ts';
+
+/** Only agents that gossip need the exchange. */
+const loadRumors = /* @__PURE__ */ lazily(() => import('./rumors/agent-rumors.ts'));
+
+export class Host {
+  readonly #port: HostPort;
+  readonly #maxWireBytes: number;
+  readonly #running = new Map<string, HostedAgent>();
+  readonly #byTopic = new Map<string, HostedAgent>();
+  /** Agents whose state is being read, unless they were stopped meanwhile. */
+  readonly #starting = new Map<string, object>();
+  readonly #turns: Turns;
+  #isDroppingRumors = false;
+  #peers!: RemoteAgents;
+  #agentHost!: AgentHost;
+  /** By name. No agent can have it. */
+  #sources: ReadonlyMap<string, LocalSource> = new Map();
+  readonly #topics: OpenTopics;
+
+  constructor(port: HostPort) {
+    this.#port = port;
+    this.#turns = new Turns(port.store, (position) => this.#makeRoomForRumors(position));
+    this.#topics = new OpenTopics(port, this.#turns);
+    this.#maxWireBytes = maxWireBytes(port.limits);
+    port.store.emptied = () => {
+      for (const agent of this.#running.values()) agent.emptied();
+      for (const values of this.#topics.values) values.saveAll();
+    };
+  }
+
+  /** Call this before anything runs. The host and the peers need each other, so one has to come later. */
+  connect(
+    peers: RemoteAgents,
+    sources: ReadonlyMap<string, LocalSource> = new Map(),
+    overlays: JoinsOverlays = { join: () => () => undefined, dismiss: () => undefined, replaceOne: () => undefined },
+  ): void {
+    this.#peers = peers;
+    this.#sources = sources;
+    this.#agentHost = {
+      peers,
+      overlays,
+      soon: (agent) => this.#turns.soon(agent),
+      perform: (from, effect, answering) => this.#perform(from, effect, answering),
+      gaveUp: (agent, error) => {
+        // An agent of this name may run again meanwhile.
+        if (this.#running.get(agent.name) !== agent) return;
+        this.stop(agent.name);
+        this.#port.stopped?.(agent.name, error);
+      },
+    };
+    this.#topics.connect(peers, overlays);
+  }
+
+  /**
+   * Starts an agent. Resolves once its first event is committed.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG` for a bad name or `open`, `HEARSAY_ALREADY_RUNNING`,
+   *   `HEARSAY_AGENT_FAILED` if `onInit` or `onLoad` threw, `HEARSAY_CLOSED` if it was stopped meanwhile
+   */
+  async run(name: string, agent: Agent): Promise<void> {
+    expect(isName(name), 'name', 'to be a string of 1 to 64 bytes', name);
+    if (this.#running.has(name) || this.#starting.has(name) || this.#sources.has(name))
+      throw new HearsayError('HEARSAY_ALREADY_RUNNING', {
+        field: 'name',
+        message: `An agent named \`${name}\` already runs on this node.`,
+        value: name,
+      });
+    const open = accessOf(name, agent);
+    if (open.paths.includes(RUMORS_PATH) && (agent.onRumor === undefined || agent.readRumor === undefined)) {
+      throw new HearsayError('HEARSAY_BAD_CONFIG', {
+        field: `${name}.onRumor`,
+        message: `The agent \`${name}\` gossips, but cannot hear. A wrapper around \`withGossip\` has to pass on all handlers of its agent, also \`readRumor\` and \`onRumor\`.`,
+      });
+    }
+    const start = {};
+    this.#starting.set(name, start);
+    let running: HostedAgent | undefined;
+    try {
+      const { store } = this.#port;
+      const code = agent.onRumor === undefined ? undefined : await loadRumors();
+      const state = await store.readAgent(name);
+      const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code?.AgentRumors);
+      await hosted.rumors?.load(name, state);
+      if (this.#starting.get(name) !== start) throw notRunning(name);
+      running = hosted;
+      this.#running.set(name, running);
+      this.#byTopic.set(running.topic, running);
+      let timers: readonly string[] = [];
+      await new Promise<void>((resolve, reject) => {
+        timers = hosted.runner.start(state, (refused, error) =>
+          refused === undefined ? resolve() : reject(error ?? refusal(name, refused)),
+        );
+      });
+      void hosted.replayTimers(timers);
+    } catch (error) {
+      if (running !== undefined && this.#running.get(name) === running) this.stop(name);
+      throw error;
+    } finally {
+      if (this.#starting.get(name) === start) this.#starting.delete(name);
+    }
+  }
+
+  /**
+   * Opens a topic, without an agent.
+   * @param begin gets what is saved under its name, and returns who hears of everything
+   */
+  async join(name: string, begin: (values: Values) => TopicEvents & ValuesEvents): Promise<Topic> {
+    const start = {};
+    this.#starting.set(name, start);
+    return this.#topics.open(name, begin, () => this.#starting.get(name) === start && this.#starting.delete(name));
+  }
+
+  /** The oldest part of the journal goes once every agent has taken out what is still needed. */
+  #makeRoomForRumors(position: number): void {
+    if (this.#isDroppingRumors) return;
+    const isSaved = [...this.#running.values()].map(({ rumors }) => rumors?.saveBefore(position) ?? true);
+    if (isSaved.includes(false)) return;
+    this.#isDroppingRumors = true;
+    const over = (): void => void (this.#isDroppingRumors = false);
+    this.#port.store.dropRumors(position).then((isDropped) => {
+      over();
+      // Perhaps more came meanwhile.
+      if (isDropped) this.#turns.atEnd(() => undefined);
+    }, over);
+  }
+
+  /** Stops an agent, even while it starts. Its watches end and its subscribers are kicked. Its saved values stay. */
+  stop(name: string): void {
+    this.#starting.delete(name);
+    this.#topics.close(topicOf(this.#port.networkId, name));
+    const running = this.#running.get(name);
+    if (running === undefined) return;
+    this.#running.delete(name);
+    this.#byTopic.delete(running.topic);
+    running.stop();
+  }
+
+  /** Agents that are not up yet never start. */
+  cancelStarts(): void {
+    this.#starting.clear();
+  }
+
+  stopAll(): void {
+    for (const name of [...this.#starting.keys(), ...this.#running.keys(), ...this.#topics.names]) this.stop(name);
+  }
+
+  /**
+   * Pokes an agent from our own process. Resolves once the event is committed.
+   * @throws HearsayError `HEARSAY_REFUSED`, or the error from the handler
+   */
+  poke(name: string, mark: string, data: unknown): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#pokeLocal(name, mark, data, (refused, error) =>
+        refused === undefined ? resolve() : reject(error ?? refusal(name, refused)),
+      );
+    });
+  }
+
+  /** All topics that are open, by their names on the wire. */
+  get topics(): Iterable<string> {
+    return [...this.#byTopic.keys(), ...this.#topics.places];
+  }
+
+  /** `undefined` if it is not open, or has an agent. */
+  topic(name: string): Topic | undefined {
+    return this.#topics.at(topicOf(this.#port.networkId, name));
+  }
+
+  peek(name: string, path: string): unknown {
+    return this.#running.get(name)?.runner.peek(path);
+  }
+
+  /** `undefined` if no agent of that name runs, or it does not gossip. */
+  rumors(name: string): AgentRumors | undefined {
+    return this.#running.get(name)?.rumors;
+  }
+
+  listeners(name: string): Listeners | undefined {
+    return this.#running.get(name)?.listeners;
+  }
+
+  /** Subscribes from our own process. @returns ends the subscription */
+  watch(name: string, path: string, on: LocalWatcher): () => void {
+    const source = this.#sources.get(name);
+    if (source !== undefined) return source.watch(path, on);
+    const subscriber = new Subscriber(this.#port.our, path, {
+      fact: ({ mark, data }) => void on.fact(mark, data),
+      kicked: (reason) => on.kicked(reason),
+    });
+    this.#watchLocal(name, subscriber, (refused, error) => on.acked(refused, error));
+    return () => subscriber.end();
+  }
+
+  /** A peer subscribes. */
+  watched(topic: string | undefined, subscriber: Subscriber, answer: (refused?: string) => void): void {
+    const open = this.#topics.at(topic);
+    if (open !== undefined) return open.watched(subscriber, answer);
+    const running = this.#byTopic.get(topic ?? '');
+    // The same answer in both cases, so that strangers do not learn which agents run.
+    if (running === undefined || !isOpenPath(running.open, subscriber.path)) return answer('forbidden');
+    this.#enqueueWatch(running, subscriber, (refused) => {
+      answer(this.#reasonFor(subscriber.peer, running, refused));
+      if (refused !== undefined || subscriber.path !== RUMORS_PATH || subscriber.ended) return;
+      running.listeners.add(subscriber);
+      running.rumors?.startTelling(subscriber);
+    });
+  }
+
+  /** A peer pokes. */
+  poked(
+    topic: string | undefined,
+    src: PeerId,
+    mark: string,
+    payload: Uint8Array,
+    answer: (refused?: string) => void,
+  ): void {
+    const open = this.#topics.at(topic);
+    if (open !== undefined) return open.poked(src, mark, payload, answer);
+    const running = this.#byTopic.get(topic ?? '');
+    if (running === undefined || !running.open.pokes.includes(mark)) return answer('forbidden');
+    const decoded = this.#decode(payload, running.open.maxPokeBytes);
+    const told = (refused?: string): void => answer(this.#reasonFor(src, running, refused));
+    if (!decoded.ok) return told(`bad-payload: ${decoded.reason}`);
+    running.runner.enqueue({
+      handler: 'onPoke',
+      command: { mark, data: decoded.value },
+      bytes: payload.length,
+      src,
+      answer: told,
+    });
+  }
+
+  #reasonFor(peer: PeerId, { runner }: HostedAgent, refused: string | undefined): string | undefined {
+    return refusalFor(this.#port.pals().isPal(peer), runner.name, refused);
+  }
+
+  /** A peer became a pal in one direction, or is it no longer. */
+  palChanged(peer: PeerId): void {
+    for (const { rumors } of this.#running.values()) rumors?.setPal(peer, this.#port.pals().isPal(peer));
+    this.#topics.palChanged(peer);
+  }
+
+  /** Each agent that gossips reviews its peers, before it handles any later event. */
+  trustChanged(): void {
+    for (const running of this.#running.values())
+      if (running.rumors !== undefined)
+        this.#deliverSign(running, TRUST_WIRE, { type: 'fact', mark: 'trust', data: null }, this.#port.our);
+  }
+
+  /**
+   * Calls back once every event and rumor that waits now, in any agent, is done and committed, and what follows from it
+   * has left.
+   */
+  barrier(done: () => void): void {
+    let open = 1;
+    const oneDone = (): void => {
+      open -= 1;
+      if (open === 0) this.#turns.atEnd(done);
+    };
+    for (const { runner, rumors } of this.#running.values()) {
+      open += 1;
+      const ask = (): void => runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: oneDone });
+      if (rumors === undefined) ask();
+      else rumors.barrier(ask);
+    }
+    for (const values of this.#topics.values) {
+      open += 1;
+      values.settled(oneDone);
+    }
+    oneDone();
+  }
+
+  /**
+   * Calls back once one agent has committed the events that are queued now, and sent their effects. At once if the
+   * agent does not run.
+   */
+  after(name: string, done: () => void): void {
+    const running = this.#running.get(name);
+    if (running === undefined) done();
+    // Rumors may still wait for their turn.
+    else if (running.rumors === undefined && running.runner.isIdle) this.#turns.atEnd(done);
+    else running.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: done });
+  }
+
+  /** Runs `read` while the agent handles no event, and has all earlier ones on disk. */
+  hold<T>(name: string, read: () => Promise<T>): Promise<T> {
+    return this.#running.get(name)?.runner.hold(read) ?? read();
+  }
+
+  /** Delivers a fact from the node itself, however full the queue is. Calls `done` like {@link after}. */
+  deliver(name: string, wire: string, mark: string, data: unknown, done: () => void): void {
+    const running = this.#running.get(name);
+    if (running !== undefined) this.#deliverSign(running, wire, { type: 'fact', mark, data }, this.#port.our);
+    this.after(name, done);
+  }
+
+  #perform(from: HostedAgent, effect: OutgoingEffect, answering: Subscriber | undefined): void {
+    switch (effect.type) {
+      case 'fact':
+        return this.#fact(from, effect, answering);
+      case 'answer':
+        return answering && from.rumors?.answer(answering, effect);
+      case 'relay':
+        return from.rumors?.relay(effect);
+      case 'kick':
+        return from.subscriptions.kick(effect.paths, effect.peer, effect.reason ?? 'kicked');
+      case 'poke':
+        return this.#poke(from, effect);
+      case 'watch':
+        return this.#watch(from, effect);
+      case 'leave':
+        return from.watches.leave(effect);
+      case 'reconsider':
+        return this.#peers.reconsider(from.topic, effect.paths, effect.peer);
+    }
+  }
+
+  #fact(from: HostedAgent, effect: Extract<OutgoingEffect, { type: 'fact' }>, answering: Subscriber | undefined): void {
+    const { paths } = effect;
+    const fact = new OutgoingFact(effect, this.#maxWireBytes);
+    if (paths.length > 0) from.subscriptions.give(paths, fact);
+    else if (answering !== undefined) answering.give(fact);
+    else from.report({ name: 'effect-ignored', reason: `\`${effect.mark}\` has no path, and answers no \`onWatch\`` });
+    if (fact.fault !== undefined) from.report({ name: 'failed', reason: 'a fact cannot be sent', error: fact.fault });
+  }
+
+  #poke(from: HostedAgent, { wire, peer, agent, mark, data }: Extract<OutgoingEffect, { type: 'poke' }>): void {
+    const acked = (refused?: string): void =>
+      this.#deliverSign(from, wire, { type: 'poke-ack', ...(refused !== undefined && { refused }) }, peer);
+    if (peer === this.#port.our) return this.#pokeLocal(agent, mark, data, acked);
+    const { payload, fault } = new OutgoingFact({ mark, data }, this.#maxWireBytes);
+    if (payload !== undefined)
+      return this.#peers.poke(peer, topicOf(this.#port.networkId, agent), mark, payload, acked);
+    from.report({
+      name: 'failed',
+      reason: 'a poke cannot be sent',
+      ...(fault !== undefined && { error: fault }),
+    });
+    acked('failed');
+  }
+
+  #watch(from: HostedAgent, { path, ...name }: Extract<OutgoingEffect, { type: 'watch' }>): void {
+    const watch = from.watches.begin(name, path);
+    if (watch === undefined) return;
+    const { wire, peer, agent } = name;
+    const answers: Pick<Watcher, 'acked' | 'kicked'> = {
+      acked: (refused) => {
+        watch.refused = refused !== undefined;
+        this.#deliverSign(from, wire, { type: 'watch-ack', ...(refused !== undefined && { refused }) }, peer, watch);
+      },
+      kicked: (reason) => {
+        watch.kicked = true;
+        this.#deliverSign(from, wire, { type: 'kick', reason }, peer, watch, () => from.watches.forget(name, watch));
+      },
+    };
+    if (peer !== this.#port.our) return this.#watchPeer(from, name, watch, answers);
+    watch.end = this.watch(agent, path, {
+      ...answers,
+      fact: (mark, data) => this.#deliverSign(from, wire, { type: 'fact', mark, data }, peer, watch),
+    });
+  }
+
+  /** Watches an agent on another node. If it watches rumors, the exchange learns from whom it hears. */
+  #watchPeer(
+    from: HostedAgent,
+    name: WatchName,
+    watch: Watch,
+    { acked, kicked }: Pick<Watcher, 'acked' | 'kicked'>,
+  ): void {
+    const { peer, agent } = name;
+    const rumors = watch.path === RUMORS_PATH ? from.rumors : undefined;
+    const lost = (): void => rumors?.stopHearing(peer, remote);
+    const topic = agent === from.name ? from.topic : topicOf(this.#port.networkId, agent);
+    const remote = this.#peers.watch(peer, topic, watch.path, {
+      acked: (refused) => {
+        if (refused === undefined) rumors?.startHearing(peer, remote);
+        acked(refused);
+      },
+      fact: (mark, payload) => this.#heard(from, name, mark, payload, watch),
+      rumors: (frame) => rumors?.heard(peer, frame),
+      lost,
+      kicked: (reason) => {
+        lost();
+        kicked(reason);
+      },
+    });
+    watch.end = () => {
+      lost();
+      remote.end();
+    };
+  }
+
+  #heard(to: HostedAgent, { wire, peer }: WatchName, mark: string, payload: Uint8Array, watch: Watch): void {
+    const decoded = this.#decode(payload);
+    if (decoded.ok)
+      to.runner.enqueue({
+        handler: 'onAgent',
+        wire,
+        sign: { type: 'fact', mark, data: decoded.value },
+        src: peer,
+        bytes: payload.length,
+        watch,
+      });
+    else to.report({ name: 'bad-payload', peer, reason: decoded.reason });
+  }
+
+  #decode(
+    payload: Uint8Array,
+    maxBytes = Infinity,
+  ): ReturnType<typeof decodePayload> | { readonly ok: false; readonly reason: 'too-large' } {
+    return payload.length > Math.min(maxBytes, this.#maxWireBytes)
+      ? { ok: false, reason: 'too-large' }
+      : decodePayload(payload);
+  }
+
+  #deliverSign(to: HostedAgent, wire: string, sign: Sign, src: PeerId, watch?: Watch, answer?: Answer): void {
+    to.runner.enqueue({
+      handler: 'onAgent',
+      wire,
+      sign,
+      src,
+      bytes: 0,
+      ...(watch !== undefined && { watch }),
+      ...(answer !== undefined && { answer }),
+    });
+  }
+
+  #pokeLocal(name: string, mark: string, data: unknown, answer: Answer): void {
+    const running = this.#running.get(name);
+    if (running === undefined) return answer('no-such-agent', notRunning(name));
+    running.runner.enqueue({ handler: 'onPoke', command: { mark, data }, bytes: 0, src: this.#port.our, answer });
+  }
+
+  #watchLocal(name: string, subscriber: Subscriber, answer: Answer): void {
+    const running = this.#running.get(name);
+    if (running === undefined) return answer('no-such-agent');
+    this.#enqueueWatch(running, subscriber, (refused, error) => {
+      // The watcher left, or the agent kicked it, before the answer.
+      if (subscriber.ended) return;
+      answer(refused, error);
+      if (refused === undefined) subscriber.open();
+      else subscriber.refuse();
+    });
+  }
+
+  /**
+   * Queues `onLeave` right behind its `onWatch`, even if that is still unanswered. The runner skips it if the agent did
+   * not accept the watch.
+   */
+  #enqueueWatch(running: HostedAgent, subscriber: Subscriber, answer: Answer): void {
+    const { runner } = running;
+    const { path, peer: src } = subscriber;
+    runner.enqueue({ handler: 'onWatch', path, subscriber, src, answer });
+    subscriber.onEnd((how) => {
+      if (how !== 'kicked') runner.enqueue({ handler: 'onLeave', path, subscriber, src });
+      if (how === 'slow-reader')
+        running.report({
+          name: 'slow-reader',
+          peer: src,
+          reason: 'more than limits.maxQueuedBytes waited for it',
+        });
+    });
+  }
+}

@@ -1,0 +1,187 @@
+/** One agent, and all that belongs to it: its rumors, what it watches, and who watches it. */
+import type { Agent, AgentEvent } from '../../base/agent.ts';
+import type { HearsayError } from '../../base/errors.ts';
+import type { SavedAgent } from '../../store/store.ts';
+import type { RemoteAgents } from '../broadcast/port.ts';
+import { AgentRunner } from './agent/runner.ts';
+import type { RunnerPort } from './agent/runner.ts';
+import type { HostPort } from './host-port.ts';
+import { topicOf } from './open-topics.ts';
+import type { JoinsOverlays } from './open-topics.ts';
+import type { AgentRumors } from './rumors/agent-rumors.ts';
+import { Replay } from './rumors/replay.ts';
+import type { OutgoingEffect } from './state/transaction.ts';
+import type { Access } from './subscriptions/access.ts';
+import { Listeners } from './subscriptions/listeners.ts';
+import { Subscriptions } from './subscriptions/subscriber.ts';
+import type { Subscriber } from './subscriptions/subscriber.ts';
+import { Watches } from './subscriptions/watches.ts';
+import type { TurnTaker } from './turns.ts';
+
+/** What an agent needs of its host. */
+export interface AgentHost {
+  readonly peers: RemoteAgents;
+  readonly overlays: JoinsOverlays;
+  /** The agent has something to do. */
+  soon(agent: HostedAgent): void;
+  /** @param answering gets the facts without a path */
+  perform(from: HostedAgent, effect: OutgoingEffect, answering: Subscriber | undefined): void;
+  /** The agent cannot restart. */
+  gaveUp(agent: HostedAgent, error: HearsayError): void;
+}
+
+export class HostedAgent implements TurnTaker {
+  readonly name: string;
+  /** Its name on the wire. */
+  readonly topic: string;
+  readonly open: Access;
+  readonly runner: AgentRunner;
+  /** Of an agent that gossips. */
+  readonly rumors: AgentRumors | undefined;
+  readonly subscriptions: Subscriptions = new Subscriptions();
+  readonly watches: Watches = new Watches();
+  readonly listeners: Listeners = new Listeners();
+  readonly #node: HostPort;
+  readonly #host: AgentHost;
+  readonly #replay: Replay;
+
+  constructor(
+    name: string,
+    agent: Agent,
+    open: Access,
+    state: SavedAgent | undefined,
+    node: HostPort,
+    host: AgentHost,
+    Rumors?: typeof AgentRumors,
+  ) {
+    this.name = name;
+    this.topic = topicOf(node.networkId, name);
+    this.open = open;
+    this.#node = node;
+    this.#host = host;
+    this.#replay = new Replay(name, node.store);
+    this.runner = new AgentRunner(name, agent, state, this.#runnerPort(agent));
+    if (Rumors !== undefined) this.rumors = this.#makeRumors(agent, Rumors);
+  }
+
+  #runnerPort({ keepsRumors = true }: Agent): RunnerPort {
+    const { name } = this;
+    const [node, host] = [this.#node, this.#host];
+    return {
+      ...pick(node),
+      keepsRumors,
+      trust: node.trust,
+      soon: () => host.soon(this),
+      sign: (message) => node.sign(name, message),
+      isAdmin: (peer) => node.isAdmin(peer),
+      seen: (id) => (this.rumors ?? node.store).seen(id),
+      tellers: (id) => this.rumors?.tellers(id) ?? [],
+      isFollowed: () => node.app?.(name)?.isFollowed ?? true,
+      changed: () => node.app?.(name)?.changed(),
+      admit: (subscriber) => {
+        this.subscriptions.add(subscriber);
+        this.rumors?.admit(subscriber);
+      },
+      publish: (published) => this.rumors?.publish(published),
+      withdraw: (published) => this.rumors?.withdraw(published),
+      perform: (effect, answering) => host.perform(this, effect, answering),
+      report: (report) =>
+        report.type === 'published' && this.rumors !== undefined
+          ? this.rumors.published(report)
+          : node.report(name, report),
+      started: () => {
+        this.rumors?.started();
+        host.peers.reconsider(this.topic);
+      },
+      restarted: () => {
+        this.rumors?.restarted();
+        this.#cut('restarted');
+      },
+      reloaded: (saved) => this.rumors?.reloaded(saved),
+      gaveUp: (error) => host.gaveUp(this, error),
+    };
+  }
+
+  #makeRumors({ keepsRumors = true, offersRumors = false }: Agent, Rumors: typeof AgentRumors): AgentRumors {
+    const { name, runner } = this;
+    const [node, host] = [this.#node, this.#host];
+    return new Rumors({
+      ...pick(node),
+      runner,
+      replay: this.#replay,
+      keepsRumors,
+      offerFromBytes: offersRumors ? 0 : node.limits.offerFromBytes,
+      soon: () => host.soon(this),
+      isTarget: (peer) => keepsRumors && node.pals().isPal(peer),
+      lost: (peer, count) => node.lost(peer, count),
+      tooMuch: (peer) => host.peers.disconnect(peer, 'too-many-offers'),
+      useless: (peer) => host.overlays.dismiss(name, peer),
+      silent: (peers) => host.overlays.replaceOne(name, peers),
+      isFollowed: () => node.app?.(name)?.isFollowed ?? true,
+      report: (report) => node.report(name, report),
+    });
+  }
+
+  /** Timers that were due before this process began fire one by one, after the rumors from then. */
+  async replayTimers(wires: readonly string[]): Promise<void> {
+    const { name, runner, rumors } = this;
+    if (rumors !== undefined) await new Promise<void>((resolve) => rumors.barrier(resolve));
+    for (const wire of wires) {
+      await this.#replay.run(
+        `wake ${wire}`,
+        (over) => runner.replayTimer(wire, over),
+        (count) => {
+          this.#node.store.append({ agent: name, timers: [{ wire, atMs: undefined }] }, () => undefined);
+          this.report({ name: 'poison', reason: 'set aside: the process died of it', count, detail: { wire } });
+        },
+      );
+    }
+    this.#replay.end();
+  }
+
+  report(event: AgentEvent): void {
+    this.#node.report(this.name, { type: 'event', event });
+  }
+
+  /** Its watches end, and its subscribers are kicked. */
+  stop(): void {
+    this.#replay.stop();
+    this.runner.stop();
+    this.rumors?.stop();
+    this.#cut('stopped');
+  }
+
+  #cut(reason: string): void {
+    this.watches.leaveAll();
+    this.subscriptions.kickAll(reason);
+  }
+
+  /** The disk has lost everything. */
+  emptied(): void {
+    this.runner.saveAll();
+    this.rumors?.emptied();
+  }
+
+  work(): void {
+    this.runner.work();
+  }
+
+  write(): void {
+    this.runner.write();
+    this.rumors?.write();
+  }
+
+  serve(): void {
+    this.rumors?.serve();
+  }
+}
+
+function pick({
+  our,
+  clock,
+  store,
+  limits,
+  random,
+}: HostPort): Pick<HostPort, 'our' | 'clock' | 'store' | 'limits' | 'random'> {
+  return { our, clock, store, limits, random };
+}

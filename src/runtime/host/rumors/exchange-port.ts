@@ -1,0 +1,183 @@
+/**
+ * Does what the exchange of one agent asks for. Shell.
+ */
+import type { ReadRumor, Report } from '../../../base/agent.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Exchange, Port } from '../../exchange/exchange.ts';
+import type { Peer } from '../../exchange/peer.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import type { Store } from '../../../store/store.ts';
+import type { AgentRunner } from '../agent/runner.ts';
+import type { Subscriber } from '../subscriptions/subscriber.ts';
+import type { RemoteWatch } from '../../broadcast/port.ts';
+import type { Replay } from './replay.ts';
+
+export interface AgentRumorsPort {
+  readonly clock: Clock;
+  readonly store: Store;
+  readonly limits: NodeLimits;
+  readonly runner: AgentRunner;
+  readonly replay: Replay;
+  /** If not, they only pass through: nothing of them reaches the disk. */
+  readonly keepsRumors: boolean;
+  /** Relayed rumors of this size or more are offered first. */
+  readonly offerFromBytes: number;
+  /** There is something to do: a turn is due soon. */
+  soon(): void;
+  /** Whether our user added that peer. Pals get what they missed. */
+  isTarget(peer: PeerId): boolean;
+  /** `count` rumors that we owed a pal are gone. */
+  lost(peer: PeerId, count: number): void;
+  /** The peer uses up what others need. */
+  tooMuch(peer: PeerId): void;
+  /** Most of what the peer sent lately is of no use. */
+  useless(peer: PeerId): void;
+  /** These pass nothing on, the oldest first. */
+  silent(peers: readonly PeerId[]): void;
+  /** Whether somebody reads whom our rumors were sent to. It takes a look at every peer. */
+  isFollowed(): boolean;
+  report(report: Report): void;
+}
+
+export class ExchangePort implements Port<ReadRumor> {
+  exchange!: Exchange<ReadRumor>;
+  /** Peers that listen to us, and those that we listen to. */
+  readonly subscribers: Map<Peer, Subscriber> = new Map();
+  readonly watches: Map<Peer, RemoteWatch> = new Map();
+  /** Rumors up to here came before this process began. */
+  replayUntil = 0;
+  /**
+   * An object has no room for the rumor that it got last. That one and all behind it wait for the next start, in the
+   * journal or at their senders.
+   */
+  isStuck = false;
+  readonly #port: AgentRumorsPort;
+  #lagged = 0;
+  /** Whether the agent is done with the rumor that it got last, and whether it took longer than the call. */
+  #isDone = false;
+  #isLate = false;
+
+  constructor(port: AgentRumorsPort) {
+    this.#port = port;
+  }
+
+  remembers(bytes: Uint8Array, idAt: number): boolean {
+    return this.#port.store.hasSeen(bytes, idAt);
+  }
+
+  read(
+    bytes: Uint8Array,
+    idAt: number,
+    bodyAt: number,
+    end: number,
+    from: Peer | undefined,
+    hops: number,
+    isNew: boolean,
+  ): ReadRumor | undefined {
+    const peer = from?.id as PeerId | undefined;
+    const rumor = this.#port.runner.read({ bytes, idAt, bodyAt, end, hops, from: peer, isNew });
+    if (typeof rumor !== 'string') return rumor;
+    this.#port.report({
+      type: 'event',
+      event: { name: 'bad-rumor', reason: rumor, ...(peer !== undefined && { peer }) },
+    });
+    return undefined;
+  }
+
+  tell(to: Peer, frame: Uint8Array): boolean {
+    return this.subscribers.get(to)?.sink.rumors?.(frame) ?? true;
+  }
+
+  answer(to: Peer, frame: Uint8Array): void {
+    this.watches.get(to)?.receipts(frame);
+  }
+
+  deliver(rumor: ReadRumor, number: number, reach: number, from: Peer | undefined): boolean {
+    const { runner } = this.#port;
+    const peer = from?.id as PeerId | undefined;
+    if (rumor.report !== undefined && number > this.replayUntil) this.#port.report(rumor.report);
+    this.#isDone = this.#isLate = false;
+    if (number > this.replayUntil) runner.hear(rumor, reach, peer, this.#done);
+    else void this.#replay(rumor, number, reach, peer);
+    this.#isLate = true;
+    return this.#isDone;
+  }
+
+  /** The exchange hands over one rumor at a time. */
+  readonly #done = (isStuck = false): void => {
+    if (isStuck) return this.#stuck();
+    this.#isDone = true;
+    if (!this.#isLate) return;
+    this.#isLate = false;
+    this.exchange.handled();
+    this.#port.soon();
+  };
+
+  #stuck(): void {
+    this.isStuck = true;
+    // The process has not died of it.
+    this.#port.replay.end();
+    const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
+    this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
+    this.#port.soon();
+  }
+
+  #replay(rumor: ReadRumor, number: number, reach: number, peer: PeerId | undefined): Promise<void> {
+    const handOver = (over: () => void): void =>
+      this.#port.runner.hear(rumor, reach, peer, (isStuck) => {
+        this.#done(isStuck);
+        over();
+      });
+    return this.#port.replay.run(`rumor ${number}`, handOver, (count) => {
+      this.#port.report({
+        type: 'event',
+        event: {
+          name: 'poison',
+          reason: 'set aside: the process died of it',
+          count,
+          detail: { id: rumor.id },
+          ...(peer !== undefined && { peer }),
+        },
+      });
+      this.#done();
+    });
+  }
+
+  load(number: number, position: number, bytes: number): void {
+    if (!this.#port.keepsRumors) return this.exchange.loaded(number, undefined);
+    this.#port.store.readRumor(position, bytes, (record) => {
+      this.exchange.loaded(number, record);
+      this.#port.soon();
+    });
+  }
+
+  lost(to: Peer, count: number): void {
+    this.#port.lost(to.id as PeerId, count);
+  }
+
+  missed(from: Peer, count: number): void {
+    this.#port.report({
+      type: 'event',
+      event: { name: 'missed', peer: from.id as PeerId, count, reason: 'they were gone when we came back' },
+    });
+  }
+
+  lagged(): void {
+    this.#lagged += 1;
+  }
+
+  /** Tells the app how many rumors it missed since the last time. */
+  reportLag(): void {
+    if (this.#lagged > 0)
+      this.#port.report({
+        type: 'event',
+        event: { name: 'lagged', count: this.#lagged, reason: 'the agent is too far behind' },
+      });
+    this.#lagged = 0;
+  }
+
+  tooMuch(from: Peer): void {
+    this.#port.tooMuch(from.id as PeerId);
+  }
+}

@@ -1,0 +1,24 @@
+/** Restores an exchange from the journal: from its newest checkpoint, and from the parts behind that. Shell. */
+import { nextTurn } from '#platform';
+import { CHECKPOINT_HEAD } from '../../exchange/entries.ts';
+import type { Exchange, Readable } from '../../exchange/exchange.ts';
+import type { RumorPart, Store } from '../../../store/store.ts';
+
+/** Parts that are read in one turn of the event loop. Our choice: about a millisecond. */
+const PARTS_AT_ONCE = 256;
+
+/** Without a checkpoint that can be read, it replays all parts. */
+export async function readLog(store: Store, agent: string, exchange: Exchange<Readable>): Promise<void> {
+  const parts = await store.findRumors(agent);
+  const read = ({ position, length }: RumorPart): Promise<Uint8Array | undefined> =>
+    new Promise((resolve) => store.readRumor(position, length, resolve));
+  const newest = parts.findLastIndex(({ head }) => head === CHECKPOINT_HEAD);
+  const part = parts[newest];
+  const first = part && (await read(part));
+  const isResumed = first !== undefined && exchange.resume(first, part!, parts);
+  for (let at = isResumed ? newest + 1 : 0; at < parts.length; at += 1) {
+    const bytes = await read(parts[at]!);
+    if (bytes !== undefined) exchange.restore(bytes, parts[at]!.position);
+    if (at % PARTS_AT_ONCE === PARTS_AT_ONCE - 1) await new Promise<void>(nextTurn);
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * The saved values and timers of one agent. Changes show at once, and are on disk once their event is committed.
+ */
+import type { Deferred, Effect, Emission, Report } from '../../../base/agent.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import { isReserved } from '../../../marks/paths.ts';
+import type { Done, SavedAgent, Store } from '../../../store/store.ts';
+import { overloaded } from '../agent/errors.ts';
+import type { Ended } from '../agent/event.ts';
+import { effectList } from './check-effects.ts';
+import { Commits } from './commits.ts';
+import { SavedView } from '../../broadcast/saved-view.ts';
+import { Timers } from './timers.ts';
+import { CheckedSave, transaction } from './transaction.ts';
+import type { Transaction } from './transaction.ts';
+
+export interface AgentStatePort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly store: Store;
+  readonly limits: NodeLimits;
+  readonly keepsRumors: boolean;
+  report(report: Report): void;
+}
+
+export class AgentState {
+  readonly #name: string;
+  readonly #port: AgentStatePort;
+  readonly #timers: Timers;
+  readonly #commits: Commits;
+  #saved: SavedView;
+
+  /**
+   * @param fire called when a timer is due. Ask {@link wake} before waking the agent.
+   * @param ended see {@link Commits}
+   */
+  constructor(
+    name: string,
+    state: SavedAgent | undefined,
+    port: AgentStatePort,
+    fire: (wire: string) => void,
+    ended: (event: Ended, error: Error | undefined) => void,
+  ) {
+    const { clock, store, limits, keepsRumors } = port;
+    this.#name = name;
+    this.#port = port;
+    this.#timers = new Timers(clock, fire);
+    this.#commits = new Commits(name, store, limits, keepsRumors, ended, (report) => port.report(report));
+    this.#saved = new SavedView(state?.saved ?? new Map(), limits.maxSavedBytes);
+  }
+
+  get saved(): ReadonlyMap<string, unknown> {
+    return this.#saved;
+  }
+
+  /** Whether the disk is too far behind for another event. */
+  get isFull(): boolean {
+    return this.#commits.isFull;
+  }
+
+  /** Whether events wait for the disk. */
+  get isWriting(): boolean {
+    return this.#commits.isWriting;
+  }
+
+  /**
+   * Checks an event's effects and turns them into a transaction. Wrappers bound their own values and timers, so those
+   * never make an event fail here.
+   * @throws HearsayError if one effect is invalid or breaks a limit. Then none is performed.
+   */
+  checked(emission: Exclude<Emission, Deferred>, handler: string): Transaction {
+    return this.#transaction(effectList(emission, this.#name, handler));
+  }
+
+  /** See `Bowl.check`. */
+  check(effects: readonly Effect[], handler: string): readonly Effect[] {
+    const checked = effectList(effects, this.#name, handler).map((effect) =>
+      effect.type === 'save' && !(effect instanceof CheckedSave) ? new CheckedSave(effect) : effect,
+    );
+    this.#transaction(checked);
+    return checked;
+  }
+
+  #transaction(effects: readonly Effect[]): Transaction {
+    const { maxSavedBytes, maxTimers } = this.#port.limits;
+    const result = transaction(effects, this.#port.clock, maxSavedBytes);
+    if (result.saves.length > 0) this.#saved.check(result.saves);
+    if (result.timers.length === 0) return result;
+    const added = result.timers.filter(({ wire, atMs }) => atMs !== undefined && this.#timers.isNew(wire)).length;
+    if (added === 0 || this.#timers.size + added <= maxTimers) return result;
+    throw overloaded(
+      `${this.#name}.wait`,
+      `The agent \`${this.#name}\` would have more than ${maxTimers} timers, the most it may have.`,
+      this.#timers.size + added,
+    );
+  }
+
+  /** See {@link Commits.commit}. */
+  commit(ended: Ended): void {
+    this.#apply(ended.result);
+    this.#commits.commit(ended);
+  }
+
+  /** Gives the store what the events of this turn changed. */
+  write(): void {
+    this.#commits.write();
+  }
+
+  #apply({ saves, timers }: Transaction): void {
+    if (saves.length > 0) this.#saved.apply(saves);
+    for (const { wire, atMs } of timers) this.#timers.set(wire, atMs);
+  }
+
+  /**
+   * Restores the saved timers.
+   * @returns with `hold`, the agent's own timers that are overdue, in order. They wait for {@link fire}.
+   */
+  startTimers(state: SavedAgent | undefined, hold: boolean): readonly string[] {
+    const nowMs = this.#port.clock.now();
+    const overdue = new Map<string, number>();
+    for (const [wire, atMs] of state?.timers ?? []) {
+      if (hold && atMs <= nowMs && !isReserved(wire)) overdue.set(wire, atMs);
+      else this.#timers.set(wire, atMs);
+    }
+    for (const wire of overdue.keys()) this.#timers.markDue(wire);
+    return [...overdue].sort(([, a], [, b]) => a - b).map(([wire]) => wire);
+  }
+
+  fire(wire: string): void {
+    this.#timers.fire(wire);
+  }
+
+  stopTimers(): void {
+    this.#timers.cancelAll();
+  }
+
+  /** @returns `false` if the timer was replaced or cancelled since it fired */
+  wake(wire: string): boolean {
+    return this.#timers.wake(wire);
+  }
+
+  /** Writes all values and timers again. */
+  saveAll(done: Done): void {
+    const { changes: saves } = this.#saved;
+    this.#port.store.append({ agent: this.#name, saves, timers: this.#timers.changes }, done);
+  }
+
+  /** Goes back to the values on disk. */
+  reload(state: SavedAgent | undefined): void {
+    this.#saved = new SavedView(state?.saved ?? new Map(), this.#port.limits.maxSavedBytes);
+  }
+}

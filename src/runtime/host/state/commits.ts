@@ -1,0 +1,134 @@
+/**
+ * Commits the events of one agent in order, and holds their messages back until then.
+ */
+import type { CountReport } from '../../../base/agent.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import type { Remembered, Saved, Store, TimerChange } from '../../../store/store.ts';
+import type { AgentInput, Ended } from '../agent/event.ts';
+
+/** The events of one turn, and what they change. */
+interface Batch {
+  /** Those that something follows from, and the first one of each run. */
+  readonly events: Ended[];
+  /** The number of all. */
+  count: number;
+  readonly counted: Record<CountReport['what'], number>;
+  readonly saves: Saved[];
+  readonly timers: TimerChange[];
+  readonly remember: Remembered[];
+  bytes: number;
+}
+
+const COUNTS = ['published', 'received', 'relayed'] as const;
+
+export class Commits {
+  readonly #agent: string;
+  readonly #store: Store;
+  readonly #limits: NodeLimits;
+  readonly #keepsRumors: boolean;
+  readonly #ended: (event: Ended, error: Error | undefined) => void;
+  readonly #report: (report: CountReport) => void;
+  /** Takes events until {@link write}. */
+  #open: Batch | undefined;
+  /** Not on disk yet, in order. */
+  readonly #written: Batch[] = [];
+  #bytes = 0;
+  /** The number of events that wait. */
+  #events = 0;
+
+  /**
+   * @param keepsRumors whether the store remembers them
+   * @param ended called once per event, in order: when it is on disk, or with an error if it was lost. Not for events
+   *   from which nothing follows, if one of the same turn and run was lost, too
+   */
+  constructor(
+    agent: string,
+    store: Store,
+    limits: NodeLimits,
+    keepsRumors: boolean,
+    ended: (event: Ended, error: Error | undefined) => void,
+    report: (report: CountReport) => void,
+  ) {
+    this.#agent = agent;
+    this.#store = store;
+    this.#limits = limits;
+    this.#keepsRumors = keepsRumors;
+    this.#ended = ended;
+    this.#report = report;
+  }
+
+  /** Whether the disk is as far behind as the queue may be long. Ask again after each commit. */
+  get isFull(): boolean {
+    return this.#events >= this.#limits.maxQueuedEvents || this.#bytes >= this.#limits.maxQueuedBytes;
+  }
+
+  get isWriting(): boolean {
+    return this.#events > 0;
+  }
+
+  /** Commits an event with the next {@link write}. One without changes only waits for those before it. */
+  commit(ended: Ended): void {
+    const isChange = this.#isChange(ended);
+    let batch = this.#open ?? (isChange ? undefined : this.#written.at(-1));
+    const { event, result, run } = ended;
+    if (batch === undefined && !isChange) {
+      for (const report of result.counted) this.#report(report);
+      return this.#ended(ended, undefined);
+    }
+    batch ??= this.#open = newBatch();
+    const isQuiet = event.answer === undefined && result.later.length + result.publish.length === 0;
+    if (!isQuiet || batch.events.at(-1)?.run !== run) batch.events.push(ended);
+    for (const { what, count } of result.counted) batch.counted[what] += count;
+    batch.count += 1;
+    this.#events += 1;
+    if (isChange) this.#addChanges(batch, ended);
+  }
+
+  #addChanges(batch: Batch, { event, result }: Ended): void {
+    for (const save of result.saves) {
+      batch.saves.push(save);
+      batch.bytes += save.value?.length ?? 0;
+      this.#bytes += save.value?.length ?? 0;
+    }
+    if (event.handler === 'onWake') batch.timers.push({ wire: event.wire, atMs: undefined });
+    for (const timer of result.timers) batch.timers.push(timer);
+    if (!this.#keepsRumors) return;
+    for (const rumor of result.remember) batch.remember.push(rumor);
+    if (event.handler === 'onRumor') batch.remember.push(heardOf(event));
+  }
+
+  #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: Ended): boolean {
+    // The very first event is committed even without changes, so that the next start calls `onLoad`.
+    if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
+    return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
+  }
+
+  /** Gives the store everything since the last call. */
+  write(): void {
+    if (this.#open === undefined) return;
+    const { saves, timers, remember } = this.#open;
+    this.#written.push(this.#open);
+    this.#open = undefined;
+    this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
+  }
+
+  /** The store answers in the order of the appends. */
+  readonly #done = (error?: Error): void => {
+    const { events, bytes, count: all, counted } = this.#written.shift()!;
+    this.#bytes -= bytes;
+    this.#events -= all;
+    if (error === undefined)
+      for (const what of COUNTS) if (counted[what] > 0) this.#report({ type: 'counted', what, count: counted[what] });
+    for (const each of events) this.#ended(each, error);
+  };
+}
+
+function newBatch(): Batch {
+  const counted = { published: 0, received: 0, relayed: 0 };
+  return { events: [], count: 0, counted, saves: [], timers: [], remember: [], bytes: 0 };
+}
+
+/** Even if the handler failed, the agent has had the rumor. */
+function heardOf({ rumor: { id, delayMs }, reach, from }: Extract<AgentInput, { handler: 'onRumor' }>): Remembered {
+  return { id, hops: reach, delivered: true, relayed: reach > 0 && delayMs < Infinity, from };
+}

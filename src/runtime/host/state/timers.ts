@@ -1,0 +1,79 @@
+/**
+ * The timers of one agent: one per wire, restored at start.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import { isReserved } from '../../../marks/paths.ts';
+import type { TimerChange } from '../../../store/store.ts';
+
+/** Calls `fire(wire)` when a timer is due. */
+export class Timers {
+  readonly #clock: Clock;
+  readonly #fire: (wire: string) => void;
+  readonly #waiting = new Map<string, { readonly atMs: number; readonly cancel: () => void }>();
+  /** Fired, but the agent has not been woken yet. */
+  readonly #due = new Set<string>();
+  #size = 0;
+
+  constructor(clock: Clock, fire: (wire: string) => void) {
+    this.#clock = clock;
+    this.#fire = fire;
+  }
+
+  /** Without those of wrappers, which bound their own. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Those that are not due yet. */
+  get changes(): readonly TimerChange[] {
+    return [...this.#waiting].map(([wire, { atMs }]) => ({ wire, atMs }));
+  }
+
+  /** Whether setting this timer would raise {@link size}. */
+  isNew(wire: string): boolean {
+    return !isReserved(wire) && !this.#waiting.has(wire);
+  }
+
+  /**
+   * Sets or replaces a timer, even one that fired but has not woken the agent.
+   * @param atMs ms since 1970; `undefined` cancels
+   */
+  set(wire: string, atMs: number | undefined): void {
+    this.#waiting.get(wire)?.cancel();
+    this.#drop(wire);
+    this.#due.delete(wire);
+    if (atMs === undefined) return;
+    const cancel = this.#clock.after(Math.max(0, atMs - this.#clock.now()), () => {
+      this.#drop(wire);
+      this.#due.add(wire);
+      this.#fire(wire);
+    });
+    if (this.isNew(wire)) this.#size += 1;
+    this.#waiting.set(wire, { atMs, cancel });
+  }
+
+  /** For a timer that was due before the process started. Call {@link fire} later. */
+  markDue(wire: string): void {
+    this.#due.add(wire);
+  }
+
+  fire(wire: string): void {
+    this.#fire(wire);
+  }
+
+  /** @returns `false` if the timer was replaced or cancelled since it fired */
+  wake(wire: string): boolean {
+    return this.#due.delete(wire);
+  }
+
+  cancelAll(): void {
+    for (const { cancel } of this.#waiting.values()) cancel();
+    this.#waiting.clear();
+    this.#due.clear();
+    this.#size = 0;
+  }
+
+  #drop(wire: string): void {
+    if (this.#waiting.delete(wire) && !isReserved(wire)) this.#size -= 1;
+  }
+}

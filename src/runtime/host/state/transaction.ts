@@ -1,0 +1,119 @@
+/**
+ * Splits the effects of one event into changes to commit and messages to send after that.
+ */
+import type { CountReport, Effect, FactEffect, PublishEffect } from '../../../base/agent.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { isReserved } from '../../../marks/paths.ts';
+import { encodePayload } from '../../../marks/payload.ts';
+import type { Remembered, Saved, TimerChange } from '../../../store/store.ts';
+
+export type OutgoingEffect =
+  FactEffect | Extract<Effect, { type: 'answer' | 'kick' | 'poke' | 'watch' | 'leave' | 'reconsider' | 'relay' }>;
+/** Effects that wait until their event is on disk. */
+export type LaterEffect = OutgoingEffect | Extract<Effect, { type: 'deliver' | 'report' }>;
+
+export interface Transaction {
+  readonly saves: readonly Saved[];
+  readonly timers: readonly TimerChange[];
+  readonly remember: readonly Remembered[];
+  readonly publish: readonly PublishEffect[];
+  readonly later: readonly LaterEffect[];
+  readonly counted: readonly CountReport[];
+  /** The reason, if the agent refused. Then the event has no other effects. */
+  readonly refused: string | undefined;
+}
+
+/** Not frozen: V8 would allocate in every loop that meets both frozen and ordinary lists (measured: 5 kB a rumor). */
+export const NONE: readonly never[] = [];
+
+export const NOTHING: Transaction = Object.freeze({
+  saves: NONE,
+  timers: NONE,
+  remember: NONE,
+  publish: NONE,
+  later: NONE,
+  counted: NONE,
+  refused: undefined,
+});
+
+type SaveEffect = Extract<Effect, { type: 'save' }>;
+
+/** A save that `Bowl.check` has seen. It encodes its value once, for the check and for the event. */
+export class CheckedSave implements SaveEffect {
+  readonly type = 'save';
+  readonly key: string;
+  readonly value: unknown;
+  #bytes: Uint8Array | undefined;
+
+  constructor({ key, value }: SaveEffect) {
+    this.key = key;
+    this.value = value;
+  }
+
+  encode(maxSavedBytes: number): Uint8Array {
+    return (this.#bytes ??= encode(this, maxSavedBytes));
+  }
+}
+
+function encode({ key, value }: SaveEffect, maxSavedBytes: number): Uint8Array {
+  return encodePayload(value, isReserved(key) ? Infinity : maxSavedBytes);
+}
+
+/** @throws HearsayError `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE` for a value that cannot be saved */
+export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'>, maxSavedBytes: number): Transaction {
+  let saves: readonly Saved[] = NONE;
+  let timers: readonly TimerChange[] = NONE;
+  let remember: readonly Remembered[] = NONE;
+  let publish: readonly PublishEffect[] = NONE;
+  let later: readonly LaterEffect[] = NONE;
+  let counted: readonly CountReport[] = NONE;
+  for (const effect of effects) {
+    switch (effect.type) {
+      case 'save':
+        saves = and(saves, {
+          key: effect.key,
+          value: effect instanceof CheckedSave ? effect.encode(maxSavedBytes) : encode(effect, maxSavedBytes),
+        });
+        break;
+      case 'forget':
+        saves = and(saves, { key: effect.key, value: undefined });
+        break;
+      case 'wait':
+        timers = and(timers, { wire: effect.wire, atMs: clock.now() + Math.ceil(effect.delayMs) });
+        break;
+      case 'rest':
+        timers = and(timers, { wire: effect.wire, atMs: undefined });
+        break;
+      case 'remember':
+        remember = and(remember, effect);
+        break;
+      case 'publish':
+        publish = and(publish, effect);
+        if (effect.had)
+          remember = and(remember, { id: effect.id, hops: effect.hops + 1, delivered: true, relayed: true });
+        break;
+      case 'refuse':
+        return { ...NOTHING, refused: effect.reason };
+      case 'report':
+        if (effect.report.type === 'counted') counted = and(counted, effect.report);
+        else later = and(later, effect);
+        break;
+      default:
+        later = and(later, effect);
+    }
+  }
+  return { saves, timers, remember, publish, later, counted, refused: undefined };
+}
+
+/**
+ * Adds an entry, to the same list or to a new one. Lists of up to three entries have no spare capacity, since thousands
+ * of events wait for the disk with one entry in each list. `push` and spreads reserve room for 16 more (measured: 198
+ * bytes against 62).
+ */
+export function and<T>(list: readonly T[], next: T): readonly T[] {
+  if (list.length === 0) return [next];
+  if (list.length === 1) return [list[0]!, next];
+  if (list.length === 2) return [list[0]!, list[1]!, next];
+  (list as T[]).push(next);
+  return list;
+}

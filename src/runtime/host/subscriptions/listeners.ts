@@ -1,0 +1,44 @@
+/**
+ * The peers that receive the rumors of one agent.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Subscriber } from './subscriber.ts';
+
+export interface ListenersPort {
+  up(peer: PeerId): void;
+  /** @param kicked whether we ended it */
+  down(peer: PeerId, kicked: boolean): void;
+}
+
+/** Bounded by `limits.maxWatchesPerPeer` and `limits.maxLinks`. */
+export class Listeners {
+  /** The number of open subscriptions by peer. */
+  readonly #open = new Map<PeerId, number>();
+  readonly #ports = new Set<ListenersPort>();
+
+  get peers(): readonly PeerId[] {
+    return [...this.#open.keys()];
+  }
+
+  /** Calls `up` for each peer that listens now, then reports every change. */
+  subscribe(port: ListenersPort): void {
+    this.#ports.add(port);
+    for (const peer of this.peers) port.up(peer);
+  }
+
+  add(subscriber: Subscriber): void {
+    if (subscriber.ended) return;
+    const { peer } = subscriber;
+    const before = this.#open.get(peer) ?? 0;
+    this.#open.set(peer, before + 1);
+    if (before === 0) for (const port of this.#ports) port.up(peer);
+    subscriber.onEnd((how) => this.#ended(peer, how !== 'left'));
+  }
+
+  #ended(peer: PeerId, kicked: boolean): void {
+    const open = (this.#open.get(peer) ?? 0) - 1;
+    if (open > 0) return void this.#open.set(peer, open);
+    this.#open.delete(peer);
+    for (const port of this.#ports) port.down(peer, kicked);
+  }
+}

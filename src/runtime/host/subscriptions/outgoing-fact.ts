@@ -1,0 +1,46 @@
+/**
+ * A fact on its way to any number of subscribers. It is encoded once.
+ */
+import type { Mark, MarkedData } from '../../../base/agent.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import { encodeToSend } from '../../../marks/payload.ts';
+
+/** Room for everything that a poke adds to the largest rumor (our choice, generous). */
+const HEADER_BYTES = 128;
+
+/** The largest payload that crosses a link, in bytes. */
+export function maxWireBytes({ maxPayloadBytes }: NodeLimits): number {
+  return maxPayloadBytes + HEADER_BYTES;
+}
+
+/** Encoded once, and only if somebody needs the bytes. */
+export class OutgoingFact {
+  readonly mark: Mark;
+  readonly data: unknown;
+  readonly #maxBytes: number;
+  #payload: Uint8Array | undefined;
+  #fault: Error | undefined;
+
+  /** @param maxBytes of the payload. See {@link maxWireBytes}. */
+  constructor({ mark, data }: MarkedData, maxBytes: number) {
+    this.mark = mark;
+    this.data = data;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** `undefined` when CBOR cannot carry it, or it is too large: see {@link fault}. */
+  get payload(): Uint8Array | undefined {
+    if (this.#payload !== undefined || this.#fault !== undefined) return this.#payload;
+    try {
+      this.#payload = encodeToSend(this.data, this.#maxBytes);
+    } catch (error) {
+      this.#fault = error as Error;
+    }
+    return this.#payload;
+  }
+
+  /** Why those who needed the bytes did not get it: `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE`. */
+  get fault(): Error | undefined {
+    return this.#fault;
+  }
+}

@@ -1,0 +1,405 @@
+/** `hearsay chat`: talks in a group until it is interrupted or its input ends. */
+import { stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { BehaviorSubject, filter, firstValueFrom, merge, timer } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { HearsayError } from '../../../base/errors.ts';
+import type { GroupEvent, Message, Person } from '../../../groups/group.ts';
+import { namesOthers } from '../../../groups/invites/any-member/link-format.ts';
+import { enter } from '../../../node/control/room.ts';
+import type { NodeStatus } from '../../../node/control/request-handler.ts';
+import type { Room, RoomInvite, RoomNews, RoomPeople } from '../../../node/control/room.ts';
+import { createNode } from '../../../node/create-node.ts';
+import { allFriendsText, eventText } from '../../web/group-words.ts';
+import { HOME } from '../arguments.ts';
+import type { CommonOptions } from '../arguments.ts';
+import { ask, follow, isRunning } from '../client.ts';
+import { inBrowser, listenOptions, pageForFriends } from '../listen.ts';
+import { keepName, nameIn } from '../name.ts';
+import { Shutdown } from '../shutdown.ts';
+import { note, print, printable, styled } from '../terminal.ts';
+import type { Style, Terminal } from '../terminal.ts';
+import { encodingWarning, expectWholeLine } from '../text-file.ts';
+import { ReceivedFiles, textOf } from './files.ts';
+import { MemberCommands } from './members.ts';
+import { ROLE_COMMANDS, RoleCommands } from './roles.ts';
+import { Screen } from './screen.ts';
+import { whenOf } from './when.ts';
+
+export interface ChatOptions extends CommonOptions {
+  readonly port: number;
+  readonly hostAlias?: string;
+  /** What friends call the user. */
+  readonly name?: string;
+  /** The user's name for the group of a friend. */
+  readonly as?: string;
+  readonly groupProtocol?: 2 | 3;
+}
+
+/**
+ * Typed alone, or with a number of people, it prints an invite. With `guests`, that makes no friends. With `direct`,
+ * only this node honours it.
+ */
+const INVITE = /^\/invite(?: +(\d+))?( +guests?)?( +direct)?$/;
+/** On a terminal, whatever looks like a command is none of the others' business, also with a typo. */
+const COMMAND = /^\/(\w+)\b *(.*)$/;
+/** What a shell acts on, also between quotes. A friend chose the name of the group. */
+const ACTIVE = /["$`\\]/;
+/** Whoever was silent for so long sees when the next message was written, in ms (our choice). */
+const GAP_MS: number = 60 * 60 * 1_000;
+/** How long the first line of a pipe waits for a friend to come online. The same as in `hearsay up --stdin`. */
+const FIRST_FRIEND_MS = 10_000;
+/** How long the end of a pipe waits until friends who are online have its lines (our choice). */
+const RECEIPTS_MS = 10_000;
+/** How long the command waits for its own node (our choice). */
+const PATIENCE_MS = 5_000;
+
+/**
+ * @param place the name of a group, or an invite to one
+ * @returns whether every line was sent
+ * @throws HearsayError as `createNode`, `node.group` and `node.accept` do
+ */
+export async function chat(place: string, options: ChatOptions, terminal: Terminal): Promise<boolean> {
+  const { dir, port, hostAlias, name, as, groupProtocol } = options;
+  if (await isRunning(dir)) {
+    note(terminal, `Using the node that is running in ${dir} already, with its name and port.`);
+    if (groupProtocol !== undefined) note(terminal, 'Its own --group-protocol applies to new groups, too.');
+    const { addresses } = (await ask(dir, { do: 'status' })) as NodeStatus;
+    return new Talk(await roomOf(dir, place, as), addresses, 0, options, terminal).run();
+  }
+  const node = await createNode({
+    dir,
+    name: name ?? (await nameIn(dir)),
+    ...(await listenOptions(hostAlias, 'ws', port)),
+    ...pageForFriends(),
+    ...(groupProtocol !== undefined && { groupProtocol }),
+  });
+  try {
+    await keepName(dir, name);
+    return await new Talk(await enter(node, place, as), node.addresses, FIRST_FRIEND_MS, options, terminal).run();
+  } finally {
+    await node.close();
+  }
+}
+
+/** Terminals quote a path that somebody drags into them. */
+function unquoted(path: string): string {
+  return path
+    .trim()
+    .replace(/^(['"])(.*)\1$/, '$2')
+    .replace(/\\ /g, ' ');
+}
+
+/** A group of a node that is running in another process. */
+async function roomOf(dir: string, place: string, as: string | undefined): Promise<Room> {
+  const entered = (await ask(dir, { do: 'enter', place, as: as ?? null })) as Pick<Room, 'name' | 'me' | 'entered'>;
+  const { name: group } = entered;
+  return {
+    ...entered,
+    news$: follow(dir, { do: 'listen', group }) as Observable<RoomNews>,
+    send: (text) => ask(dir, { do: 'say', group, text }),
+    invite: (options) => ask(dir, { do: 'let-in', group, ...options }) as Promise<string>,
+    change: (change) => ask(dir, { do: 'change-group', group, change }) as Promise<readonly string[]>,
+    sendFile: (path) => ask(dir, { do: 'send-file', group, path }),
+    find: (attachment) => ask(dir, { do: 'find-file', group, attachment }) as Promise<string>,
+    has: (attachment) => ask(dir, { do: 'has-file', group, attachment }) as Promise<boolean>,
+  };
+}
+
+class Talk {
+  readonly #room: Room;
+  /** Of the node. */
+  readonly #addresses: readonly string[];
+  readonly #patienceMs: number;
+  readonly #dir: string;
+  readonly #json: true | undefined;
+  readonly #terminal: Terminal;
+  readonly #files: ReceivedFiles;
+  readonly #members: MemberCommands;
+  readonly #roles: RoleCommands;
+  readonly #shutdown: Shutdown;
+  readonly #people$ = new BehaviorSubject<readonly Person[]>([]);
+  /** Lines that were sent and have not come back yet. */
+  readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
+  /** Those who have yet to confirm our lines. */
+  readonly #lacking$ = new BehaviorSubject<readonly string[]>([]);
+  #screen: Screen | undefined;
+  /** When the last message on the screen was written. */
+  #lastMs = Infinity;
+  #isFine = true;
+  #hasSent = false;
+
+  /** @param patienceMs how long the first line of a pipe waits for a friend to come online */
+  constructor(
+    room: Room,
+    addresses: readonly string[],
+    patienceMs: number,
+    { dir, json }: CommonOptions,
+    terminal: Terminal,
+  ) {
+    this.#room = room;
+    this.#addresses = addresses;
+    this.#files = new ReceivedFiles(room);
+    this.#members = new MemberCommands(room);
+    this.#roles = new RoleCommands(room);
+    this.#patienceMs = patienceMs;
+    this.#dir = dir;
+    this.#json = json;
+    this.#terminal = terminal;
+    this.#shutdown = new Shutdown(terminal);
+  }
+
+  async run(): Promise<boolean> {
+    this.#welcome();
+    const news = this.#room.news$.subscribe({
+      next: (one) => this.#hear(one),
+      error: (error: Error) => this.#fail(error),
+    });
+    await this.#until(this.#people$, (people) => people.length > 0);
+    const screen = new Screen(this.#terminal, promptOf(this.#room.me));
+    this.#screen = screen;
+    if (!screen.isTerminal) news.add(this.#room.lacking$?.subscribe((names) => this.#lacking$.next(names)));
+    screen.lines.on('SIGINT', () => this.#shutdown.request());
+    void this.#shutdown.requested.then(() => screen.lines.close());
+    const invited = this.#people$.value.length === 1 ? this.#invite() : undefined;
+    await this.#sayInput(screen);
+    await invited;
+    await this.#until(this.#sent$, (sent) => sent.length === 0);
+    if (!screen.isTerminal && this.#hasSent) await this.#awaitReceipts();
+    if (!screen.isTerminal && this.#patienceMs > 0 && this.#people$.value.length === 1)
+      this.#note(
+        `Nobody else is in "${this.#room.name}" yet, and the invite ended with this command. What you said is saved. Run it without a pipe, and stay until a friend has come.`,
+        'yellow',
+      );
+    news.unsubscribe();
+    this.#shutdown.close();
+    // An open standard input would keep the process running.
+    this.#terminal.input.destroy();
+    return this.#isFine;
+  }
+
+  /** Our node ends with the pipe, and friends who are online would get the rest only at its next start. */
+  async #awaitReceipts(): Promise<void> {
+    await this.#until(this.#lacking$, (names) => names.length === 0, RECEIPTS_MS);
+    const names = this.#lacking$.value;
+    if (names.length === 0 || this.#shutdown.isRequested) return;
+    this.#isFine = false;
+    this.#note(
+      `Not confirmed by ${names.join(', ')}. What you said is saved, and goes out the next time you are here.`,
+      'yellow',
+    );
+  }
+
+  /** Waits, but not for ever. */
+  async #until<T>(values$: Observable<T>, fits: (value: T) => boolean, patienceMs = PATIENCE_MS): Promise<void> {
+    await firstValueFrom(merge(values$.pipe(filter(fits)), timer(patienceMs), this.#shutdown.requested));
+  }
+
+  #welcome(): void {
+    const { name, entered } = this.#room;
+    if (entered === 'new') this.#note(`"${name}" is a new group.`);
+    if (entered === 'invited')
+      this.#note(
+        `You are in. Next time, run${ACTIVE.test(name) ? ' the same line.' : `: ${commandFor(name, this.#dir)}`}`,
+      );
+  }
+
+  async #sayInput(screen: Screen): Promise<void> {
+    let firstFriend: Promise<void> | undefined;
+    for await (const text of screen.lines) {
+      // A pipe may end at once, and our node with it. So its first line waits until somebody can take it.
+      if (!screen.isTerminal)
+        await (firstFriend ??= this.#until(
+          this.#people$,
+          (people) => people.length === 1 || people.some(isHere),
+          this.#patienceMs,
+        ));
+      if (this.#shutdown.isRequested) return;
+      const [isInvite, people = '1', guests, direct] = INVITE.exec(text) ?? [];
+      if (isInvite !== undefined)
+        await this.#invite(Number(people), !screen.isTerminal, guests !== undefined, direct !== undefined);
+      else if (screen.isTerminal && COMMAND.test(text)) void this.#obey(text);
+      else if (text !== '') await this.#say(screen.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
+      screen.prompt();
+    }
+  }
+
+  async #say(text: string): Promise<void> {
+    this.#members.forgetQuestion();
+    this.#roles.forgetQuestion();
+    this.#sent$.next([...this.#sent$.value, text]);
+    try {
+      expectWholeLine(text);
+      await this.#room.send(text);
+      this.#hasSent = true;
+      const warning = encodingWarning(text);
+      if (warning !== undefined) this.#note(warning, 'yellow');
+    } catch (error) {
+      this.#sent$.next(this.#sent$.value.slice(0, -1));
+      this.#isFine = false;
+      this.#note(`Not sent: ${(error as Error).message}`, 'yellow');
+    }
+  }
+
+  /** Somebody may go on typing, since a file can take long. */
+  async #obey(text: string): Promise<void> {
+    const [, command = '', about = ''] = COMMAND.exec(text)!;
+    try {
+      // Both get each command, since any other one ends a question.
+      const answers = [this.#members.obey(command, about, this.#people$.value), this.#roles.obey(command, about)];
+      const answer = (await Promise.all(answers)).find((one) => one !== undefined);
+      if (answer === '') return;
+      if (answer !== undefined) this.#note(answer);
+      else if (command === 'file' && about !== '') await this.#sendFile(resolve(unquoted(about)));
+      else if (command === 'save')
+        await this.#files.save('.', (line, isTrouble) => this.#note(line, isTrouble === true ? 'yellow' : undefined));
+      else
+        this.#note(
+          `There are only /invite, /file PATH, /save, /who, /mute NAME, /unmute NAME, /remove NAME, /unfriend NAME${this.#roles.hasRoles ? `, /leave, ${ROLE_COMMANDS}` : ', /leave and /upgrade'}, and Ctrl-C ends the chat. To say it anyway, begin with a space.`,
+        );
+      if (command === 'leave' && this.#members.isLeaving) this.#shutdown.request();
+    } catch (error) {
+      this.#note((error as Error).message, 'yellow');
+    }
+  }
+
+  async #sendFile(path: string): Promise<void> {
+    const found = await stat(path).catch(() => undefined);
+    if (found?.isFile() === true) return void (await this.#room.sendFile(path));
+    this.#note(found === undefined ? `There is no file ${path}` : `${path} is not a file.`, 'yellow');
+  }
+
+  async #invite(people = 1, isAsked = false, isForGuests = false, isDirect = false): Promise<void> {
+    try {
+      const options: RoomInvite = { ...(people !== 1 && { people }), ...(isForGuests && { befriend: false }) };
+      const isAlone = this.#people$.value.length <= 1;
+      const shared = isDirect || isAlone ? undefined : await linkForAnyMember(this.#room, options);
+      const link = shared ?? (await this.#room.invite(options));
+      if (isForGuests) this.#note('Whoever uses this joins the group, and does not become your friend.');
+      else if (people > 1)
+        this.#note(`${allFriendsText(people)} To avoid that, send what /invite ${people} guests prints.`, 'yellow');
+      const [whom, often] = people === 1 ? ['a friend', 'once, '] : [`up to ${people} friends`, ''];
+      const who = namesOthers(link) ? 'you or another member are' : 'you are';
+      this.#note(`Send this line to ${whom}. It works ${often}within 7 days, while ${who} here:`);
+      this.#print({ type: 'invite', link }, commandFor(link));
+      if (shared !== undefined)
+        this.#note(`For a friend whose hearsay is too old for it, type ${directInvite(options)}`);
+      const page = await inBrowser(link, this.#addresses);
+      if (page === undefined) return;
+      const where = /^\w+:\/\/(127\.|localhost|\[::1\])/.test(page) ? 'On this computer' : 'In your network';
+      this.#note(`${where}, they can open this in a browser instead:`);
+      this.#note(page);
+    } catch (error) {
+      // A script that asked for an invite has to learn that it got none.
+      this.#isFine &&= !isAsked;
+      this.#note((error as Error).message, 'yellow');
+    }
+  }
+
+  #hear(news: RoomNews): void {
+    if (news.type === 'people') return this.#notice(news);
+    if (news.type === 'event') return this.#warn(news.event);
+    const { from, data } = news;
+    if (news.type !== 'message') return this.#correct(news);
+    const [sent, ...others] = this.#sent$.value;
+    const isSent = from.me && sent === data;
+    if (isSent) this.#sent$.next(others);
+    this.#tellTime(news.at);
+    const hasFiles = !from.me && this.#files.hear(data);
+    // On a terminal, the user has typed it there.
+    if (!isSent || this.#screen?.isTerminal !== true)
+      this.#print(news, `${styled(this.#terminal.output, 'bold', printable(from.name))}: ${printable(textOf(data))}`);
+    if (hasFiles && this.#screen?.isTerminal === true) this.#note('Type /save to get it into this folder.');
+  }
+
+  #warn(event: GroupEvent): void {
+    // These two also mean that something is missing here.
+    const isLoss = event.name === 'not-saved' || event.name === 'stopped';
+    const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
+    // The news about people say more of a proposal.
+    if (text !== undefined && event.name !== 'proposal' && !this.#members.isLeaving) this.#note(text, 'yellow');
+  }
+
+  /** What stands on the screen stays there. */
+  #correct(news: Extract<RoomNews, Message>): void {
+    const { id, name } = news.from;
+    // All that a muted person said is gone at once.
+    if (this.#people$.value.some((person) => person.id === id && person.muted)) return;
+    const change = news.type === 'changed' ? `: ${printable(textOf(news.data))} [changed]` : ' took a message back';
+    this.#print(news, `${styled(this.#terminal.output, 'bold', printable(name))}${change}`);
+  }
+
+  /** After a while, "I am at the door" needs a time. */
+  #tellTime(at: number): void {
+    const lastMs = Math.min(this.#lastMs, Date.now());
+    this.#lastMs = at;
+    if (Math.abs(at - lastMs) > GAP_MS) this.#note(whenOf(at, Date.now()));
+  }
+
+  /** Tells who comes and goes, and whose role has changed. */
+  #notice(news: RoomPeople): void {
+    const { people } = news;
+    for (const line of this.#roles.hear(news)) if (!this.#members.isLeaving) this.#note(line);
+    const before = new Set(this.#people$.value.filter(isHere).map(({ id }) => id));
+    for (const person of people)
+      if (isHere(person) !== before.has(person.id)) this.#note(`${person.name} is ${isHere(person) ? 'here' : 'gone'}`);
+    this.#people$.next(people);
+    const me = people.find((person) => person.me);
+    if (me !== undefined) this.#screen?.ask(promptOf(me.name));
+  }
+
+  /** The node has ended. */
+  #fail({ message }: Error): void {
+    if (this.#members.isLeaving) return;
+    this.#isFine = false;
+    this.#note(message, 'yellow');
+    this.#shutdown.request();
+  }
+
+  #print(value: object, text: string): void {
+    this.#write(() => print(this.#terminal, this.#json, value, [text]));
+  }
+
+  #note(text: string, style?: Style): void {
+    this.#write(() => note(this.#terminal, text, style));
+  }
+
+  #write(write: () => void): void {
+    if (this.#screen === undefined) write();
+    else this.#screen.above(write);
+  }
+}
+
+/** The command for the same invite, as only this node honours it. */
+function directInvite({ people, befriend }: RoomInvite): string {
+  return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;
+}
+
+function promptOf(name: string): string {
+  return `${name}: `;
+}
+
+function isHere({ me, online }: Person): boolean {
+  return online && !me;
+}
+
+/**
+ * A line for any shell, also that of Windows. Without the package, it fails: the name is free on npm, so `npx` alone
+ * would run the code of whoever takes it.
+ */
+function commandFor(place: string, dir: string = HOME): string {
+  const word = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `"${printable(text)}"`);
+  return `npx --offline hearsay chat ${word(place)}${dir === HOME ? '' : ` --dir ${word(dir)}`}`;
+}
+
+/** @returns `undefined` if the group has no room for such a link, or if it or the running node is too old for one */
+export async function linkForAnyMember(room: Pick<Room, 'invite'>, options: RoomInvite): Promise<string | undefined> {
+  try {
+    return await room.invite({ ...options, anyMember: true });
+  } catch (error) {
+    const { code, field } = error as HearsayError;
+    const isUnknownRequest = code === 'HEARSAY_BAD_CONFIG' && field === 'request';
+    if (code === 'HEARSAY_OVERLOADED' || code === 'HEARSAY_NOT_SUPPORTED' || isUnknownRequest) return undefined;
+    throw error;
+  }
+}

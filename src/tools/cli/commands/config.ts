@@ -1,0 +1,105 @@
+/**
+ * `hearsay config`: reads and changes the gossip config of a running agent, on this node or on one that has us as an
+ * admin.
+ */
+import { Argument } from 'commander';
+import type { Command } from 'commander';
+import { HearsayError } from '../../../base/errors.ts';
+import { DEFAULT_GOSSIP_CONFIG } from '../../../wrapper/config.ts';
+import type { GossipConfig } from '../../../wrapper/config.ts';
+import { homeDirOption, jsonOption } from '../arguments.ts';
+import type { CommonOptions } from '../arguments.ts';
+import { ask } from '../client.ts';
+import { UP } from '../../../node/control/port.ts';
+import type { ConfigTarget } from '../../../node/control/protocol.ts';
+import { print, printable } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+
+const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
+
+/** Parameters of `hearsay up` itself. `config get` shows them when asked by name. */
+const UP_FIELDS: readonly string[] = ['period', 'update', 'connect'];
+
+const LABEL = 'label:';
+
+/** A value of the config, as `hearsay config set` takes it. */
+export function settingText(value: GossipConfig[keyof GossipConfig]): string {
+  return typeof value === 'object' ? printable(`${LABEL}${value.label}`) : String(value);
+}
+
+interface ConfigOptions extends CommonOptions {
+  readonly topic?: string;
+  readonly peer?: string;
+}
+
+export function addConfig(program: Command, terminal: Terminal): void {
+  const config = program
+    .command('config')
+    .description(
+      `read and change the gossip config of a running agent: ${FIELDS.join(', ')}; and of \`hearsay up\`: ${UP_FIELDS.join(', ')}`,
+    );
+  const fieldArgument = (name: string): Argument => new Argument(name, 'the field').choices([...FIELDS, ...UP_FIELDS]);
+  const show = (found: unknown, only: string | undefined, asJson: true | undefined): void => {
+    if (only !== undefined && UP_FIELDS.includes(only)) {
+      const value = (found as Readonly<Record<string, unknown>>)[only];
+      return print(terminal, asJson, { [only]: value }, [printable(`${only} ${String(value)}`)]);
+    }
+    // A config of another node has its fields in another order.
+    const fields = FIELDS.filter((name) => only === undefined || name === only).map(
+      (name) => [name, (found as GossipConfig)[name]] as const,
+    );
+    print(
+      terminal,
+      asJson,
+      Object.fromEntries(fields),
+      fields.map(([name, value]) => `${name} ${settingText(value)}`),
+    );
+  };
+  withOptions(
+    config.command('get').description('print the config, or one field of it').addArgument(fieldArgument('[field]')),
+  ).action(async (only: string | undefined, options: ConfigOptions) => {
+    show(await ask(options.dir, { do: 'config-get', ...targetOf(options, only) }), only, options.json);
+  });
+  withOptions(
+    config
+      .command('set')
+      .description('change a field immediately: permanently, or for those of `hearsay up` until it ends')
+      .addArgument(fieldArgument('<field>'))
+      .argument('<value>', `its new value; for hear and tell also ${LABEL}<name>`),
+  ).action(async (name: string, value: string, options: ConfigOptions) => {
+    show(
+      await ask(options.dir, {
+        do: 'config-set',
+        ...targetOf(options, name),
+        change: { [name]: valueOf(name, value) },
+      }),
+      name,
+      options.json,
+    );
+  });
+}
+
+function withOptions(command: Command): Command {
+  return command
+    .addOption(homeDirOption())
+    .option('-t, --topic <name>', "the agent's topic (default: the one that is running)")
+    .option('--peer <id>', 'use the config of that node, which must have ours as an --admin')
+    .addOption(jsonOption());
+}
+
+function targetOf({ topic, peer }: ConfigOptions, field = ''): ConfigTarget {
+  return { topic: UP_FIELDS.includes(field) ? UP : (topic ?? null), peer: peer ?? null };
+}
+
+/** Gives the value its type. The agent checks whether it is allowed. */
+function valueOf(field: string, text: string): unknown {
+  if (field === 'connect') return text.split(',').filter((address) => address !== '');
+  if (field === 'period') return text.trim() === '' || !Number.isFinite(Number(text)) ? text : Number(text);
+  if (text.startsWith(LABEL)) return { label: text.slice(LABEL.length) };
+  if (field === 'hops') {
+    const value = text.trim() === '' ? NaN : Number(text);
+    if (Number.isInteger(value)) return value;
+    throw new HearsayError('HEARSAY_BAD_CONFIG', { field, rule: 'to be an integer', value: text });
+  }
+  return (field === 'pass' || field === 'update') && (text === 'true' || text === 'false') ? text === 'true' : text;
+}

@@ -1,0 +1,113 @@
+/** `hearsay link`: makes another device one of the user's. */
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import type { Interface } from 'node:readline';
+import type { Command } from 'commander';
+import { concatMap, firstValueFrom, from, map, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { createNode } from '../../../node/create-node.ts';
+import type { NodeStatus } from '../../../node/control/request-handler.ts';
+import { Linking } from '../../../node/control/linking.ts';
+import type { LinkAnswer, LinkNews } from '../../../node/control/linking.ts';
+import { hostOption, homeDirOption, jsonOption, portOption } from '../arguments.ts';
+import type { CommonOptions } from '../arguments.ts';
+import { ask, follow, isRunning } from '../client.ts';
+import { inBrowser, listenOptions, pageForFriends } from '../listen.ts';
+import { keepName, nameIn } from '../name.ts';
+import { showCode } from '../qr-code.ts';
+import { Shutdown } from '../shutdown.ts';
+import { note, print } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { textStream } from '../text-file.ts';
+import { whatIsHere } from './me.ts';
+
+interface LinkOptions extends CommonOptions {
+  readonly port: number;
+  readonly hostAlias?: string;
+}
+
+/** {@link Linking} of the node here, or of one in another process. */
+interface Linkable {
+  readonly addresses: readonly string[];
+  open(): Observable<unknown>;
+  answer(answer: LinkAnswer): Promise<unknown>;
+}
+
+export function addLink(program: Command, terminal: Terminal): void {
+  program
+    .command('link')
+    .description('make another device yours, with all groups and friends: it shows a QR code, and asks you')
+    .argument('[link]', 'on the new device: what the other one shows')
+    .addOption(portOption())
+    .addOption(hostOption())
+    .addOption(homeDirOption())
+    .addOption(jsonOption())
+    .action((link: string | undefined, options: LinkOptions) =>
+      link === undefined ? takeIn(options, terminal) : join(link, options, terminal),
+    );
+}
+
+async function join(link: string, { dir }: LinkOptions, terminal: Terminal): Promise<void> {
+  const show = (code: string): void => note(terminal, `Say yes on the other device if it shows ${code}, too.`);
+  await using node = await createNode({ dir, listen: false, link, showCode: show });
+  await keepName(dir, node.name);
+  note(terminal, whatIsHere(node, dir));
+}
+
+async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Terminal): Promise<void> {
+  const shutdown = new Shutdown(terminal);
+  const lines = createInterface({ input: textStream(terminal.input) });
+  const asks = (linking: Linkable): Promise<boolean> => {
+    const answered$ = linking.open().pipe(concatMap((news) => hear(news as LinkNews, linking, lines, json, terminal)));
+    return firstValueFrom(merge(answered$, from(shutdown.requested).pipe(map(() => false))));
+  };
+  try {
+    if (await isRunning(dir)) {
+      const { addresses } = (await ask(dir, { do: 'status' })) as NodeStatus;
+      await asks({
+        addresses,
+        open: () => follow(dir, { do: 'link' }),
+        answer: (answer) => ask(dir, { do: 'link', answer }),
+      });
+      return;
+    }
+    const listens = await listenOptions(hostAlias, 'ws', port);
+    await using node = await createNode({ dir, name: await nameIn(dir), ...listens, ...pageForFriends() });
+    const linking = new Linking(node.me);
+    const { addresses } = node;
+    const own = { addresses, open: () => linking.open(), answer: (answer: LinkAnswer) => linking.answer(answer) };
+    if (!(await asks(own))) return;
+    note(terminal, 'It gets your groups and friends from here. Press Ctrl-C when it has them.');
+    await shutdown.requested;
+  } finally {
+    shutdown.close();
+    lines.close();
+    // An open standard input would keep the process running.
+    terminal.input.destroy();
+  }
+}
+
+/** Emits `true` once a device is in. */
+async function* hear(
+  news: LinkNews,
+  linking: Linkable,
+  lines: Interface,
+  json: true | undefined,
+  terminal: Terminal,
+): AsyncGenerator<true> {
+  if (news.type === 'link') {
+    const link = (await inBrowser(news.link, linking.addresses)) ?? news.link;
+    await showCode(terminal, link);
+    const how =
+      link === news.link ? 'Run' : 'Scan this code with your phone, or open this link on your other device. Or run';
+    note(terminal, `${how} \`hearsay link\` there with this link, within an hour:`);
+    return print(terminal, json, { link }, [link]);
+  }
+  note(terminal, `Is "${news.name}" yours, and does it show ${news.code}? Type yes or no.`);
+  const [typed] = (await once(lines, 'line')) as [string];
+  const isOurs = /^y(es)?$/i.test(typed.trim());
+  if (isOurs) note(terminal, 'Letting it in.');
+  await linking.answer({ code: news.code, isOurs });
+  note(terminal, isOurs ? `"${news.name}" is yours now.` : 'It stays out. The link is good for another device.');
+  if (isOurs) yield true;
+}

@@ -1,0 +1,59 @@
+/** `hearsay pals`: adds, removes and lists the pals of a running node. */
+import type { Command } from 'commander';
+import { homeDirOption, jsonOption } from '../arguments.ts';
+import type { CommonOptions } from '../arguments.ts';
+import { ask } from '../client.ts';
+import { isMeantAsLink } from '../../../node/control/place.ts';
+import type { PalRow } from '../../../node/control/request-handler.ts';
+import { wordFor } from '../relation.ts';
+import { note, print, printable } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { addNearby } from './nearby.ts';
+
+export function addPals(program: Command, terminal: Terminal): void {
+  const pals = program.command('pals').description('add, remove and list the pals of a running node');
+  pals
+    .command('meet')
+    .description('add a peer, or accept an invite, which makes you pals of each other')
+    .argument('<peer>', 'a peer id or an invite')
+    .argument('[lists...]', 'your own labels for the peer')
+    .addOption(homeDirOption())
+    .action(async (peer: string, lists: readonly string[], { dir }: CommonOptions) => {
+      if (!isMeantAsLink(peer)) return void (await ask(dir, { do: 'meet', peer, lists }));
+      const inviter = (await ask(dir, { do: 'redeem', link: peer })) as string;
+      if (lists.length > 0) await ask(dir, { do: 'meet', peer: inviter, lists });
+      note(terminal, `You and ${inviter} are now pals.`);
+    });
+  addNearby(pals, terminal);
+  pals
+    .command('part')
+    .description('remove a peer, or only some of its labels')
+    .argument('<peer>', 'a peer id')
+    .argument('[lists...]', 'the labels to remove')
+    .addOption(homeDirOption())
+    .action(
+      async (peer: string, lists: readonly string[], { dir }: CommonOptions) =>
+        void (await ask(dir, { do: 'part', peer, lists })),
+    );
+  pals
+    .command('list')
+    .description('list targets (you added them), leeches (they added you) and mutuals (both)')
+    .argument('[list]', 'only those with this label')
+    .addOption(homeDirOption())
+    .addOption(jsonOption())
+    .action(async (list: string | undefined, { dir, json }: CommonOptions) => {
+      for (const pal of (await ask(dir, { do: 'pals', list: list ?? null })) as readonly PalRow[])
+        print(terminal, json, pal, [palLine(pal)]);
+    });
+}
+
+function palLine({ id, relation, connected, lists, name, devices }: PalRow): string {
+  return [
+    id,
+    wordFor(relation).padEnd('mutual'.length),
+    connected ? 'connected' : 'away',
+    ...(lists.length > 0 ? [`[${lists.join(', ')}]`] : []),
+    ...(name === undefined ? [] : [printable(name)]),
+    ...(devices === undefined ? [] : [`(${devices.length} devices)`]),
+  ].join('  ');
+}

@@ -1,0 +1,123 @@
+/** `hearsay service`: prints a systemd unit for a keeper and relay. It installs nothing. */
+import { realpath } from 'node:fs/promises';
+import type { Command } from 'commander';
+import { expect } from '../../../base/errors.ts';
+import { expectPersonName } from '../../../node/options.ts';
+import { hostOption, parseNumber } from '../arguments.ts';
+import { isPort, listenOptions, MAX_PORT } from '../listen.ts';
+import { line, note } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+
+interface ServiceOptions {
+  readonly port: number;
+  readonly hostAlias?: string;
+  readonly name?: string;
+  readonly user: string;
+}
+
+const DEFAULT_PORT = 7_700;
+/** Lower ports take a capability. */
+const FIRST_FREE_PORT = 1_024;
+/** `StateDirectory=hearsay` makes it. */
+const DIR = '/var/lib/hearsay';
+/** `ProtectHome` and `PrivateTmp` hide these from the service. */
+const HIDDEN = /^\/(home|root|run\/user|tmp|var\/tmp)\//;
+
+/** See systemd.exec(5). `MemoryDenyWriteExecute` is missing because V8 compiles code while it runs. */
+const HARDENING: readonly string[] = [
+  'UMask=0077',
+  'NoNewPrivileges=yes',
+  'ProtectSystem=strict',
+  'ProtectHome=yes',
+  'PrivateTmp=yes',
+  'PrivateDevices=yes',
+  'ProtectClock=yes',
+  'ProtectControlGroups=yes',
+  'ProtectHostname=yes',
+  'ProtectKernelLogs=yes',
+  'ProtectKernelModules=yes',
+  'ProtectKernelTunables=yes',
+  'ProtectProc=invisible',
+  'LockPersonality=yes',
+  'RemoveIPC=yes',
+  'RestrictNamespaces=yes',
+  'RestrictRealtime=yes',
+  'RestrictSUIDSGID=yes',
+  // Node lists the network interfaces over netlink.
+  'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK',
+  'SystemCallArchitectures=native',
+  'SystemCallFilter=@system-service',
+  'SystemCallErrorNumber=EPERM',
+];
+
+export function addService(program: Command, terminal: Terminal): void {
+  program
+    .command('service')
+    .description('print a systemd unit for a node that is always on, as a keeper and relay for your friends')
+    .option('-p, --port <port>', 'port to listen on', parseNumber, DEFAULT_PORT)
+    .addOption(hostOption())
+    .option('--name <name>', 'what friends call the node')
+    .option('--user <user>', 'the system user that runs it', 'hearsay')
+    .action(async (options: ServiceOptions) => {
+      await check(options);
+      // `hearsay` on the path is a link, which may lie where the service cannot read.
+      const command = await realpath(process.argv[1]!);
+      for (const text of unitOf(options, [process.execPath, command])) line(terminal, text);
+      for (const path of [process.execPath, command].filter((each) => HIDDEN.test(each)))
+        note(
+          terminal,
+          `The service cannot read ${path}. Install Node and hearsay for all users, and print the unit again.`,
+          'yellow',
+        );
+    });
+}
+
+/** Refuses now what would make the service fail at each start. */
+async function check({ port, hostAlias, name, user }: ServiceOptions): Promise<void> {
+  expect(isPort(port) && port > 0, '--port', `to be a whole number from 1 to ${MAX_PORT}`, port);
+  expect(/^[a-z_][\w-]{0,30}$/i.test(user), '--user', 'to be the name of a system user', user);
+  await listenOptions(hostAlias, 'ws', port);
+  if (name !== undefined) expectPersonName(name);
+}
+
+/** @param program the paths of Node and of the command */
+export function unitOf({ port, hostAlias, name, user }: ServiceOptions, program: readonly string[]): readonly string[] {
+  const words = [
+    ...program,
+    ...['up', '--daemon', '--dir', DIR, '--port', String(port)],
+    ...(hostAlias === undefined ? [] : ['--host-alias', hostAlias]),
+    ...(name === undefined ? [] : ['--name', name]),
+  ];
+  const capabilities = port < FIRST_FREE_PORT ? 'CAP_NET_BIND_SERVICE' : '';
+  return [
+    '[Unit]',
+    'Description=hearsay keeper and relay',
+    'Wants=network-online.target',
+    'After=network-online.target',
+    'StartLimitIntervalSec=0',
+    '',
+    '[Service]',
+    `ExecStart=${words.map(quoted).join(' ')}`,
+    `User=${user}`,
+    'StateDirectory=hearsay',
+    'StateDirectoryMode=0700',
+    'SyslogIdentifier=hearsay',
+    'Restart=always',
+    'RestartSec=10',
+    // A usage error does not heal.
+    'RestartPreventExitStatus=2',
+    'TimeoutStopSec=30',
+    `CapabilityBoundingSet=${capabilities}`,
+    ...(capabilities === '' ? [] : [`AmbientCapabilities=${capabilities}`]),
+    ...HARDENING,
+    '',
+    '[Install]',
+    'WantedBy=multi-user.target',
+  ];
+}
+
+/** A word of a command line, as systemd.service(5) reads it: `%` begins a specifier, and `$` a variable. */
+function quoted(word: string): string {
+  if (/^[\w./:@=-]+$/.test(word)) return word;
+  return word === ';' ? '\\;' : JSON.stringify(word).replace(/[%$]/g, '$&$&');
+}

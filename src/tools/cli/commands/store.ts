@@ -1,0 +1,63 @@
+/**
+ * `hearsay store` and `hearsay seen`: look into a node's database, and move a seen-set to another machine. No other
+ * command loads the store.
+ */
+import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream/promises';
+import type { Command } from 'commander';
+import { homeDirOption } from '../arguments.ts';
+import type { CommonOptions } from '../arguments.ts';
+import { line, plainJson } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { expectWholeLine, textStream } from '../text-file.ts';
+
+interface SeenOptions extends CommonOptions {
+  readonly topic: string;
+}
+
+export function addStore(program: Command, terminal: Terminal): void {
+  const store = program.command('store').description("look into a node's database");
+  store
+    .command('inspect')
+    .description('print the schema, counts, sizes and any damage as JSON, even while the node is running')
+    .addOption(homeDirOption())
+    .action(async ({ dir }: CommonOptions) => {
+      const { inspectStore } = await import('../../../store/database/inspect.ts');
+      line(terminal, plainJson(await inspectStore(dir), 2));
+    });
+
+  const seen = program
+    .command('seen')
+    .description('move the list of messages that an agent has seen to another machine');
+  const add = (name: string, description: string): Command =>
+    seen
+      .command(name)
+      .description(description)
+      .addOption(homeDirOption())
+      .requiredOption('-t, --topic <name>', "the agent's topic");
+  add('export', 'print the list as JSON, one id per line; the node must be stopped').action(
+    async ({ dir, topic }: SeenOptions) => {
+      const { exportSeen } = await import('../../../store/seen/seen-transfer.ts');
+      // A pipeline waits for slow readers. There may be a million lines.
+      await pipeline(exportSeen(dir, topic), withNewlines, terminal.output, { end: false });
+    },
+  );
+  add('import', 'add the output of `export`, read from standard input; the node must be stopped').action(
+    async ({ dir, topic }: SeenOptions) => {
+      const { importSeen } = await import('../../../store/seen/seen-transfer.ts');
+      line(terminal, `${await importSeen(dir, topic, linesOf(terminal))} ids`);
+    },
+  );
+}
+
+async function* withNewlines(entries: AsyncIterable<string>): AsyncGenerator<string> {
+  for await (const entry of entries) yield `${entry}\n`;
+}
+
+/** Creates the reader only when it is iterated: readline loses lines that it reads before. */
+async function* linesOf({ input }: Terminal): AsyncGenerator<string> {
+  for await (const text of createInterface({ input: textStream(input) })) {
+    expectWholeLine(text);
+    yield text;
+  }
+}

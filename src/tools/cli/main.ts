@@ -1,0 +1,122 @@
+/** Runs the `hearsay` command, from its arguments to its exit code. */
+import { readFileSync } from 'node:fs';
+import { Command, CommanderError } from 'commander';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import { MANIFEST } from '../paths.ts';
+import { HOME } from './arguments.ts';
+import { addChat } from './commands/chat.ts';
+import { addConfig } from './commands/config.ts';
+import { addInvites } from './commands/invites.ts';
+import { addLink } from './commands/link.ts';
+import { addMe } from './commands/me.ts';
+import { addNode } from './commands/node.ts';
+import { addPals } from './commands/pals.ts';
+import { addService } from './commands/service.ts';
+import type { Simulator } from './commands/sim.ts';
+import { addStore } from './commands/store.ts';
+import { addUp } from './commands/up.ts';
+import { note, showsColours } from './terminal.ts';
+import type { Terminal } from './terminal.ts';
+
+const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
+
+/** The codes of errors in what the user typed. */
+const USAGE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'HEARSAY_BAD_ADDRESS',
+  'HEARSAY_BAD_CONFIG',
+  'HEARSAY_BAD_PEER_ID',
+]);
+
+/** These options need no command. All others are those of `up`. */
+const ALONE: ReadonlySet<string> = new Set(['-h', '--help', '-V', '--version']);
+
+/** Never throws. An error becomes one line on standard error. */
+export async function main(args: readonly string[], terminal: Terminal, simulator?: Simulator): Promise<number> {
+  let failed = false;
+  try {
+    const words = withCommand(args).map(hyphenated);
+    const hearsay = program(terminal, () => (failed = true));
+    // Only its own command and the help need the simulator.
+    if (hearsay.commands.every((command) => command.name() !== words[0])) {
+      const { addSim } = await import('./commands/sim.ts');
+      addSim(hearsay, terminal, simulator);
+    }
+    await hearsay.parseAsync(words, { from: 'user' });
+    return failed ? EXIT.failed : EXIT.ok;
+  } catch (error) {
+    // Commander has printed the message. It also throws after `--help`, with exit code 0.
+    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
+    // The reader of our output has had enough.
+    if ((error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE') return EXIT.ok;
+    note(terminal, `hearsay: ${explain(error)}`, 'red');
+    return error instanceof HearsayError && USAGE.has(error.code) ? EXIT.usage : EXIT.failed;
+  }
+}
+
+/**
+ * Without a command, `hearsay` shows a page, and keeps its data. `HEARSAY_DIR` wins over our directory, as everywhere.
+ */
+function withCommand(args: readonly string[]): readonly string[] {
+  const [first = '--web'] = args;
+  if (!first.startsWith('-') || ALONE.has(first)) return args;
+  return ['up', '--web', ...(process.env['HEARSAY_DIR'] === undefined ? ['--dir', HOME] : []), ...args];
+}
+
+/** Accepts underscores, as p2pgossip did: `--message_interval`. */
+function hyphenated(arg: string): string {
+  return arg.replace(/^--[a-z_]+/, (flag) => flag.replaceAll('_', '-'));
+}
+
+/** @param failed for commands that go on after an error and have printed it */
+function program(terminal: Terminal, failed: () => void): Command {
+  const { output, errors } = terminal;
+  const hearsay = new Command('hearsay')
+    .description(
+      'Gossip among friends, without a server. Without a command, it opens a page that shows your node, as `up --web --dir ~/.hearsay` does.',
+    )
+    .version(version())
+    .exitOverride()
+    .configureOutput({
+      writeOut: (text) => void output.write(text),
+      writeErr: (text) => void errors.write(text),
+      getOutHasColors: () => showsColours(output),
+      getErrHasColors: () => showsColours(errors),
+    })
+    .configureHelp({ styleTitle: (text) => text, showGlobalOptions: false })
+    .helpCommand('help [command]', 'explain a command')
+    .showHelpAfterError('(use --help to see all commands and options)');
+  addUp(hearsay, terminal, failed);
+  addChat(hearsay, terminal, failed);
+  addNode(hearsay, terminal);
+  addLink(hearsay, terminal);
+  addMe(hearsay, terminal, failed);
+  addInvites(hearsay, terminal);
+  addPals(hearsay, terminal);
+  addConfig(hearsay, terminal);
+  addStore(hearsay, terminal);
+  addService(hearsay, terminal);
+  return hearsay;
+}
+
+function explain(error: unknown): string {
+  if (!(error instanceof HearsayError)) return error instanceof Error ? error.message : String(error);
+  return `${PLAIN[error.code]?.(error) ?? error.message} (${error.code})`;
+}
+
+/** Messages that name the option which helps. */
+const PLAIN: Partial<Record<ErrorCode, (error: HearsayError) => string>> = {
+  HEARSAY_PORT_IN_USE: ({ field, value }) =>
+    `${String(value)} is in use. Choose another ${field === 'port' ? 'port for --web' : '--port'}.`,
+  HEARSAY_GROUP_EXISTS: ({ value }) =>
+    `You have a group called "${String(value)}" already. Give this one another name with --as. If only you wrote in it, --as with the same name takes that along.`,
+  HEARSAY_LOCKED: ({ value }) =>
+    `A node is running in ${String(value)} already, perhaps in another terminal. Stop it, or choose another --dir.`,
+};
+
+function version(): string {
+  const manifest = JSON.parse(readFileSync(MANIFEST, 'utf8')) as {
+    readonly version: string;
+  };
+  return manifest.version;
+}

@@ -1,0 +1,41 @@
+/** Writes files that nobody else may read, and that never take the place of another one. */
+import { open, rm } from 'node:fs/promises';
+import { HearsayError } from '../../base/errors.ts';
+
+/**
+ * @param make the content. It begins once the file is there, so nobody waits for something that cannot be written
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if there is such a file, `HEARSAY_STORE_FAILED`. Then nothing is left of it
+ */
+export async function writeNewFile<T extends { readonly data: Uint8Array }>(
+  path: string,
+  make: () => Promise<T>,
+): Promise<T> {
+  const file = await open(path, 'wx', 0o600).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code !== 'EEXIST') throw notWritten(path, cause);
+    const message = `There is a file ${path} already. Give another name.`;
+    throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'file', message, value: path, cause });
+  });
+  try {
+    const made = await make();
+    await file.writeFile(made.data).catch((cause: NodeJS.ErrnoException) => {
+      throw notWritten(path, cause);
+    });
+    await file.sync();
+    await file.close();
+    return made;
+  } catch (error) {
+    await file.close().catch(() => undefined);
+    await rm(path, { force: true });
+    throw error;
+  }
+}
+
+function notWritten(path: string, cause: NodeJS.ErrnoException): HearsayError {
+  const why = cause.code === 'ENOSPC' ? 'The disk is full' : cause.code;
+  return new HearsayError('HEARSAY_STORE_FAILED', {
+    field: 'file',
+    message: `Cannot write ${path}: ${why}.`,
+    value: path,
+    cause,
+  });
+}

@@ -1,0 +1,6 @@
+/** How the command calls a peer. In JSON, it has the names of the API. */
+import type { Relation } from '../../node/control/request-handler.ts';
+
+export function wordFor(relation: Relation): string {
+  return relation === 'leeche' ? 'added you' : relation;
+}

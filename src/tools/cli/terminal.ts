@@ -1,0 +1,56 @@
+/** Writes data to standard output and everything else to standard error, so that a pipe carries data alone. */
+import type { Readable, Writable } from 'node:stream';
+import { styleText } from 'node:util';
+import { oneLine } from '../../marks/names.ts';
+import { jsonOf } from '../../base/util/payload-text.ts';
+
+/** The three streams of a process. Tests bring their own. */
+export interface Terminal {
+  readonly input: Readable & { readonly isTTY?: boolean };
+  readonly output: TerminalStream;
+  readonly errors: TerminalStream;
+}
+
+/** Node's `hasColors` honours `NO_COLOR` and similar variables. */
+export type TerminalStream = Writable & { readonly isTTY?: boolean; hasColors?(): boolean };
+
+export type Style = Parameters<typeof styleText>[0];
+
+export function showsColours(stream: TerminalStream): boolean {
+  return stream.isTTY === true && stream.hasColors?.() === true;
+}
+
+/** Adds colours if the stream shows them. */
+export function styled(stream: TerminalStream, style: Style, text: string): string {
+  return showsColours(stream) ? styleText(style, text) : text;
+}
+
+/** Writes a line to standard output. */
+export function line(terminal: Terminal, text: string): void {
+  terminal.output.write(`${text}\n`);
+}
+
+/** Prints a value as JSON, or else the lines that show it to people. */
+export function print(terminal: Terminal, asJson: true | undefined, value: unknown, lines: readonly string[]): void {
+  for (const text of asJson === true ? [plainJson(value)] : lines) line(terminal, text);
+}
+
+/** Writes a line to standard error. It may quote peers, as errors do. */
+export function note(terminal: Terminal, text: string, style: Style = 'dim'): void {
+  terminal.errors.write(`${styled(terminal.errors, style, printable(text))}\n`);
+}
+
+/** JSON without characters that a terminal could act on. Escaped, they mean the same. */
+export function plainJson(value: unknown, space?: number): string {
+  const escaped = (character: string): string =>
+    Array.from(
+      { length: character.length },
+      (_, i) => `\\u${character.charCodeAt(i).toString(16).padStart(4, '0')}`,
+    ).join('');
+  return jsonOf(value, space).replace(/(?!\n)\p{C}/gu, escaped);
+}
+
+/** Replaces control characters in a peer's text, which could move the cursor or worse. */
+export function printable(text: string): string {
+  return oneLine(text, '\u00b7');
+}

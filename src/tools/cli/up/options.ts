@@ -1,0 +1,193 @@
+/** Turns the options of `hearsay up` into those of a node. */
+import { readFile, stat } from 'node:fs/promises';
+import { rootCertificates } from 'node:tls';
+import { expect, HearsayError } from '../../../base/errors.ts';
+import type { NodeOptions } from '../../../node/options.ts';
+import { readAddress } from '../../../transport/address/address.ts';
+import { rtcTransport } from '../../../transport/rtc/rtc-transport.ts';
+import type { WsTransportOptions } from '../../../transport/ws/options.ts';
+import { wsTransport } from '../../../transport/ws/ws.ts';
+import { friendPage } from '../../web/server/friend-page.ts';
+import { TALK } from '../../web/talk.ts';
+import type { GossipConfig } from '../../../wrapper/config.ts';
+import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen.ts';
+import { nameIn } from '../name.ts';
+import { passwordOf, textOf } from '../text-file.ts';
+import { MAX_PERIOD_S } from './settings.ts';
+
+export interface UpOptions {
+  readonly port: number;
+  readonly connect: readonly string[];
+  /** Seconds between random messages, 0 for none. */
+  readonly period?: number;
+  readonly update?: true;
+  readonly updateAll?: true;
+  readonly hostAlias?: string;
+  /** Shows the node in a page, on this port or a free one. */
+  readonly web?: true | number;
+  /** What friends call its user. */
+  readonly name?: string;
+  readonly carry: 'pals' | 'anybody' | 'nobody';
+  readonly nearby?: true;
+  readonly groupProtocol?: 2 | 3;
+  readonly dir?: string;
+  readonly topic: string;
+  readonly stdin?: true;
+  /** Runs unattended: no test messages, no messages in the log, and a broken log does not end it. */
+  readonly daemon?: true;
+  readonly hops?: number;
+  readonly hear?: GossipConfig['hear'];
+  readonly tell?: GossipConfig['tell'];
+  readonly pass?: GossipConfig['pass'];
+  readonly tlsCert?: string;
+  readonly tlsKey?: string;
+  readonly tlsCa?: string;
+  readonly origin?: readonly string[];
+  readonly passwordFile?: string;
+  readonly admin: readonly string[];
+  readonly verbose?: true;
+  readonly json?: true;
+}
+
+/** The same as in topics that apps join. */
+const FIRST_HOPS = 15;
+/** Shorter passwords can be found by trying (our choice: three words). */
+const SAFE_PASSWORD_LENGTH = 12;
+
+/** Reads the files that the options name. @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
+export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOptions> {
+  const { port, hostAlias, tlsCert, passwordFile, admin, carry, groupProtocol } = given;
+  expectNumbers(given);
+  expect(given.daemon !== true || given.dir !== undefined, '--dir', 'to be given with --daemon', given.dir);
+  const scheme = tlsCert === undefined ? 'ws' : 'wss';
+  const text = await readText('--password-file', passwordFile);
+  const password = text === undefined ? undefined : passwordOf(text);
+  expect(password !== '', '--password-file', 'to contain a password', passwordFile);
+  const ws = await wsOptions(given);
+  // Friends see a name in the page, so there should be one.
+  const called = given.name ?? (given.web === undefined ? undefined : await nameIn(dir));
+  return {
+    dir,
+    ...(called !== undefined && { name: called }),
+    ...(await listenOptions(hostAlias ?? (isLocal(given) ? LOCAL : undefined), scheme, port)),
+    bootstrap: await Promise.all(given.connect.map((address) => addressOf(address, scheme))),
+    carry: carry === 'nobody' ? false : carry,
+    nearby: given.nearby === true && 'pals',
+    discover: given.update === true || given.updateAll === true,
+    admins: admin,
+    ...(groupProtocol !== undefined && { groupProtocol }),
+    ...(password !== undefined && { password }),
+    ...(ws && { transports: [wsTransport(ws), rtcTransport()] }),
+  };
+}
+
+function isLocal({ web, nearby, daemon }: UpOptions): boolean {
+  return web === undefined && nearby !== true && daemon !== true;
+}
+
+function expectNumbers({ period, web }: UpOptions): void {
+  expect(
+    period === undefined || (period >= 0 && period <= MAX_PERIOD_S),
+    '--period',
+    `to be from 0 to ${MAX_PERIOD_S} seconds`,
+    period,
+  );
+  expect(typeof web !== 'number' || isPort(web), '--web', `to be a port from 0 to ${MAX_PORT}`, web);
+}
+
+/** What is not a node's default. */
+async function wsOptions({
+  tlsCert,
+  tlsKey,
+  tlsCa,
+  origin: origins,
+  web,
+}: UpOptions): Promise<WsTransportOptions | undefined> {
+  expect(
+    (tlsCert === undefined) === (tlsKey === undefined),
+    tlsKey === undefined ? '--tls-key' : '--tls-cert',
+    'to be given too: a certificate needs its key',
+    undefined,
+  );
+  const [cert, key, ca] = await Promise.all([
+    readText('--tls-cert', tlsCert),
+    readText('--tls-key', tlsKey),
+    readText('--tls-ca', tlsCa),
+  ]);
+  // Nodes that share a self-signed certificate must trust it.
+  const trusted = [ca, cert].filter((pem) => pem !== undefined);
+  if (trusted.length === 0 && origins === undefined && web === undefined) return undefined;
+  return {
+    ...(web !== undefined && { page: friendPage }),
+    ...(origins !== undefined && { origins }),
+    ...(trusted.length > 0 && {
+      tls: { ...(cert !== undefined && key !== undefined && { cert, key }), ca: [...rootCertificates, ...trusted] },
+    }),
+  };
+}
+
+/** What makes a password unsafe, though it works. */
+export async function passwordWarnings(
+  path: string | undefined,
+  password: string | undefined,
+): Promise<readonly string[]> {
+  if (path === undefined || password === undefined) return [];
+  // Windows has no modes.
+  const isOpen = process.platform !== 'win32' && ((await stat(path)).mode & 0o077) !== 0;
+  const isShort = password.length < SAFE_PASSWORD_LENGTH;
+  const lines = password.split('\n').length;
+  return [
+    ...(/\ufffd|(?![ \n])[\s\p{Cc}]/u.test(password)
+      ? [
+          `The password in ${path} has characters that are not in UTF-8, or only look like a space. Type it again on every node, and save the file as UTF-8.`,
+        ]
+      : []),
+    ...(password.trim() === password
+      ? []
+      : [
+          `The password in ${path} starts or ends with a space, which is part of it. Remove the space, or add it on every node.`,
+        ]),
+    ...(lines > 1
+      ? [`The password in ${path} has ${lines} lines, and all of them count. Remove those that do not belong to it.`]
+      : []),
+    ...(isOpen ? [`Other users can read the password in ${path}. Run "chmod 600 ${path}".`] : []),
+    ...(isShort
+      ? [
+          `The network password is short, so others can find it by trying. Use at least ${SAFE_PASSWORD_LENGTH} characters.`,
+        ]
+      : []),
+  ];
+}
+
+/** `chosen` is what the user typed, and is saved. `first` adds the defaults. */
+export function configs(given: UpOptions): {
+  readonly first: Partial<GossipConfig>;
+  readonly chosen: Partial<GossipConfig>;
+} {
+  const { hops, hear, tell, pass, web, daemon } = given;
+  const chosen = Object.fromEntries(
+    Object.entries({ hops, hear, tell, pass }).filter(([, value]) => value !== undefined),
+  );
+  const first =
+    web === undefined && daemon !== true
+      ? ({ hops: FIRST_HOPS, hear: 'anybody', tell: 'anybody' } as const)
+      : TALK.config;
+  return { first: { ...first, ...chosen }, chosen };
+}
+
+/** Also accepts `host:port`, and a port of this machine. */
+export async function addressOf(text: string, scheme: 'ws' | 'wss'): Promise<string> {
+  const plain = /^\d+$/.test(text) ? `${LOCAL}:${text}` : text;
+  const address = /^(\[[^\]]+\]|[\w.-]+):\d+$/.test(plain) ? `${scheme}://${plain}` : plain;
+  await readAddress(address);
+  return address;
+}
+
+async function readText(option: string, path: string | undefined): Promise<string | undefined> {
+  if (path === undefined) return undefined;
+  try {
+    return textOf(await readFile(path));
+  } catch (cause) {
+    throw new HearsayError('HEARSAY_BAD_CONFIG', { field: option, rule: 'to be a readable file', value: path, cause });
+  }
+}

@@ -1,0 +1,164 @@
+/** Prints the output of `hearsay up`: lines for people, or one JSON object per event. */
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import type { NodeEvent } from '../../../network/peers/events.ts';
+import { note, print, printable, styled } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+
+/** Different warnings that are remembered, to print each only once. Later ones are not printed. */
+const MAX_WARNINGS = 1_000;
+
+export class UpReport {
+  /** Set once the node runs. */
+  nameOf: (peer: string) => string | undefined = () => undefined;
+  readonly #terminal: Terminal;
+  readonly #json: true | undefined;
+  /** The addresses of `--connect`, as the node writes them. */
+  readonly #connectTo: ReadonlySet<string>;
+  readonly #warnings = new Set<string>();
+  /** Lines that wait until the start has been reported. */
+  #waiting: (() => void)[] | undefined = [];
+
+  constructor(terminal: Terminal, json: true | undefined, connectTo: readonly string[]) {
+    this.#terminal = terminal;
+    this.#json = json;
+    this.#connectTo = new Set(connectTo);
+  }
+
+  /** @param isBrief whoever uses the page needs neither ids nor addresses */
+  started(
+    { id, addresses }: Pick<HearsayNode, 'id' | 'addresses'>,
+    dir: string,
+    isKept: boolean,
+    isBrief: boolean = false,
+  ): void {
+    const saving = isKept ? `Saving to ${dir}` : 'Nothing will be saved. Use --dir to keep this peer id and its data.';
+    if (this.#json === true) print(this.#terminal, true, { type: 'started', id, addresses, dir }, []);
+    else if (!isBrief)
+      for (const text of [`Your peer id is ${id}`, ...addresses.map((address) => `Listening on ${address}`), saving])
+        note(this.#terminal, text);
+    const waiting = this.#waiting ?? [];
+    this.#waiting = undefined;
+    for (const write of waiting) write();
+    if (isBrief) note(this.#terminal, `${saving.replace(/\.$/, '')}. Ctrl-C ends it.`);
+  }
+
+  /** The address has the key, so it goes to the terminal alone. */
+  page(url: string): void {
+    this.#print({ type: 'page', url }, `Open ${styled(this.#terminal.output, 'bold', url)}`);
+  }
+
+  said(text: string): void {
+    this.#print({ type: 'said', text }, styled(this.#terminal.output, 'dim', `« ${printable(text)}`));
+  }
+
+  heard(text: string, peer: string, hops: number): void {
+    const source = styled(this.#terminal.output, 'dim', `(${short(peer)}, ${hops} hops left)`);
+    this.#print({ type: 'heard', text, peer, hops }, `» ${printable(text)} ${source}`);
+  }
+
+  undelivered(peer: string, count: number): void {
+    this.warn(
+      `Not delivered: ${this.#called(peer)} has not acknowledged ${count} ${count === 1 ? 'message' : 'messages'}.`,
+    );
+  }
+
+  warn(text: string): void {
+    this.#write(() => note(this.#terminal, text, 'yellow'));
+  }
+
+  event(event: NodeEvent): void {
+    switch (event.type) {
+      case 'link-up':
+        return this.#note(
+          { type: 'connected', peer: event.peer, via: event.via },
+          `+ ${this.#called(event.peer)} connected${event.via === 'carried' ? ' through a friend' : ''}`,
+        );
+      case 'link-down':
+        return this.#note(
+          { type: 'disconnected', peer: event.peer, reason: event.reason },
+          `- ${this.#called(event.peer)} disconnected (${event.reason})`,
+        );
+      case 'addresses':
+        return this.#note(
+          { type: 'addresses', addresses: event.addresses },
+          event.addresses.length === 0
+            ? 'Others cannot dial this node any more'
+            : `Others can dial this node at ${event.addresses.join(' and ')}`,
+        );
+      case 'dial-failed':
+        if (event.peer === undefined || this.#connectTo.has(event.address))
+          this.#warnOnce(`Could not connect to ${event.address}: ${dialProblem(event.error)}.`);
+        return;
+      case 'refused':
+        return this.#warnOnce(`Refused a connection from ${event.host}: ${REFUSALS[event.reason] ?? event.reason}.`);
+      case 'address-part-ignored':
+        return this.#warnOnce(`Ignored ${event.part}: hearsay has its own peer ids.`);
+      case 'no-commands':
+      case 'stopped':
+      case 'nearby-failed':
+        return this.#warnOnce(event.error.message);
+      case 'damaged':
+        return this.#warnOnce(
+          event.error.code === 'HEARSAY_STORE_FAILED'
+            ? event.error.message
+            : `Some saved data was damaged. ${event.error.message}`,
+        );
+      default:
+        return undefined;
+    }
+  }
+
+  #called(peer: string): string {
+    const name = this.nameOf(peer);
+    return name === undefined ? short(peer) : `${name} (${short(peer)})`;
+  }
+
+  /** On standard error, unless it is JSON. */
+  #note(event: object, text: string): void {
+    if (this.#json === true) this.#print(event, '');
+    else this.#write(() => note(this.#terminal, text));
+  }
+
+  #warnOnce(text: string): void {
+    if (this.#warnings.has(text) || this.#warnings.size >= MAX_WARNINGS) return;
+    this.#warnings.add(text);
+    this.warn(text);
+  }
+
+  #print(event: object, text: string): void {
+    this.#write(() => print(this.#terminal, this.#json, event, [text]));
+  }
+
+  #write(write: () => void): void {
+    if (this.#waiting === undefined) write();
+    else this.#waiting.push(write);
+  }
+}
+
+const REFUSALS: Readonly<Record<string, string>> = {
+  'wrong-key': 'its network password is wrong or missing',
+  'wrong-network': 'it belongs to another network',
+  'plain-http': 'it does not speak hearsay',
+  'bad-http': 'it does not speak hearsay',
+  'other-protocol': 'it does not speak hearsay',
+  'foreign-page': 'it is a web page that --origin does not list',
+};
+
+const HANDSHAKE_PROBLEMS: Readonly<Record<string, string>> = {
+  'not-hearsay': 'something other than hearsay answers there',
+  'wrong-key': 'it has another network password',
+  'wrong-network': 'it belongs to another network',
+  self: 'that is this node',
+};
+
+function dialProblem(error: Extract<NodeEvent, { type: 'dial-failed' }>['error']): string {
+  const handshake = error.code === 'HEARSAY_HANDSHAKE_FAILED' ? HANDSHAKE_PROBLEMS[String(error.value)] : undefined;
+  if (handshake !== undefined) return handshake;
+  if (error.code !== 'HEARSAY_UNREACHABLE') return `${error.message} (${error.code})`;
+  const { code, message } = (error.cause ?? error) as NodeJS.ErrnoException;
+  return `no answer (${code ?? message}), still trying`;
+}
+
+function short(peer: string): string {
+  return peer.slice(0, 8);
+}

@@ -1,0 +1,252 @@
+/** `hearsay up`: runs a node that sends and receives lines of text until it is interrupted. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { firstValueFrom, merge, ReplaySubject, tap, timer } from 'rxjs';
+import { HearsayError } from '../../../base/errors.ts';
+import { insideOf } from '../../../base/util/facade.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { GossipApp } from '../../../node/app.ts';
+import { controlPath } from '../../../node/control/place.ts';
+import { UP } from '../../../node/control/port.ts';
+import type { PageAddress } from '../../../node/control/port.ts';
+import { CONNECT_LIST, friendName } from '../../../node/control/friend-name.ts';
+import { createNode } from '../../../node/create-node.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import type { Node } from '../../../node/node.ts';
+import { gossiper, textOf } from '../../../node/topics/gossiper.ts';
+import type { TopicMarks } from '../../../node/topics/message.ts';
+import { ask } from '../client.ts';
+import { keepName } from '../name.ts';
+import { Shutdown } from '../shutdown.ts';
+import { note, print } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { encodingWarning, expectWholeLine, textStream } from '../text-file.ts';
+import { openInBrowser } from './browser.ts';
+import { logLines } from './log-lines.ts';
+import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
+import type { UpOptions } from './options.ts';
+import { randomMessage } from './random-message.ts';
+import { UpReport } from './report.ts';
+import { settingsAgent } from './settings.ts';
+import type { PeerLists, UpSettings } from './settings.ts';
+
+/** The same as in p2pgossip. */
+const DEFAULT_PERIOD_S = 5;
+/**
+ * How long the first line of standard input waits for a listener. Our choice: enough for a dial, a redial and a
+ * handshake.
+ */
+const FIRST_LISTENER_MS = 10_000;
+
+/**
+ * Runs until a signal or, with `--stdin`, until standard input ends. If a node with a page runs there already, `--web`
+ * opens that and ends.
+ * @returns whether every message was sent
+ * @throws HearsayError as `createNode` does
+ */
+export async function up(given: UpOptions, terminal: Terminal): Promise<boolean> {
+  const shutdown = new Shutdown(given.daemon === true ? undefined : terminal);
+  const dir = given.dir === undefined ? await mkdtemp(join(tmpdir(), 'hearsay-')) : resolve(given.dir);
+  try {
+    const options = await nodeOptions(given, dir);
+    controlPath(dir); // Throws if the path is too long, before the node creates the directory.
+    const report = new UpReport(terminal, given.json, options.bootstrap ?? []);
+    for (const text of await passwordWarnings(given.passwordFile, options.password)) report.warn(text);
+    const node = await createNode({ ...options, ...(given.verbose === true && { logger: logLines(terminal) }) });
+    try {
+      await keepName(dir, given.name);
+      return await new UpSession(node, given, dir, terminal, report, shutdown).run();
+    } finally {
+      await node.close();
+    }
+  } catch (error) {
+    if (given.web === undefined || !(error instanceof HearsayError && error.code === 'HEARSAY_LOCKED')) throw error;
+    if (!(await openRunning(dir, given, terminal))) throw error;
+    return true;
+  } finally {
+    if (given.dir === undefined) await rm(dir, { recursive: true, force: true });
+    shutdown.close();
+  }
+}
+
+/** @returns whether the node that runs there has a page */
+async function openRunning(dir: string, { json }: UpOptions, terminal: Terminal): Promise<boolean> {
+  const page = (await ask(dir, { do: 'page' }).catch(() => null)) as PageAddress | null;
+  if (page === null) return false;
+  note(terminal, `A node is running in ${dir} already. This is its page.`);
+  print(terminal, json, { type: 'page', url: page.url }, [`Open ${page.url}`]);
+  if (terminal.output.isTTY === true) openInBrowser(page.urlOnce);
+  return true;
+}
+
+class UpSession {
+  readonly #node: HearsayNode;
+  readonly #given: UpOptions;
+  readonly #dir: string;
+  readonly #terminal: Terminal;
+  readonly #report: UpReport;
+  readonly #shutdown: Shutdown;
+  readonly #listeners$ = new ReplaySubject<void>(1);
+  #sentAll = true;
+
+  constructor(
+    node: HearsayNode,
+    given: UpOptions,
+    dir: string,
+    terminal: Terminal,
+    report: UpReport,
+    shutdown: Shutdown,
+  ) {
+    this.#node = node;
+    this.#given = given;
+    this.#dir = dir;
+    this.#terminal = terminal;
+    this.#report = report;
+    this.#shutdown = shutdown;
+  }
+
+  async run(): Promise<boolean> {
+    const node = this.#node;
+    this.#report.nameOf = (peer) => friendName(node.pals, peer);
+    node.events$.subscribe((event) => {
+      this.#report.event(event);
+      // Pals hear each other, whichever neighbours the topic gives them.
+      if (event.type === 'bootstrapped')
+        node.pals.meet(event.peer, [CONNECT_LIST]).catch((error: Error) => this.#report.warn(error.message));
+    });
+    const { web, dir, verbose, json } = this.#given;
+    const isBrief = web !== undefined && this.#terminal.output.isTTY === true && verbose !== true && json !== true;
+    // Loaded before the app runs, because its first messages come at once.
+    const pages = web === undefined ? undefined : await import('../../web/server/show-page.ts');
+    const app = await this.#runTopic();
+    const page = pages?.showPage(node, { app, practise: true, ...(web !== true && { port: web }) });
+    if (!isBrief) this.#report.started(node, this.#dir, dir !== undefined);
+    try {
+      const shown = await page;
+      if (shown !== undefined) this.#report.page(shown.url);
+      if (isBrief) this.#report.started(node, this.#dir, dir !== undefined, true);
+      if (shown !== undefined && this.#terminal.output.isTTY === true) openInBrowser(shown.newAddress().urlOnce);
+      await this.#talk(app);
+    } finally {
+      await (await page)?.close();
+    }
+    // Closing waits for the acknowledgements of connected peers, and reports what is left.
+    await node.close();
+    return this.#sentAll;
+  }
+
+  async #runTopic(): Promise<GossipApp<TopicMarks>> {
+    const { first, chosen } = configs(this.#given);
+    const app = await this.#node.run(
+      this.#given.topic,
+      gossiper(first, () => this.#listeners$.next()),
+    );
+    // The saved config applies, except for options given now.
+    if (Object.keys(chosen).length > 0) await app.poke('gossip-config', chosen);
+    app.events$.subscribe(({ name, peer = '', count = 0 }) => {
+      if (name !== 'undelivered') return;
+      this.#sentAll &&= this.#given.stdin !== true;
+      this.#report.undelivered(peer, count);
+    });
+    // The log of a server is no place for messages.
+    if (this.#given.daemon !== true)
+      app.received$.subscribe((heard) => {
+        const text = textOf(heard);
+        if (text !== undefined) this.#report.heard(text, heard.src, heard.hops);
+      });
+    return app;
+  }
+
+  async #talk(app: GossipApp<TopicMarks>): Promise<void> {
+    const {
+      stdin,
+      web,
+      daemon,
+      period = stdin === true || web !== undefined || daemon === true ? 0 : DEFAULT_PERIOD_S,
+    } = this.#given;
+    let talking: NodeJS.Timeout | undefined;
+    let disconnect = (): void => undefined;
+    const apply = async (next: UpSettings): Promise<void> => {
+      const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
+      const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
+      // The new ones first, so that a link in both lists stays.
+      const before = disconnect;
+      disconnect = this.#dialling.contact(addresses);
+      before();
+      this.#dialling.discover(next.update);
+      clearInterval(talking);
+      if (next.period > 0 && !this.#shutdown.isRequested)
+        talking = setInterval(() => void this.#say(app, randomMessage()), next.period * 1_000);
+    };
+    const update = this.#given.updateAll === true ? 'all' : this.#given.update === true;
+    await apply({ period, update, connect: [] });
+    await this.#node.run(UP, settingsAgent({ period, update, connect: [] }, apply, this.#peerLists(app)));
+    if (stdin === true) void this.#sayInput(app).then(() => this.#shutdown.request());
+    await this.#shutdown.requested;
+    clearInterval(talking);
+    // An open standard input would keep the process running.
+    if (stdin === true) this.#terminal.input.destroy();
+  }
+
+  /** Only a node that tells anybody names peers: those in its topic, without the user's friends. */
+  #peerLists(app: GossipApp<TopicMarks>): PeerLists {
+    const [node, dialling] = [this.#node, this.#dialling];
+    let isPublic = false;
+    app.config$.subscribe(({ tell }) => (isPublic = tell === 'anybody'));
+    return {
+      linked: () => node.peers,
+      heard: (record) => dialling.linkTo(record),
+      shown: () => {
+        const { peers = [] } = (isPublic ? node.metrics().apps.find(({ name }) => name === app.name) : undefined) ?? {};
+        const [friends, named] = [new Set(node.pals.targets()), new Set(node.pals.targets(CONNECT_LIST))];
+        const isShown = (id: PeerId): boolean =>
+          peers.some(({ peer }) => peer === id) && (named.has(id) || !friends.has(id));
+        return node.peers.filter(isShown).flatMap((id) => dialling.recordOf(id) ?? []);
+      },
+    };
+  }
+
+  get #dialling(): Node['dialling'] {
+    return (insideOf(this.#node) as Node).dialling;
+  }
+
+  async #sayInput(app: GossipApp<TopicMarks>): Promise<void> {
+    const lines = createInterface({ input: textStream(this.#terminal.input) });
+    let firstListener: Promise<void> | undefined;
+    for await (const text of lines) {
+      await (firstListener ??= this.#waitForListener());
+      if (this.#shutdown.isRequested) return;
+      if (text !== '') await this.#say(app, text);
+    }
+  }
+
+  async #say(app: GossipApp<TopicMarks>, text: string): Promise<void> {
+    try {
+      expectWholeLine(text);
+      await app.poke('say', text);
+      this.#report.said(text);
+      const warning = encodingWarning(text);
+      if (warning !== undefined) this.#report.warn(warning);
+    } catch (error) {
+      this.#sentAll = false;
+      this.#report.warn(`Not sent: ${reasonOf(error)}`);
+    }
+  }
+
+  /** The node may end with its input before anybody listens, so the first line waits a little. */
+  async #waitForListener(): Promise<void> {
+    const late$ = timer(FIRST_LISTENER_MS).pipe(
+      tap(() => this.#report.warn('Nobody is listening yet. Your first messages may be lost.')),
+    );
+    await firstValueFrom(merge(this.#listeners$, late$, this.#shutdown.requested));
+  }
+}
+
+/** The cause of a failed handler says more than the failure. */
+function reasonOf(error: unknown): string {
+  const inner = error instanceof HearsayError && error.cause instanceof HearsayError ? error.cause : error;
+  if (inner instanceof HearsayError) return `${inner.message} (${inner.code})`;
+  return inner instanceof Error ? inner.message : String(inner);
+}

@@ -1,0 +1,80 @@
+/** `simulateApp`: runs a user's own app for many people, and says who heard what. */
+import { expectObject } from '../../../base/arguments.ts';
+import { expect, HearsayError } from '../../../base/errors.ts';
+import { seededRandom } from '../../../base/random.ts';
+import type { Random } from '../../../base/random.ts';
+import { among, whole } from '../checks.ts';
+import { GRAPH_NAMES } from '../people/graphs.ts';
+import type { FriendGraph } from '../people/graphs.ts';
+import { palsOf } from '../scenarios/friends.ts';
+import type { Ears } from './hearings.ts';
+import type { SimulateAppOptions, Town } from './town.ts';
+
+const DEFAULT_PEOPLE = 100;
+const DEFAULT_FRIENDS = 8;
+const MAX_PEOPLE = 10_000;
+
+/**
+ * Runs your app for many people on a virtual clock. Their nodes are real ones, with a database in memory and without
+ * encryption between them. It needs the package `memory-level`.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_NOT_SUPPORTED` without that package, and what your `run` throws
+ * @example
+ * await using town = await simulateApp({ people: 1_000, run: (node) => node.run('notes', notes) });
+ * town.away(0.5);
+ * await town.apps[0]?.poke('write', 'hello');
+ * await town.pass(60_000);
+ * console.log(town.heard('hello').length);
+ */
+export async function simulateApp<App extends Ears>(options: SimulateAppOptions<App>): Promise<Town<App>> {
+  expectObject('options', options);
+  const { run, seed = 1 } = options;
+  expect(typeof run === 'function', 'run', 'to be a function that starts your app on a node', run);
+  whole('seed', seed, 0, 2 ** 32 - 1);
+  const random = seededRandom(seed);
+  const friends = friendsOf(options, random.fork('friends'));
+  await import('memory-level').catch((cause: unknown) => {
+    throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
+      field: 'simulateApp',
+      message:
+        'simulateApp keeps its databases in memory. Install the package for that: npm install --save-dev memory-level',
+      cause,
+    });
+  });
+  // Only now, so that the scenarios load no node.
+  const { SimulatedTown } = await import('./simulated-town.ts');
+  const town = new SimulatedTown<App>(random);
+  try {
+    await town.open(friends, run);
+    return town;
+  } catch (error) {
+    await town.close();
+    throw error;
+  }
+}
+
+function friendsOf(
+  {
+    people = DEFAULT_PEOPLE,
+    friends,
+    graph = 'small-world',
+  }: Pick<SimulateAppOptions<Ears>, 'people' | 'friends' | 'graph'>,
+  random: Random,
+): FriendGraph {
+  if (typeof graph === 'object') {
+    expect([graph].every(Array.isArray), 'graph', 'to be a name, or a list of friends for each person', graph);
+    const isClosed = graph.flat().every((friend) => graph[friend] !== undefined);
+    expect(isClosed, 'graph', 'to name only people from 0 to its length less one', graph);
+    whole('graph.length', graph.length, 2, MAX_PEOPLE);
+    return graph;
+  }
+  among(
+    'graph',
+    graph,
+    GRAPH_NAMES.filter((name) => name !== 'overlay'),
+  );
+  whole('people', people, 3, MAX_PEOPLE);
+  const degree = friends ?? Math.min(DEFAULT_FRIENDS, 2 * Math.floor((people - 1) / 2));
+  whole('friends', degree, 2, people - 1);
+  expect(degree % 2 === 0, 'friends', 'to be even', degree);
+  return palsOf({ nodes: people, degree }, graph, random);
+}

@@ -1,0 +1,111 @@
+/**
+ * An attacker that wants to be every honest node's only neighbour. It joins all the time, accepts every link and never
+ * drops one, links to newcomers whose ForwardJoin passes, and names only other attackers. Pure.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { MAX_CONTACTS } from '../../network/hyparview/config.ts';
+import { sample } from '../../network/hyparview/dice.ts';
+import type { Contact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
+import type { Random } from '../../base/random.ts';
+import type { Actor, SimulatedNode } from './nodes.ts';
+import type { SimulatedNetwork } from './simulated-network.ts';
+
+export class Attacker implements Actor {
+  readonly #network: SimulatedNetwork;
+  readonly #node: SimulatedNode;
+  readonly #random: Random;
+  /** All attackers so far. */
+  readonly #gang: readonly Contact[];
+  /** Picks the next node to join. */
+  readonly #victim: () => Contact;
+  readonly #intervalMs: number;
+  readonly #links = new Set<PeerId>();
+  #generation = 0;
+
+  constructor(
+    network: SimulatedNetwork,
+    node: SimulatedNode,
+    gang: readonly Contact[],
+    victim: () => Contact,
+    intervalMs: number,
+  ) {
+    this.#network = network;
+    this.#node = node;
+    this.#gang = gang;
+    this.#victim = victim;
+    this.#intervalMs = intervalMs;
+    this.#random = network.random.fork(`attacker ${node.contact.peer}`);
+    network.wake(node, 1 + this.#random.below(intervalMs));
+  }
+
+  get neighbors(): readonly PeerId[] {
+    return [...this.#links];
+  }
+
+  wake(): void {
+    this.#network.wake(this.#node, this.#intervalMs);
+    this.#ask(this.#victim(), 'Join');
+  }
+
+  input(input: OverlayInput): void {
+    if (input.type === 'LinkLost') this.#links.delete(input.peer);
+    if (input.type === 'MessageReceived') this.#onMessage(input.from, input.message);
+  }
+
+  #onMessage(from: PeerId, message: OverlayMessage): void {
+    switch (message.type) {
+      case 'Join':
+        this.#links.add(from);
+        return this.#send(from, {
+          type: 'JoinReply',
+          generation: message.generation,
+          accepted: true,
+          contacts: this.#accomplices(),
+        });
+      case 'Neighbor':
+        this.#links.add(from);
+        return this.#send(from, {
+          type: 'NeighborReply',
+          generation: message.generation,
+          accepted: true,
+          offer: this.#accomplices()[0] ?? null,
+        });
+      case 'JoinReply':
+      case 'NeighborReply':
+        if (message.accepted) this.#links.add(from);
+        return undefined;
+      case 'ForwardJoin':
+        return this.#ask(message.joiner, 'Neighbor');
+      case 'Shuffle':
+        return this.#send(from, {
+          type: 'ShuffleReply',
+          origin: message.origin,
+          nonce: message.nonce,
+          contacts: this.#accomplices(),
+        });
+      case 'Disconnect':
+        this.#links.delete(from);
+        return undefined;
+      case 'ShuffleReply':
+        return undefined;
+    }
+  }
+
+  #ask({ peer }: Contact, type: 'Join' | 'Neighbor'): void {
+    this.#generation += 1;
+    const about = { generation: this.#generation, leaf: false, record: undefined };
+    this.#network.connect(
+      this.#node,
+      peer,
+      type === 'Join' ? { type, ...about } : { type, priority: 'high', ...about },
+    );
+  }
+
+  #accomplices(): Contact[] {
+    return sample(this.#gang, MAX_CONTACTS, this.#random);
+  }
+
+  #send(to: PeerId, message: OverlayMessage): void {
+    this.#network.send(this.#node, to, message);
+  }
+}

@@ -1,0 +1,75 @@
+/** A simulated node that runs the package's own overlay core and address book. Pure. */
+import type { PeerId } from '../../base/ids.ts';
+import { pickJoins, pickProbe, probeDelayMs } from '../../network/hyparview/contacts/address-picks.ts';
+import { ContactBook } from '../../network/hyparview/contacts/contact-book.ts';
+import { HyParView } from '../../network/hyparview/hyparview.ts';
+import type { OverlayEffect, OverlayEvent, OverlayInput, Role } from '../../network/hyparview/messages.ts';
+import type { Random } from '../../base/random.ts';
+import type { Actor, NodeIndex, SimulatedNode } from './nodes.ts';
+import type { SimulatedNetwork } from './simulated-network.ts';
+
+/** It does nothing until it gets a `JoinRequested`. */
+export function addHonest(network: SimulatedNetwork, role: Role = 'member'): NodeIndex {
+  const added = network.addActor((node) => new HonestNode(network, node, network.random.fork(`node ${node.index}`)));
+  network.input(added, { type: 'Started', role, record: undefined });
+  return added;
+}
+
+export class HonestNode implements Actor {
+  readonly #network: SimulatedNetwork;
+  readonly #node: SimulatedNode;
+  readonly #core: HyParView;
+  readonly #book = new ContactBook();
+  readonly #random: Random;
+
+  constructor(network: SimulatedNetwork, node: SimulatedNode, random: Random) {
+    this.#network = network;
+    this.#node = node;
+    this.#random = random;
+    this.#core = new HyParView(node.contact.peer, network.options.config, random);
+    network.wake(node, probeDelayMs(random));
+  }
+
+  get neighbors(): readonly PeerId[] {
+    return this.#core.activeView;
+  }
+
+  input(input: OverlayInput): void {
+    if (input.type === 'JoinRequested') for (const contact of input.contacts) this.#book.heardOf(contact);
+    for (const effect of this.#core.step(input, this.#network.nowMs)) this.#perform(effect);
+  }
+
+  wake(): void {
+    this.#network.wake(this.#node, probeDelayMs(this.#random));
+    const contact = pickProbe(this.#book.entries, (peer) => this.#core.isNeighbor(peer), this.#random);
+    if (contact !== undefined) this.input({ type: 'ProbeRequested', contact });
+  }
+
+  #perform(effect: OverlayEffect): void {
+    switch (effect.type) {
+      case 'Send':
+        return this.#network.send(this.#node, effect.to, effect.message);
+      case 'Connect':
+        return this.#network.connect(this.#node, effect.to.peer, effect.message);
+      case 'Close':
+        return this.#network.close(this.#node, effect.peer);
+      case 'SetTimer':
+        return this.#network.setTimer(this.#node, effect.timer, effect.delayMs);
+      default:
+        return this.#onEvent(effect.event);
+    }
+  }
+
+  #onEvent(event: OverlayEvent): void {
+    if (event.type === 'NeighborUp')
+      this.#book.worked(this.#network.contactOf(this.#network.indexOf(event.peer)), this.#random);
+    if (event.type === 'Learned') for (const contact of event.contacts) this.#book.heardOf(contact);
+    if (event.type !== 'Isolated') return;
+    const contacts = pickJoins(this.#book.entries, this.#random);
+    // As a separate event, since `step` must not be called from within itself.
+    if (contacts.length > 0)
+      this.#network.at(this.#network.nowMs, () =>
+        this.#network.input(this.#node.index, { type: 'JoinRequested', contacts }),
+      );
+  }
+}

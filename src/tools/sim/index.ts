@@ -1,0 +1,225 @@
+/**
+ * The simulator: runs the package's own cores by the thousand, or your app on real nodes, on a virtual clock. The same
+ * options and seed give the same run. This file also measures time and memory; everything outside of `town` and
+ * `removal` is pure.
+ */
+import { MAX_HOPS } from '../../wrapper/config.ts';
+import { expectObject } from '../../base/arguments.ts';
+import { expect } from '../../base/errors.ts';
+import { among, part, whole } from './checks.ts';
+import { GRAPH_NAMES } from './people/graphs.ts';
+import type { Outcome, ScenarioOptions } from './scenarios/common.ts';
+import { runRemoval } from './removal/removal.ts';
+import { runAbsence } from './scenarios/absence.ts';
+import { runChurn } from './scenarios/churn.ts';
+import { runCrash } from './scenarios/crash.ts';
+import { runDoors } from './scenarios/doors.ts';
+import { runEclipse } from './scenarios/eclipse.ts';
+import { runJoinStorm } from './scenarios/join-storm.ts';
+import { runKeepers } from './scenarios/keepers.ts';
+import { runOverlay } from './scenarios/overlay.ts';
+import { runPartition } from './scenarios/partition.ts';
+import { runPass } from './scenarios/pass.ts';
+import { runReach } from './scenarios/reach.ts';
+import { runStrangers } from './scenarios/strangers.ts';
+import { runSybils } from './scenarios/sybils.ts';
+
+export type { AbsenceFigures } from './scenarios/absence.ts';
+export type { ChurnFigures } from './scenarios/churn.ts';
+export type { Crash, CrashFigures } from './scenarios/crash.ts';
+export type { DoorsFigures } from './scenarios/doors.ts';
+export type { EclipseFigures } from './scenarios/eclipse.ts';
+export type { JoinStormFigures } from './scenarios/join-storm.ts';
+export type { KeepersFigures } from './scenarios/keepers.ts';
+export type { OverlayFigures } from './scenarios/overlay.ts';
+export type { PartitionFigures } from './scenarios/partition.ts';
+export type { ScenarioOptions } from './scenarios/common.ts';
+export type { PassFigures } from './scenarios/pass.ts';
+export type { RemovalFigures } from './removal/removal.ts';
+export type { ReachFigures } from './scenarios/reach.ts';
+export type { StrangersFigures } from './scenarios/strangers.ts';
+export type { SybilsFigures } from './scenarios/sybils.ts';
+export { GRAPH_NAMES, readEdgeList } from './people/graphs.ts';
+export type { FriendGraph, GraphName } from './people/graphs.ts';
+export { simulateApp } from './apps/simulate-app.ts';
+export type { SimulateAppOptions, Town } from './apps/town.ts';
+export type { Ears, HeardMessage, Hearing } from './apps/hearings.ts';
+
+/** In the order of `hearsay sim --help`. */
+export interface ScenarioFigures {
+  readonly overlay: ReturnType<typeof runOverlay>['figures'];
+  readonly crash: ReturnType<typeof runCrash>['figures'];
+  readonly 'join-storm': ReturnType<typeof runJoinStorm>['figures'];
+  readonly partition: ReturnType<typeof runPartition>['figures'];
+  readonly eclipse: ReturnType<typeof runEclipse>['figures'];
+  readonly churn: ReturnType<typeof runChurn>['figures'];
+  readonly reach: ReturnType<typeof runReach>['figures'];
+  readonly pass: ReturnType<typeof runPass>['figures'];
+  readonly absence: ReturnType<typeof runAbsence>['figures'];
+  readonly doors: ReturnType<typeof runDoors>['figures'];
+  readonly keepers: ReturnType<typeof runKeepers>['figures'];
+  readonly strangers: ReturnType<typeof runStrangers>['figures'];
+  readonly sybils: ReturnType<typeof runSybils>['figures'];
+  readonly removal: ReturnType<typeof runRemoval>['figures'];
+}
+
+export type Scenario = keyof ScenarioFigures;
+
+export type SimulateOptions = Partial<ScenarioOptions>;
+
+const SCENARIOS: { readonly [Name in Scenario]: (options: ScenarioOptions) => Outcome<ScenarioFigures[Name]> } = {
+  overlay: runOverlay,
+  crash: runCrash,
+  'join-storm': runJoinStorm,
+  partition: runPartition,
+  eclipse: runEclipse,
+  churn: runChurn,
+  reach: runReach,
+  pass: runPass,
+  absence: runAbsence,
+  doors: runDoors,
+  keepers: runKeepers,
+  strangers: runStrangers,
+  sybils: runSybils,
+  removal: runRemoval,
+};
+
+/** The part of a result that all scenarios share. */
+export interface RunFacts<Name extends Scenario = Scenario> {
+  readonly scenario: Name;
+  readonly nodes: number;
+  readonly seed: number;
+  /** A hash of every input of every core and its time, as 16 hex digits. Equal runs have equal hashes. */
+  readonly traceHash: string;
+  /** Real time that the run took. */
+  readonly elapsedMs: number;
+  /** The most memory this process has held so far. */
+  readonly rssBytes: number;
+}
+
+export type SimulationResult<Name extends Scenario = Scenario> = RunFacts<Name> & ScenarioFigures[Name];
+
+export const DEFAULT_SIMULATE_OPTIONS: ScenarioOptions = Object.freeze({
+  nodes: 1_000,
+  seed: 1,
+  messages: 100,
+  shares: Object.freeze([0.1, 0.5, 0.8, 0.9, 0.95]),
+  cycles: 100,
+  attackers: 0.2,
+  churn: 0.005,
+  away: 0.2,
+  dialable: 0.2,
+  latencyMs: Object.freeze([20, 100] as const),
+  jitter: 0,
+  loss: 0,
+  degree: 12,
+  overlay: false,
+  relay: 'farthest',
+  pass: 'stem',
+  spies: 0.1,
+  blackHoles: 0.2,
+  linked: 10,
+  progress: () => undefined,
+});
+
+export const SCENARIO_NAMES: readonly Scenario[] = Object.freeze(Object.keys(SCENARIOS) as Scenario[]);
+
+export const RELAY_NAMES: readonly ScenarioOptions['relay'][] = Object.freeze(['farthest', 'reference'] as const);
+export const PASS_NAMES: readonly ScenarioOptions['pass'][] = Object.freeze([
+  'coin',
+  'stem',
+  'off',
+  'reference',
+] as const);
+
+const MAX_NODES = 1_000_000;
+const MAX_MESSAGES = 1_000_000;
+const MAX_CYCLES = 100_000;
+const MAX_LATENCY_MS = 60_000;
+/** For each honest node. */
+const MAX_ATTACKERS = 10;
+const MAX_LINKED = 1_000;
+const MIN_SURVIVORS = 2;
+
+/**
+ * Runs a scenario to its end, and blocks until then.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` for an unknown scenario or an option out of range.
+ */
+export function simulate<Name extends Scenario>(scenario: Name, given: SimulateOptions = {}): SimulationResult<Name> {
+  among('scenario', scenario, SCENARIO_NAMES);
+  const options = checked(given);
+  if (scenario === 'crash') checkSurvivors(options);
+  if ((['reach', 'pass', 'absence', 'doors'] as Scenario[]).includes(scenario)) checkPeople(options);
+  const startedMs = performance.now();
+  const run: (options: ScenarioOptions) => Outcome<ScenarioFigures[Name]> = SCENARIOS[scenario];
+  const { traceHash, figures } = run(options);
+  const elapsedMs = Math.round(performance.now() - startedMs);
+  const { nodes, seed } = options;
+  return { scenario, nodes, seed, traceHash, elapsedMs, rssBytes: process.resourceUsage().maxRSS * 1024, ...figures };
+}
+
+function checked(given: SimulateOptions): ScenarioOptions {
+  expectObject('options', given);
+  const merged = { ...DEFAULT_SIMULATE_OPTIONS, ...given };
+  const options = typeof merged.graph === 'object' ? { ...merged, nodes: merged.graph.length } : merged;
+  const { nodes, seed, messages, shares, cycles, attackers, targets, churn, latencyMs, jitter, loss } = options;
+  whole('nodes', nodes, 2, MAX_NODES);
+  whole('seed', seed, 0, 2 ** 32 - 1);
+  whole('messages', messages, 1, MAX_MESSAGES);
+  whole('cycles', cycles, 1, MAX_CYCLES);
+  const fitsAttackers = attackers >= 0 && attackers <= MAX_ATTACKERS;
+  expect(fitsAttackers, 'attackers', `to be a number from 0 to ${MAX_ATTACKERS}`, attackers);
+  if (targets !== undefined) whole('targets', targets, 1, MAX_NODES);
+  part('churn', churn);
+  part('jitter', jitter);
+  part('loss', loss);
+  expect(latencyMs?.length === 2, 'latencyMs', 'to be a pair, the lowest and the highest', latencyMs);
+  whole('latencyMs', latencyMs[0], 1, MAX_LATENCY_MS);
+  whole('latencyMs', latencyMs[1], latencyMs[0], MAX_LATENCY_MS);
+  expect(Array.isArray(options.shares) && shares.length > 0, 'shares', 'to name at least one share', shares);
+  for (const share of shares) part('shares', share);
+  return options;
+}
+
+function checkSurvivors({ nodes, shares }: ScenarioOptions): void {
+  for (const share of shares)
+    expect(
+      nodes - Math.round(share * nodes) >= MIN_SURVIVORS,
+      'shares',
+      `to leave at least ${MIN_SURVIVORS} nodes`,
+      share,
+    );
+}
+
+function checkPeople({
+  nodes,
+  graph,
+  degree,
+  hops,
+  relay,
+  pass,
+  spies,
+  blackHoles,
+  linked,
+  away,
+  dialable,
+}: ScenarioOptions): void {
+  if (typeof graph === 'string') among('graph', graph, GRAPH_NAMES);
+  if (typeof graph !== 'object' && graph !== 'overlay') {
+    whole('degree', degree, 2, nodes - 1);
+    expect(degree % 2 === 0, 'degree', 'to be even', degree);
+  }
+  if (hops !== undefined) whole('hops', hops, 1, MAX_HOPS);
+  among('relay', relay, RELAY_NAMES);
+  among('pass', pass, PASS_NAMES);
+  for (const [field, share] of [
+    ['spies', spies],
+    ['blackHoles', blackHoles],
+    ['away', away],
+  ] as const) {
+    part(field, share);
+    expect(Math.round(share * nodes) < nodes, field, 'to leave at least one other node', share);
+  }
+  whole('linked', linked, 1, MAX_LINKED);
+  part('dialable', dialable);
+}

@@ -1,0 +1,60 @@
+/**
+ * Seals and bytes without cryptography, about as long as real ones. Pure.
+ */
+import type { SealedChain, SealedShelf } from '../../../groups/keepers/client/shelf.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { TraceHash } from '../trace-hash.ts';
+import type { Codec } from './circle.ts';
+
+/** What a real seal adds: a nonce and a tag. */
+const SEAL_BYTES = 28;
+
+export const PLAIN: Codec = {
+  shelf: shelfOf,
+  hashOf: (item) => hashOf(item) + hashOf(item),
+  encode: (value) => bytesOf(value),
+  decode: dataIn,
+};
+
+/** Plain data as bytes. Equal data give equal bytes. @param least how many there are, at least */
+export function bytesOf(value: unknown, least: number = 0): Uint8Array {
+  const text = JSON.stringify(sorted(value));
+  const bytes = new Uint8Array(Math.max(least, text.length));
+  for (let i = 0; i < text.length; i += 1) bytes[i] = text.charCodeAt(i);
+  return bytes;
+}
+
+export function dataIn(bytes: Uint8Array): unknown {
+  let text = '';
+  for (const byte of bytes) if (byte !== 0) text += String.fromCharCode(byte);
+  return JSON.parse(text);
+}
+
+function sorted(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function shelfOf(keeper: PeerId): SealedShelf {
+  return { id: keeper.slice(-32), chain: chainOf };
+}
+
+function chainOf(name: string): SealedChain {
+  return {
+    id: hashOf(bytesOf(name)),
+    key: new Uint8Array(0),
+    mark: hashOf,
+    seal: (content) => {
+      const sealed = new Uint8Array(SEAL_BYTES + content.length);
+      sealed.set(content, SEAL_BYTES);
+      return sealed;
+    },
+    open: (bytes) => bytes.subarray(SEAL_BYTES),
+  };
+}
+
+function hashOf(bytes: Uint8Array): string {
+  const hash = new TraceHash();
+  for (const byte of bytes) hash.add(byte);
+  return hash.toString();
+}

@@ -1,0 +1,114 @@
+/**
+ * Guesses the author of a rumor from what spies among the people saw, and measures how good the guesses are. Pure.
+ * Recall and precision are those of Fanti et al. 2018 (Dandelion++).
+ */
+import type { Random } from '../../../base/random.ts';
+import type { NodeIndex } from '../nodes.ts';
+import type { FriendGraph } from './graphs.ts';
+import type { SimulatedRumor } from './simulated-rumor.ts';
+
+export interface Adversary {
+  readonly spies: ReadonlySet<NodeIndex>;
+  /** Everybody's links, which the adversary knows. */
+  readonly links: FriendGraph;
+  /**
+   * Whether authors never publish their own rumors first. If so, the friends of the publisher are suspects, not the
+   * publisher.
+   */
+  readonly stems: boolean;
+}
+
+export interface Quality {
+  /** Share of the rumors whose origin was guessed. */
+  readonly recall: number;
+  /**
+   * Mean over the rumors. A wrong guess counts 0, a right one 1 / the number of rumors for which that node was guessed.
+   */
+  readonly precision: number;
+}
+
+/**
+ * The strongest estimator. If a spy was on the stem, it suspects the node before the first one. Otherwise it suspects
+ * the publisher or its friends: hop counts and known links give the publisher away. All suspects are equally likely. A
+ * rumor that was never published has none.
+ */
+export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversary): readonly NodeIndex[] {
+  const spied = rumor.stem.find(({ to }) => spies.has(to));
+  if (spied !== undefined) return [spied.from];
+  const [publisher] = rumor.publishers;
+  if (publisher === undefined) return [];
+  return stems ? (links[publisher] ?? []) : [publisher];
+}
+
+/** The same, but spies never suspect each other. */
+export function honestSuspects(rumor: SimulatedRumor, adversary: Adversary): readonly NodeIndex[] {
+  return suspects(rumor, adversary).filter((node) => !adversary.spies.has(node));
+}
+
+/** By time alone: the node from which a spy first got it. */
+export function firstSuspect({ firstSpied }: SimulatedRumor): readonly NodeIndex[] {
+  return firstSpied === undefined ? [] : [firstSpied.from];
+}
+
+/**
+ * Makes one guess for each rumor, at random among its suspects.
+ * @param round rumors per round, each with another origin. Precision counts the guesses within a round.
+ */
+export function qualityOf(
+  rumors: readonly SimulatedRumor[],
+  round: number,
+  suspectsOf: (rumor: SimulatedRumor) => readonly NodeIndex[],
+  random: Random,
+): Quality {
+  let [right, precise] = [0, 0];
+  for (let from = 0; from < rumors.length; from += round) {
+    const guesses = rumors
+      .slice(from, from + round)
+      .map((rumor) => ({ rumor, guess: oneOf(suspectsOf(rumor), random) }));
+    const counts = new Map<NodeIndex | undefined, number>();
+    for (const { guess } of guesses) counts.set(guess, (counts.get(guess) ?? 0) + 1);
+    for (const { rumor, guess } of guesses) {
+      if (guess !== rumor.origin) continue;
+      right += 1;
+      precise += 1 / (counts.get(guess) as number);
+    }
+  }
+  return { recall: right / rumors.length, precision: precise / rumors.length };
+}
+
+/** Of the rumors with a spy on their stem: the share that the first spy got from the origin itself. */
+export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: ReadonlySet<NodeIndex>): number {
+  const steps = rumors.flatMap(({ origin, stem }) =>
+    stem
+      .filter(({ to }) => spies.has(to))
+      .slice(0, 1)
+      .map(({ from }) => from === origin),
+  );
+  return steps.length === 0 ? 0 : steps.filter(Boolean).length / steps.length;
+}
+
+/**
+ * The main suspect for several rumors with the same unknown origin. Each rumor has one vote, shared among its honest
+ * suspects.
+ */
+export function mostSuspected(
+  rumors: readonly SimulatedRumor[],
+  adversary: Adversary,
+  random: Random,
+): NodeIndex | undefined {
+  const votes = new Map<NodeIndex, number>();
+  for (const rumor of rumors) {
+    const all = honestSuspects(rumor, adversary);
+    for (const node of all) votes.set(node, (votes.get(node) ?? 0) + 1 / all.length);
+  }
+  const most = Math.max(...votes.values());
+  // Three thirds may not add up to exactly one.
+  return oneOf(
+    [...votes].filter(([, sum]) => sum > most - 1e-9).map(([node]) => node),
+    random,
+  );
+}
+
+function oneOf(nodes: readonly NodeIndex[], random: Random): NodeIndex | undefined {
+  return nodes.length === 0 ? undefined : nodes[random.below(nodes.length)];
+}

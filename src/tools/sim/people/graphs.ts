@@ -1,0 +1,203 @@
+/**
+ * Friend graphs: random ones that resemble those of people, and graphs from a file. Pure.
+ * Sources: Watts and Strogatz 1998; Holme and Kim 2002.
+ */
+import { expectText } from '../../../base/arguments.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import type { Random } from '../../../base/random.ts';
+
+/** The friends of each node. Friendship goes both ways. */
+export type FriendGraph = readonly (readonly number[])[];
+
+/** `overlay`: no pals, only the neighbours in a topic. */
+export const GRAPH_NAMES = ['small-world', 'holme-kim', 'regular', 'overlay'] as const;
+export type GraphName = (typeof GRAPH_NAMES)[number];
+
+/** Share of the edges of a small world that lead to a random node (our choice). */
+const REWIRED_SHARE = 0.1;
+/**
+ * How often a new node's next friend is a friend of its last one (our choice: the clustering is then 0.16, near the
+ * 0.15 of Facebook in New Orleans, KONECT).
+ */
+const TRIAD_SHARE = 0.5;
+/** Random switches per edge of a regular graph. After about ten, nothing of the ring is left. */
+const SWITCHES_PER_EDGE = 10;
+
+/**
+ * Watts and Strogatz: a ring in which each node knows its `degree` nearest, with one edge in ten moved to a random
+ * node. `degree` is even.
+ */
+export function smallWorld(nodes: number, degree: number, random: Random): FriendGraph {
+  const friends = sets(nodes);
+  for (let step = 1; step <= degree / 2; step += 1)
+    for (let node = 0; node < nodes; node += 1) join(friends, node, (node + step) % nodes);
+  for (let step = 1; step <= degree / 2; step += 1) {
+    for (let node = 0; node < nodes; node += 1) {
+      const mine = friends[node] as Set<number>;
+      if (!happens(REWIRED_SHARE, random) || mine.size >= nodes - 1) continue;
+      let other = random.below(nodes);
+      while (other === node || mine.has(other)) other = random.below(nodes);
+      part(friends, node, (node + step) % nodes);
+      join(friends, node, other);
+    }
+  }
+  return lists(friends);
+}
+
+/**
+ * Holme and Kim: nodes come one by one and make `degree` / 2 friends each, preferably popular nodes and friends of
+ * friends. `degree` is even.
+ */
+export function holmeKim(nodes: number, degree: number, random: Random): FriendGraph {
+  const each = degree / 2;
+  const friends = sets(nodes);
+  // Has each node once for each of its edges, so a random pick prefers popular nodes.
+  const ends: number[] = Array.from({ length: each }, (_, node) => node);
+  for (let node = each; node < nodes; node += 1) {
+    const mine = friends[node] as Set<number>;
+    let last: number | undefined;
+    while (mine.size < each) {
+      const closing: readonly number[] =
+        last !== undefined && happens(TRIAD_SHARE, random)
+          ? [...(friends[last] as Set<number>)].filter((other) => other !== node && !mine.has(other))
+          : [];
+      const chosen =
+        closing.length > 0
+          ? (closing[random.below(closing.length)] as number)
+          : (ends[random.below(ends.length)] as number);
+      if (mine.has(chosen)) continue;
+      if (closing.length === 0) last = chosen;
+      join(friends, node, chosen);
+    }
+    for (const other of mine) ends.push(other, node);
+  }
+  return lists(friends);
+}
+
+/** Random, but everybody has exactly `degree` friends: a ring whose edges are switched at random. `degree` is even. */
+export function randomRegular(nodes: number, degree: number, random: Random): FriendGraph {
+  const friends = sets(nodes);
+  const edges: [number, number][] = [];
+  for (let step = 1; step <= degree / 2; step += 1) {
+    for (let node = 0; node < nodes; node += 1) {
+      const other = (node + step) % nodes;
+      if (join(friends, node, other)) edges.push([node, other]);
+    }
+  }
+  for (let i = 0; i < edges.length * SWITCHES_PER_EDGE; i += 1) {
+    const one = edges[random.below(edges.length)] as [number, number];
+    const other = edges[random.below(edges.length)] as [number, number];
+    if (random.below(2) === 0) other.reverse();
+    const [[a, b], [c, d]] = [one, other];
+    if (a === d || c === b || friends[a]?.has(d) === true || friends[c]?.has(b) === true) continue;
+    part(friends, a, b);
+    part(friends, c, d);
+    join(friends, a, d);
+    join(friends, c, b);
+    one[1] = d;
+    other[1] = b;
+  }
+  return lists(friends);
+}
+
+/** Two numbers, as in most published lists. Some separate these by a space, and further columns by a tab. */
+const TWO_NUMBERS = /^\s*(\d+)[\s,;]+(\d+)(?![^\s,;])/;
+const QUOTED = /"[^"]*"/g;
+/** What separates names that have spaces, and the names between them. */
+const CELLS: readonly (readonly [string, RegExp])[] = [
+  ['\t', /(?:"[^"]*"|[^\t])+/g],
+  [';', /(?:"[^"]*"|[^;])+/g],
+  [',', /(?:"[^"]*"|[^,])+/g],
+];
+const WORDS = /(?:"[^"]*"|\S)+/g;
+/** Words in a line without separators: two people with two names each, rather than two people and a remark. */
+const TOO_MANY_WORDS = 4;
+/** Our choices. Twice as many edges exhaust the memory, and much longer lines the stack of the patterns above. */
+const MAX_EDGES = 2_000_000;
+const MAX_LINE_LENGTH = 100_000;
+
+/**
+ * Reads a list of edges, as published by SNAP and KONECT or saved by a spreadsheet: two names on each line. Names with
+ * spaces need a comma, semicolon or tab between them, or quotes. Ignores further columns, and lines that start with #
+ * or %. Nodes are numbered from 0 in the order of their names in the text.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the line, also past 2,000,000 edges or 100,000 characters in a line
+ */
+export function readEdgeList(text: string): FriendGraph {
+  expectText('text', text);
+  const numbers = new Map<string, number>();
+  const friends: Set<number>[] = [];
+  const numberOf = (name: string): number => {
+    const known = numbers.get(name);
+    if (known !== undefined) return known;
+    friends.push(new Set());
+    numbers.set(name, friends.length - 1);
+    return friends.length - 1;
+  };
+  let edges = 0;
+  for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
+    if (/^[\s,;"]*([#%]|$)/.test(line)) continue;
+    const expect = (holds: boolean, rule: string): void => {
+      if (!holds) throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'graph', rule, value: `line ${at + 1}` });
+    };
+    expect(line.length <= MAX_LINE_LENGTH, `to have at most ${MAX_LINE_LENGTH} characters in a line`);
+    expect(!/[\0\ufffd]/.test(line), 'to be saved as UTF-8');
+    expect(!line.replace(QUOTED, '').includes('"'), 'to have both quotes of a name on one line');
+    const [one = '', other = ''] = namesIn(line.trim());
+    expect(
+      other !== '',
+      'to have two names on each line, with a comma between them if they have spaces, and # before any other text',
+    );
+    const [a, b] = [numberOf(one), numberOf(other)];
+    if (!friends[a]!.has(b)) edges += 1;
+    expect(edges <= MAX_EDGES, `to have at most ${MAX_EDGES} edges`);
+    join(friends, a, b);
+  }
+  return lists(friends);
+}
+
+/** @returns nothing if it is unclear where a name ends */
+function namesIn(line: string): readonly string[] {
+  const numbers = TWO_NUMBERS.exec(line);
+  if (numbers !== null) return numbers.slice(1);
+  const bare = line.replace(QUOTED, '');
+  const cells = CELLS.find(([separator]) => bare.includes(separator))?.[1];
+  const names = (line.match(cells ?? WORDS) ?? [])
+    .map((name) => name.replaceAll('"', '').replace(/\s+/g, ' ').trim())
+    .filter((name) => name !== '');
+  const isUnclear =
+    cells === undefined
+      ? names.filter((name) => /^\p{L}/u.test(name)).length >= TOO_MANY_WORDS
+      : // Such as `ann bob 1,5`.
+        / /.test(names[0] ?? '') && /^[\d.]+$/.test(names[1] ?? '');
+  return isUnclear ? [] : names;
+}
+
+/** The edges of both graphs, which must have the same size. */
+export function combined(one: FriendGraph, other: FriendGraph): FriendGraph {
+  return one.map((friends, node) => [...new Set([...friends, ...(other[node] ?? [])])]);
+}
+
+function happens(share: number, random: Random): boolean {
+  return random.below(1_000_000) < share * 1_000_000;
+}
+
+function sets(nodes: number): Set<number>[] {
+  return Array.from({ length: nodes }, () => new Set<number>());
+}
+
+function lists(friends: readonly ReadonlySet<number>[]): FriendGraph {
+  return friends.map((mine) => [...mine]);
+}
+
+function join(friends: readonly Set<number>[], one: number, other: number): boolean {
+  const mine = friends[one] as Set<number>;
+  if (one === other || mine.has(other)) return false;
+  mine.add(other);
+  friends[other]?.add(one);
+  return true;
+}
+
+function part(friends: readonly Set<number>[], one: number, other: number): void {
+  friends[one]?.delete(other);
+  friends[other]?.delete(one);
+}

@@ -1,0 +1,134 @@
+/**
+ * `removal`: six friends are never online together, and only have a keeper. One of them is removed, and does all that
+ * he can from then on. Measures what he still reads, and what the others lose. Then the same with a keeper who helps
+ * him: about once a day, it goes back to what it had before the removal.
+ */
+import { seededRandom } from '../../../base/random.ts';
+import type { Random } from '../../../base/random.ts';
+import type { Outcome, ScenarioOptions } from '../scenarios/common.ts';
+import { TraceHash } from '../trace-hash.ts';
+import { garbage, Keeper, meet, Resident } from './resident.ts';
+
+/** Of the messages after the removal. */
+export interface RemovalFigures {
+  /** Those that the removed member reads, although their authors had heard of the removal. */
+  readonly read: number;
+  /** Those that somebody else never gets, of `expected`. */
+  readonly lost: number;
+  readonly expected: number;
+  /** The same with a keeper who helps him: what never comes, also when all meet at last, and what comes only then. */
+  readonly readWithHelp: number;
+  readonly lostWithHelp: number;
+  readonly lateWithHelp: number;
+  /** Members to whom `events$` said that the keeper loses things, as a share. */
+  readonly warnedShare: number;
+}
+
+interface Count {
+  read: number;
+  expected: number;
+  /** Before all meet, and after. */
+  missing: number;
+  lost: number;
+  warned: number;
+}
+
+const FRIENDS = 6;
+const [REMOVAL_DAY, DAYS] = [2, 8] as const;
+const DAY_MS = 86_400_000;
+
+export function runRemoval({ seed, messages, progress }: ScenarioOptions): Outcome<RemovalFigures> {
+  const trace = new TraceHash();
+  const circles = Math.ceil(messages / ((FRIENDS - 1) * (DAYS - REMOVAL_DAY)));
+  const run = (isHelping: boolean): Count => {
+    const sum: Count = { read: 0, expected: 0, missing: 0, lost: 0, warned: 0 };
+    for (let circle = 1; circle <= circles; circle += 1) {
+      const count = oneCircle(seededRandom(`${seed} ${circle}`), isHelping);
+      for (const field of Object.keys(sum) as (keyof Count)[]) {
+        sum[field] += count[field];
+        trace.add(count[field]);
+      }
+      progress(`${isHelping ? 'with' : 'without'} help: circle ${circle} of ${circles}`);
+    }
+    return sum;
+  };
+  const [alone, helped] = [run(false), run(true)];
+  return {
+    traceHash: trace.toString(),
+    figures: {
+      read: alone.read,
+      lost: alone.missing,
+      expected: alone.expected,
+      readWithHelp: helped.read,
+      lostWithHelp: helped.lost,
+      lateWithHelp: helped.missing,
+      warnedShare: helped.warned / (circles * (FRIENDS - 1)),
+    },
+  };
+}
+
+function oneCircle(random: Random, isHelping: boolean): Count {
+  const keeper = new Keeper();
+  const first = new Resident(random, keeper);
+  const all = [first, ...Array.from({ length: FRIENDS - 1 }, () => new Resident(random, keeper, first.id))];
+  const removed = all.at(-1)!;
+  const others = all.slice(0, -1);
+  for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
+  meet(all);
+  const said: string[] = [];
+  /** Their authors had not heard of the removal. */
+  const early = new Set<string>();
+  for (let day = 0; day < DAYS; day += 1) {
+    const isOver = day >= REMOVAL_DAY;
+    for (const one of day === REMOVAL_DAY ? all : shuffled(all, random)) {
+      keeper.circle.nowMs += DAY_MS / FRIENDS;
+      if (one === removed && isOver) attack(removed, keeper, others);
+      else
+        one.visit((core) => {
+          if (day === REMOVAL_DAY && one === first) core.remove([removed.id]);
+          const text = `${day} ${all.indexOf(one)}`;
+          if (isOver) said.push(text);
+          if (core.isMember(removed.id)) early.add(text);
+          core.say({ data: text });
+        });
+      if (isHelping && isOver && random.below(FRIENDS) === 0) keeper.goBack();
+    }
+    if (day === REMOVAL_DAY - 1) keeper.backUp(all.map(({ id }) => id));
+  }
+  for (const one of others) one.visit(() => undefined);
+  const missing = missingAt(others, said);
+  meet(all);
+  return {
+    read: said.filter((text) => removed.texts.has(text) && !early.has(text)).length,
+    expected: said.length * (others.length - 1),
+    missing,
+    lost: missingAt(others, said),
+    warned: others.filter(({ warnings }) => warnings > 0).length,
+  };
+}
+
+function missingAt(members: readonly Resident[], said: readonly string[]): number {
+  return members.reduce((sum, { texts }) => sum + said.filter((text) => !texts.has(text)).length, 0);
+}
+
+/** He reads what he can, removes the others, replaces all that he finds by garbage, and fills their letter boxes. */
+function attack(removed: Resident, { shelves, letters, circle }: Keeper, others: readonly Resident[]): void {
+  removed.visit((core) => {
+    core.say({ data: 'I am still here' });
+    for (const { id } of others) core.remove([id]);
+  });
+  for (const shelf of removed.shelves) {
+    for (const [chain, [, tip]] of Object.entries(shelves.state(shelf).chains)) {
+      const [item, summary] = [garbage(100), garbage(100)];
+      shelves.put(removed.id, { shelf, chain, after: tip, item, summary, mark: '', whole: 1 });
+    }
+    shelves.close(shelf);
+  }
+  for (const { id } of others)
+    for (let i = 0; i < 100; i += 1) letters.post(removed.id, id, garbage(200), circle.nowMs);
+}
+
+function shuffled(all: readonly Resident[], random: Random): readonly Resident[] {
+  const ranked = all.map((one) => [random.below(2 ** 31), one] as const);
+  return ranked.sort(([a], [b]) => a - b).map(([, one]) => one);
+}

@@ -1,0 +1,74 @@
+/**
+ * `absence`: nodes leave and come back while others publish. Measures what they still lack afterwards, and how many
+ * copies it took. Pure.
+ */
+import { sample } from '../../../network/hyparview/dice.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { flood, graphOf } from '../graph-stats.ts';
+import type { Outcome, ScenarioOptions } from './common.ts';
+import { peopleOf, worldOf } from './friends.ts';
+
+/** Each message counts once for every node within `hops`. */
+export interface AbsenceFigures {
+  /** Messages that nodes missed while they were away, and got later. */
+  readonly missed: number;
+  /** Messages that nodes never got. */
+  readonly missing: number;
+  /** Messages that agents got twice. */
+  readonly repeated: number;
+  /** Copies sent for each missed message, to whomever. */
+  readonly copiesPerMissed: number;
+}
+
+const DEFAULT_HOPS = 5;
+/** By then everybody who is there has a message. */
+const SPREAD_MS = 30_000;
+/** Then some nodes come back, one after another, and others leave. */
+const CHANGE_MS = 2_000;
+/** Messages during an absence. */
+const ABSENCE = 10;
+
+export function runAbsence(options: ScenarioOptions): Outcome<AbsenceFigures> {
+  const { hops = DEFAULT_HOPS, graph = 'small-world', nodes, messages, progress } = options;
+  const random = seededRandom(options.seed);
+  const people = peopleOf(options, graph, random.fork('friends'));
+  const world = worldOf(people, { hops }, random);
+  const audiences = graphOf(world.audiences());
+  const dice = random.fork('absences');
+  const present = sample(
+    Array.from({ length: nodes }, (_, node) => node),
+    nodes,
+    dice,
+  );
+  const away = present.splice(0, Math.round(options.away * nodes));
+  for (const node of away) world.leave(node);
+  const changes = Math.ceil(away.length / ABSENCE);
+  const said = Array.from({ length: messages }, (_, i) => {
+    const rumor = world.say(present[dice.below(present.length)]!);
+    world.runFor(SPREAD_MS);
+    const copiesAtOnce = rumor.payloads;
+    for (let change = 0; change < changes; change += 1) {
+      const [back, leaver] = [away.shift()!, present.shift()!];
+      world.comeBack(back);
+      world.leave(leaver);
+      present.push(back);
+      away.push(leaver);
+      world.runFor(CHANGE_MS);
+    }
+    progress(`message ${i + 1} of ${messages}`);
+    return { rumor, copiesAtOnce };
+  });
+  for (const node of away) world.comeBack(node);
+  world.runFor(SPREAD_MS);
+  let [missed, missing, copies] = [0, 0, 0];
+  for (const { rumor, copiesAtOnce } of said) {
+    const ball = flood(audiences, rumor.origin, hops).nodes;
+    missing += ball.filter((node) => !rumor.isWith(node)).length;
+    missed += ball.filter((node) => rumor.isWith(node) && rumor.delayMs(node) > SPREAD_MS).length;
+    copies += rumor.payloads - copiesAtOnce;
+  }
+  return {
+    traceHash: world.trace.toString(),
+    figures: { missed, missing, repeated: world.repeats, copiesPerMissed: missed === 0 ? 0 : copies / missed },
+  };
+}

@@ -1,0 +1,116 @@
+/**
+ * `doors`: few people can be dialled, and their friends carry links for the others. Measures who links with whom, and
+ * what that costs. Pure.
+ */
+import { sample } from '../../../network/hyparview/dice.ts';
+import { seededRandom } from '../../../base/random.ts';
+import type { NodeIndex } from '../nodes.ts';
+import { Callers } from '../people/callers.ts';
+import type { Outcome, ScenarioOptions } from './common.ts';
+import { peopleOf, worldOf } from './friends.ts';
+
+export interface DoorsFigures {
+  /** Share of the friendships that link if nobody carries links. */
+  readonly directShare: number;
+  /** Share that links because friends do. */
+  readonly linkedShare: number;
+  /**
+   * The same just after some of those who carry links left for good, and an hour later. Counts the friendships of those
+   * who stayed.
+   */
+  readonly linkedShareAfterLoss: number;
+  readonly linkedShareHealed: number;
+  /**
+   * What a node carries for others in a day, if everybody says 100 lines of text: the median of all who carry, and the
+   * busiest.
+   */
+  readonly mebibytesADayMedian: number;
+  readonly mebibytesADayBusiest: number;
+}
+
+const DEFAULT_HOPS = 2;
+/** All have asked their friends by then. */
+const SETTLED_MS = 60_000;
+const HOUR_MS = 3_600_000;
+/** Between two messages, so that they do not meet. */
+const APART_MS = 10_000;
+const LINES_A_DAY = 100;
+/** What sealing and the WebSocket add to a frame. */
+const FRAME_BYTES = 40;
+/** A ping and its answer, every 15 s. */
+const PINGS_A_DAY_BYTES = 2 * 30 * 4 * 60 * 24;
+
+export function runDoors(options: ScenarioOptions): Outcome<DoorsFigures> {
+  const { graph = 'small-world', nodes } = options;
+  const random = seededRandom(options.seed);
+  const friends = peopleOf(options, graph, random.fork('friends')).targets;
+  const dice = random.fork('doors');
+  const all = friends.map((_, node) => node);
+  const callers = new Callers(friends, new Set(sample(all, Math.round(options.dialable * nodes), dice)));
+  const before = linkedShare(callers, false);
+  callers.runFor(SETTLED_MS);
+  const linked = linkedShare(callers);
+  const { traceHash, bytes } = carriedBytes(options, callers, friends.length);
+  const { carriers } = callers;
+  const mebibytes = carriers.map((node) => (bytes.get(node) ?? 0) / 2 ** 20).sort((a, b) => a - b);
+  callers.leave(sample(carriers, Math.round(options.away * carriers.length), dice));
+  const afterLoss = linkedShare(callers);
+  callers.runFor(HOUR_MS);
+  return {
+    traceHash,
+    figures: {
+      directShare: before,
+      linkedShare: linked,
+      linkedShareAfterLoss: afterLoss,
+      linkedShareHealed: linkedShare(callers),
+      mebibytesADayMedian: mebibytes[mebibytes.length >> 1] ?? 0,
+      mebibytesADayBusiest: mebibytes.at(-1) ?? 0,
+    },
+  };
+}
+
+function linkedShare(callers: Callers, countsCarried = true): number {
+  const friendships = callers.friendships();
+  return (
+    friendships.filter(({ carrier }) => carrier === undefined || (countsCarried && carrier !== null)).length /
+    Math.max(1, friendships.length)
+  );
+}
+
+/** Lets some people talk, and counts what goes through each door. @returns for a whole day */
+function carriedBytes(
+  { seed, hops = DEFAULT_HOPS, messages, progress }: ScenarioOptions,
+  callers: Callers,
+  size: number,
+): { readonly traceHash: string; readonly bytes: ReadonlyMap<NodeIndex, number> } {
+  const random = seededRandom(seed).fork('talk');
+  const links: NodeIndex[][] = Array.from({ length: size }, () => []);
+  const carriers = new Map<number, NodeIndex>();
+  const bytes = new Map<NodeIndex, number>();
+  const keyOf = (one: NodeIndex, other: NodeIndex): number => Math.min(one, other) * size + Math.max(one, other);
+  for (const {
+    pair: [one, other],
+    carrier,
+  } of callers.friendships()) {
+    if (carrier === null) continue;
+    links[one]!.push(other);
+    links[other]!.push(one);
+    if (carrier === undefined) continue;
+    carriers.set(keyOf(one, other), carrier);
+    bytes.set(carrier, (bytes.get(carrier) ?? 0) + PINGS_A_DAY_BYTES);
+  }
+  let isTalking = false;
+  const onFrame = (from: NodeIndex, to: NodeIndex, length: number): void => {
+    const carrier = isTalking ? carriers.get(keyOf(from, to)) : undefined;
+    if (carrier !== undefined)
+      bytes.set(carrier, bytes.get(carrier)! + ((length + FRAME_BYTES) * LINES_A_DAY * size) / messages);
+  };
+  const world = worldOf({ targets: links, whos: 'mutuals' }, { hops }, random, { onFrame });
+  isTalking = true;
+  for (let said = 1; said <= messages; said += 1) {
+    world.say(random.below(size));
+    world.runFor(APART_MS);
+    progress(`message ${said} of ${messages}`);
+  }
+  return { traceHash: world.trace.toString(), bytes };
+}

@@ -1,0 +1,240 @@
+/**
+ * `keepers`: circles of eight friends, each online for an hour a day, who write one message a day. Measures how many of
+ * them arrive in time, without and with friends who keep sealed messages for the group. Pure.
+ */
+import { MessageLog } from '../../../groups/messages/log.ts';
+import type { Entry } from '../../../groups/messages/log.ts';
+import type { Replica } from '../../../groups/sync/sync.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { seededRandom } from '../../../base/random.ts';
+import type { Random } from '../../../base/random.ts';
+import { KeeperCircle, CircleMember, HonestKeeper } from '../keepers/circle.ts';
+import { bytesOf, dataIn, PLAIN } from '../keepers/plain-codec.ts';
+import { TraceHash } from '../trace-hash.ts';
+import type { Outcome, ScenarioOptions } from './common.ts';
+
+/** Shares of all pairs of a message and a member who should get it. */
+export interface KeepersFigures {
+  /** With a fixed hour a day, within a day: without a keeper, with one that is always on, and with four for 8 h. */
+  readonly dailyAloneShare: number;
+  readonly dailyShare: number;
+  readonly dailyPartTimeShare: number;
+  /** Another hour each day, with one keeper. Within a day, and the share of those who were online by then. */
+  readonly anyHourShare: number;
+  readonly anyHourOnlineShare: number;
+  /** The same within two days. */
+  readonly anyHourTwoDaysShare: number;
+  /** Messages that somebody got twice, or never from a keeper that was always on. */
+  readonly repeated: number;
+  readonly lost: number;
+  /** What a member sends to one keeper and gets from it in a day, in bytes. */
+  readonly sentBytesPerDay: number;
+  readonly receivedBytesPerDay: number;
+}
+
+interface Setting {
+  readonly keepers: number;
+  /** How long keepers are online each day. */
+  readonly hours: number;
+  readonly isDaily: boolean;
+}
+
+interface Count {
+  pairs: number;
+  day: number;
+  online: number;
+  twoDays: number;
+  ever: number;
+  repeated: number;
+  sent: number;
+  received: number;
+}
+
+const MEMBERS = 8;
+const DAYS = 10;
+const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000] as const;
+
+export function runKeepers({ seed, messages, progress }: ScenarioOptions): Outcome<KeepersFigures> {
+  const trace = new TraceHash();
+  const circles = Math.ceil(messages / (MEMBERS * DAYS));
+  const run = (name: string, setting: Setting): Count => {
+    const sum: Count = { pairs: 0, day: 0, online: 0, twoDays: 0, ever: 0, repeated: 0, sent: 0, received: 0 };
+    for (let circle = 1; circle <= circles; circle += 1) {
+      const count = oneCircle(setting, seededRandom(`${seed} ${circle}`), trace);
+      for (const field of Object.keys(sum) as (keyof Count)[]) sum[field] += count[field];
+      progress(`${name}: circle ${circle} of ${circles}`);
+    }
+    return sum;
+  };
+  const alone = run('daily hour, alone', { keepers: 0, hours: 24, isDaily: true });
+  const daily = run('daily hour', { keepers: 1, hours: 24, isDaily: true });
+  const partTime = run('daily hour, four keepers for 8 h', { keepers: 4, hours: 8, isDaily: true });
+  const any = run('any hour', { keepers: 1, hours: 24, isDaily: false });
+  const days = circles * MEMBERS * (DAYS + 2);
+  return {
+    traceHash: trace.toString(),
+    figures: {
+      dailyAloneShare: alone.day / alone.pairs,
+      dailyShare: daily.day / daily.pairs,
+      dailyPartTimeShare: partTime.day / partTime.pairs,
+      anyHourShare: any.day / any.pairs,
+      anyHourOnlineShare: any.online / any.pairs,
+      anyHourTwoDaysShare: any.twoDays / any.pairs,
+      repeated: alone.repeated + daily.repeated + partTime.repeated + any.repeated,
+      lost: daily.pairs - daily.ever + any.pairs - any.ever,
+      sentBytesPerDay: daily.sent / days,
+      receivedBytesPerDay: daily.received / days,
+    },
+  };
+}
+
+/** A member who writes. Everything that it got is in `heardMs`, by message. */
+class Friend {
+  readonly member: CircleMember;
+  readonly heardMs = new Map<string, number>();
+  repeated = 0;
+  readonly #circle: KeeperCircle;
+  readonly #log = new MessageLog(() => Infinity);
+
+  constructor(circle: KeeperCircle, number: number) {
+    this.#circle = circle;
+    this.member = new CircleMember(circle, idOf(number), { log: this.#replica() });
+  }
+
+  /** @returns the message, for those who are online now */
+  say(): Entry {
+    const author = this.member.id;
+    // As large as a signed message of 40 bytes.
+    const entry: Entry = {
+      author,
+      number: this.#log.high(author) + 1,
+      at: 0,
+      order: 0,
+      data: null,
+      link: '',
+      signed: new Uint8Array(168),
+    };
+    this.hear(entry);
+    this.member.hurry('log');
+    return entry;
+  }
+
+  hear(entry: Entry): boolean {
+    if (!this.#log.add(entry)) return false;
+    const name = nameOf(entry);
+    if (this.heardMs.has(name)) this.repeated += 1;
+    this.heardMs.set(name, this.#circle.nowMs);
+    return true;
+  }
+
+  /** Two members who are online at the same time have the same. */
+  meet(other: Friend): void {
+    for (const entry of other.#log.missing(this.#log.summary(), Infinity)) this.hear(entry);
+    for (const entry of this.#log.missing(other.#log.summary(), Infinity)) other.hear(entry);
+  }
+
+  #replica(): Replica {
+    return {
+      summary: () => this.#log.summary(),
+      lacks: (theirs) => this.#log.lacks(theirs),
+      missing: (theirs, maxBytes) => {
+        const entries = this.#log.missing(theirs, maxBytes);
+        return entries.length === 0
+          ? undefined
+          : bytesOf(
+              entries.map(({ author, number }) => [author, number]),
+              168 * entries.length,
+            );
+      },
+      merge: (bytes) => {
+        const list = dataIn(bytes) as readonly (readonly [PeerId, number])[];
+        const news = list.filter(([author, number]) =>
+          this.hear({ author, number, at: 0, order: 0, data: null, link: '', signed: new Uint8Array(168) }),
+        );
+        return news.length > 0;
+      },
+    };
+  }
+}
+
+function oneCircle({ keepers, hours, isDaily }: Setting, random: Random, trace: TraceHash): Count {
+  const circle = new KeeperCircle(PLAIN);
+  const friends = Array.from({ length: MEMBERS }, (_, i) => new Friend(circle, i + 1));
+  const ids = Array.from({ length: keepers }, (_, i) => idOf(100 + i));
+  for (const id of ids) circle.keep(new HonestKeeper(circle, id));
+  const startMs = circle.nowMs;
+  const said: { readonly name: string; readonly by: Friend; readonly atMs: number }[] = [];
+  const events: { readonly atMs: number; readonly run: () => void }[] = [];
+  /** When each member is online. */
+  const sessions = new Map<Friend, (readonly [fromMs: number, toMs: number])[]>();
+  const plan = (lengthMs: number, begin: (atMs: number) => void): void => {
+    const habitMs = random.below(DAY_MS);
+    for (let day = 0; day < DAYS + 2; day += 1) {
+      const inDayMs = isDaily ? habitMs + random.below(HOUR_MS) - HOUR_MS / 2 : random.below(DAY_MS - lengthMs);
+      begin(startMs + DAY_MS + day * DAY_MS + inDayMs);
+    }
+  };
+  for (const friend of friends) {
+    const online: (readonly [number, number])[] = [];
+    sessions.set(friend, online);
+    plan(HOUR_MS, (fromMs) => {
+      const others = (): readonly Friend[] => friends.filter((other) => other !== friend && other.member.isOnline);
+      events.push({
+        atMs: fromMs,
+        run: () => (others().forEach((other) => friend.meet(other)), circle.come(friend.member)),
+      });
+      events.push({ atMs: fromMs + HOUR_MS, run: () => circle.go(friend.member) });
+      online.push([fromMs, fromMs + HOUR_MS]);
+      if (online.length > DAYS) return;
+      const atMs = fromMs + MINUTE_MS + random.below(HOUR_MS - 2 * MINUTE_MS);
+      events.push({
+        atMs,
+        run: () => {
+          const entry = friend.say();
+          said.push({ name: nameOf(entry), by: friend, atMs: circle.nowMs });
+          for (const other of others()) other.hear(entry);
+        },
+      });
+    });
+  }
+  for (const id of ids) {
+    if (hours === 24) circle.keeperComes(id);
+    else
+      plan(hours * HOUR_MS, (fromMs) => {
+        events.push({ atMs: fromMs, run: () => circle.keeperComes(id) });
+        events.push({ atMs: fromMs + hours * HOUR_MS, run: () => circle.keeperComes(id, false) });
+      });
+  }
+  for (const { atMs, run } of events.sort((a, b) => a.atMs - b.atMs)) {
+    while (circle.nowMs + MINUTE_MS <= atMs && friends.some(({ member }) => member.isOnline)) circle.run(1, MINUTE_MS);
+    circle.nowMs = Math.max(circle.nowMs, atMs);
+    run();
+  }
+  const count: Count = { pairs: 0, day: 0, online: 0, twoDays: 0, ever: 0, repeated: 0, sent: 0, received: 0 };
+  for (const { name, by, atMs } of said) {
+    for (const friend of friends) {
+      if (friend === by) continue;
+      const lateMs = (friend.heardMs.get(name) ?? Infinity) - atMs;
+      trace.add(Number.isFinite(lateMs) ? lateMs : 0);
+      count.pairs += 1;
+      if (lateMs <= DAY_MS) count.day += 1;
+      if (lateMs <= 2 * DAY_MS) count.twoDays += 1;
+      if (lateMs < Infinity) count.ever += 1;
+      if (sessions.get(friend)!.some(([fromMs, toMs]) => fromMs < atMs + DAY_MS && toMs > atMs)) count.online += 1;
+    }
+  }
+  for (const { repeated, member } of friends) {
+    count.repeated += repeated;
+    count.sent += member.traffic.sentBytes;
+    count.received += member.traffic.receivedBytes;
+  }
+  return count;
+}
+
+function idOf(number: number): PeerId {
+  return number.toString(16).padStart(64, '0') as PeerId;
+}
+
+function nameOf({ author, number }: Pick<Entry, 'author' | 'number'>): string {
+  return `${author} ${number}`;
+}

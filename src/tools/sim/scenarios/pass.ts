@@ -1,0 +1,228 @@
+/**
+ * `pass`: measures how well passing hides an author, and what it costs. Pure.
+ * Runs two worlds with the same people. One has spies, who look for the authors. The other has black holes, which drop
+ * every rumor passed to them.
+ */
+import { sample } from '../../../network/hyparview/dice.ts';
+import { seededRandom } from '../../../base/random.ts';
+import type { Random } from '../../../base/random.ts';
+import type { GossipConfig } from '../../../wrapper/config.ts';
+import type { NodeIndex } from '../nodes.ts';
+import { flood, graphOf } from '../graph-stats.ts';
+import {
+  firstSuspect,
+  honestSuspects,
+  mostSuspected,
+  predecessorIsOrigin,
+  qualityOf,
+  suspects,
+} from '../people/first-spy.ts';
+import type { Adversary } from '../people/first-spy.ts';
+import type { SimulatedRumor } from '../people/simulated-rumor.ts';
+import type { World, WorldOptions } from '../people/world.ts';
+import { TraceHash } from '../trace-hash.ts';
+import type { Outcome, ScenarioOptions } from './common.ts';
+import { peopleOf, worldOf } from './friends.ts';
+import type { People } from './friends.ts';
+
+export interface PassFigures {
+  /**
+   * Share of the origins that spies who know all links find from one rumor each, and how sure they can be. See
+   * people/first-spy.ts.
+   */
+  readonly recall: number;
+  readonly precision: number;
+  /** The same for spies who never suspect each other. */
+  readonly sharperRecall: number;
+  readonly sharperPrecision: number;
+  /** The same for spies who only know when they got the rumor, and from whom. */
+  readonly timingRecall: number;
+  readonly timingPrecision: number;
+  /** Of the rumors with a spy on their stem: the share that the first spy got from the origin itself. */
+  readonly predecessorIsOrigin: number;
+  /** Share of the origins that the sharper spies find from `linked` rumors each. */
+  readonly identifiedAfter: number;
+  /** Share of an origin's own pals that get its rumor. */
+  readonly ownPalsShareReached: number;
+  /** With black holes: share of the rumors that are never published. */
+  readonly lossShare: number;
+  /** With black holes: share of the nodes within `hops` of the first publisher that get the rumor. */
+  readonly heardShare: number;
+  /** With black holes: share of the rumors that the origin publishes itself, alone or after others. */
+  readonly originPublishedShare: number;
+  /**
+   * With black holes: time until a node gets a rumor. One late rumor is late for all nodes, so with few rumors the 99th
+   * percentile is chance.
+   */
+  readonly delayP50Ms: number;
+  readonly delayP99Ms: number;
+}
+
+/**
+ * Enough to reach ten thousand nodes. A rumor published at the end of its stem has to reach its origin (see
+ * docs/passing.md).
+ */
+const DEFAULT_HOPS = 10;
+/** Between two rumors, and between two linked ones. */
+const APART_MS = 10_000;
+const LINKED_APART_MS = 1_000;
+/** Twice the longest embargo. */
+const SETTLE_MS = 240_000;
+/** Rumors per batch. The world forgets them after each. */
+const BATCH = 1_000;
+/** Origins of linked rumors. With this many, a figure of 0.14 is exact to 0.05. */
+const LINKED_ORIGINS = 200;
+
+export function runPass(options: ScenarioOptions): Outcome<PassFigures> {
+  const random = seededRandom(options.seed);
+  const people = peopleOf(options, options.graph ?? 'overlay', random.fork('friends'));
+  const trace = new TraceHash();
+  const spied = withSpies(options, people, random, trace);
+  return { traceHash: trace.toString(), figures: { ...spied, ...withBlackHoles(options, people, random, trace) } };
+}
+
+type Spied = Pick<
+  PassFigures,
+  | 'recall'
+  | 'precision'
+  | 'sharperRecall'
+  | 'sharperPrecision'
+  | 'timingRecall'
+  | 'timingPrecision'
+  | 'predecessorIsOrigin'
+  | 'identifiedAfter'
+  | 'ownPalsShareReached'
+>;
+
+function withSpies(options: ScenarioOptions, people: People, random: Random, trace: TraceHash): Spied {
+  const { links } = people;
+  const { chosen: spies, others } = drawn(links.length, options.spies, random.fork('spies'));
+  const world = passing(options, people, random, { spies });
+  const adversary: Adversary = { spies, links, stems: options.pass === 'stem' };
+  const guesses = random.fork('guesses');
+  const rumors: SimulatedRumor[] = [];
+  let [reached, pals] = [0, 0];
+  for (const rumor of saidBy(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
+    rumors.push(rumor);
+    pals += (links[rumor.origin] ?? []).length;
+    reached += (links[rumor.origin] ?? []).filter((pal) => rumor.isWith(pal)).length;
+  }
+  const { recall, precision } = qualityOf(rumors, others.length, (rumor) => suspects(rumor, adversary), guesses);
+  const sharper = qualityOf(rumors, others.length, (rumor) => honestSuspects(rumor, adversary), guesses);
+  const timing = qualityOf(rumors, others.length, firstSuspect, guesses);
+  const origins = sample(others, Math.min(LINKED_ORIGINS, others.length), random.fork('linked'));
+  const found = origins.filter(
+    (origin) =>
+      mostSuspected(
+        [...saidBy(world, Array<NodeIndex>(options.linked).fill(origin), LINKED_APART_MS, options.progress)],
+        adversary,
+        guesses,
+      ) === origin,
+  );
+  trace.addHash(world.trace);
+  return {
+    recall,
+    precision,
+    sharperRecall: sharper.recall,
+    sharperPrecision: sharper.precision,
+    timingRecall: timing.recall,
+    timingPrecision: timing.precision,
+    predecessorIsOrigin: predecessorIsOrigin(rumors, spies),
+    identifiedAfter: found.length / origins.length,
+    ownPalsShareReached: pals === 0 ? 1 : reached / pals,
+  };
+}
+
+function withBlackHoles(
+  options: ScenarioOptions,
+  people: People,
+  random: Random,
+  trace: TraceHash,
+): Omit<PassFigures, keyof Spied> {
+  const { links } = people;
+  const graph = graphOf(links);
+  const { chosen: blackHoles, others } = drawn(links.length, options.blackHoles, random.fork('black holes'));
+  const world = passing(options, people, random, { blackHoles });
+  const delays: number[] = [];
+  let [said, lost, byOrigin, inBall, heard] = [0, 0, 0, 0, 0];
+  for (const rumor of saidBy(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
+    const [publisher] = rumor.publishers;
+    said += 1;
+    if (rumor.publishers.includes(rumor.origin)) byOrigin += 1;
+    if (publisher === undefined) lost += 1;
+    else {
+      const ball = flood(graph, publisher, options.hops ?? DEFAULT_HOPS).nodes.subarray(1);
+      inBall += ball.length;
+      heard += ball.filter((node) => rumor.isWith(node)).length;
+    }
+    for (let node = 0; node < world.size; node += 1)
+      if (node !== rumor.origin && rumor.isWith(node)) delays.push(rumor.delayMs(node));
+  }
+  trace.addHash(world.trace);
+  delays.sort((a, b) => a - b);
+  return {
+    lossShare: lost / said,
+    heardShare: inBall === 0 ? 1 : heard / inBall,
+    originPublishedShare: byOrigin / said,
+    delayP50Ms: quantile(delays, 0.5),
+    delayP99Ms: quantile(delays, 0.99),
+  };
+}
+
+/** Splits the nodes at random: a share of them, and the others. */
+function drawn(
+  nodes: number,
+  share: number,
+  random: Random,
+): { readonly chosen: ReadonlySet<NodeIndex>; readonly others: readonly NodeIndex[] } {
+  const all = Array.from({ length: nodes }, (_, node) => node);
+  const chosen = new Set(sample(all, Math.round(share * nodes), random));
+  return { chosen, others: all.filter((node) => !chosen.has(node)) };
+}
+
+function passing(
+  { pass, hops = DEFAULT_HOPS }: ScenarioOptions,
+  people: People,
+  random: Random,
+  who: Pick<WorldOptions, 'spies' | 'blackHoles'>,
+): World {
+  return worldOf(people, { hops, pass: PASS[pass] }, random, { ...who, isReference: pass === 'reference' });
+}
+
+const PASS: Readonly<Record<ScenarioOptions['pass'], GossipConfig['pass']>> = {
+  coin: true,
+  stem: 'stem',
+  off: false,
+  reference: true,
+};
+
+/** Everybody once per round, in as many rounds as it takes for `messages` rumors. */
+function roundsOf(people: readonly NodeIndex[], messages: number): NodeIndex[] {
+  return Array<readonly NodeIndex[]>(Math.ceil(messages / people.length))
+    .fill(people)
+    .flat();
+}
+
+/** Each origin publishes a rumor, one after another. Yields the rumors once nothing is on its way any more. */
+function* saidBy(
+  world: World,
+  origins: readonly NodeIndex[],
+  apartMs: number,
+  progress: (text: string) => void,
+): Generator<SimulatedRumor> {
+  for (let from = 0; from < origins.length; from += BATCH) {
+    const batch: SimulatedRumor[] = [];
+    for (const origin of origins.slice(from, from + BATCH)) {
+      batch.push(world.say(origin));
+      world.runFor(apartMs);
+      if (batch.length % 100 === 0) progress(`${from + batch.length} of ${origins.length} messages`);
+    }
+    world.runFor(SETTLE_MS);
+    world.forget();
+    yield* batch;
+  }
+}
+
+function quantile(sorted: readonly number[], share: number): number {
+  return sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? 0;
+}

@@ -1,0 +1,132 @@
+/**
+ * `sybils`: attackers join like everybody else, pass on all messages, and stop at once. In the tests of gossipsub 1.1
+ * this is the covert flash attack. Pure.
+ */
+import { Silence } from '../../../runtime/exchange/silence.ts';
+import type { Random } from '../../../base/random.ts';
+import type { NodeIndex } from '../nodes.ts';
+import { Heap } from '../heap.ts';
+import { Latencies } from '../latencies.ts';
+import type { SimulatedNetwork } from '../simulated-network.ts';
+import { grownNetwork } from './common.ts';
+import type { Outcome, ScenarioOptions } from './common.ts';
+
+export interface SybilsFigures {
+  /** Share of the honest nodes that a message reaches in the first minute after the attackers fell silent. */
+  readonly reachFirst: number;
+  /** The same in the last minute. */
+  readonly reachLast: number;
+  /** Minutes until messages reach 99 % of the honest nodes; `null`: never. */
+  readonly minutesToHeal: number | null;
+  /** Share of attackers among the neighbours of honest nodes, at the end. */
+  readonly attackerShareOfActive: number;
+}
+
+const SETTLE_CYCLES = 5;
+const MINUTE_MS = 60_000;
+const HEALED = 0.99;
+/** Each by somebody else. */
+const MESSAGES_A_MINUTE = 64;
+
+export function runSybils(options: ScenarioOptions): Outcome<SybilsFigures> {
+  const { cycles, progress } = options;
+  const nodes = Math.round(options.nodes * (1 + options.attackers));
+  const network = grownNetwork({ ...options, nodes }, SETTLE_CYCLES);
+  const random = network.random.fork('sybils');
+  const isHonest = pickHonest(nodes, options.nodes, random);
+  const floods = new Floods(network, isHonest, new Latencies(network.options, random.fork('latency')));
+  const reaches: number[] = [];
+  for (let minute = 1; minute <= cycles; minute += 1) {
+    reaches.push(floods.run(random) / options.nodes);
+    floods.replaceSilent();
+    network.runUntil(network.nowMs + MINUTE_MS);
+    progress(`minute ${minute} of ${cycles}: ${reaches.at(-1)!.toFixed(3)}`);
+  }
+  const healed = reaches.findIndex((reach) => reach >= HEALED);
+  const links = floods.honest.flatMap((node) => network.neighborsOf(node));
+  return {
+    traceHash: network.traceHash,
+    figures: {
+      reachFirst: reaches[0]!,
+      reachLast: reaches.at(-1)!,
+      minutesToHeal: healed < 0 ? null : healed,
+      attackerShareOfActive: links.filter((node) => !isHonest[node]).length / links.length,
+    },
+  };
+}
+
+function pickHonest(nodes: number, count: number, random: Random): readonly boolean[] {
+  const isHonest = Array.from({ length: nodes }, (_, node) => node < count);
+  for (let at = nodes - 1; at > 0; at -= 1) {
+    const other = random.below(at + 1);
+    [isHonest[at], isHonest[other]] = [isHonest[other]!, isHonest[at]!];
+  }
+  return isHonest;
+}
+
+interface Ears {
+  readonly silence: Silence<NodeIndex>;
+  /** Messages of others. */
+  heard: number;
+  /** How many each neighbour brought, also those that were known. */
+  readonly brought: Map<NodeIndex, number>;
+}
+
+/** Floods messages among honest nodes, each link with a latency of its own, and counts who brings them to whom. */
+class Floods {
+  readonly honest: readonly NodeIndex[];
+  readonly #network: SimulatedNetwork;
+  readonly #latencies: Latencies;
+  readonly #ears: ReadonlyMap<NodeIndex, Ears>;
+
+  constructor(network: SimulatedNetwork, isHonest: readonly boolean[], latencies: Latencies) {
+    this.#network = network;
+    this.#latencies = latencies;
+    this.honest = isHonest.flatMap((yes, node) => (yes ? node : []));
+    this.#ears = new Map(this.honest.map((node) => [node, { silence: new Silence(), heard: 0, brought: new Map() }]));
+  }
+
+  /** @returns how many honest nodes a message reaches, on average */
+  run(random: Random): number {
+    const around = new Map(this.honest.map((node) => [node, this.#network.neighborsOf(node)]));
+    const reached = Array.from({ length: MESSAGES_A_MINUTE }, () =>
+      this.#flood(this.honest[random.below(this.honest.length)]!, around),
+    );
+    return reached.reduce((sum, each) => sum + each, 0) / MESSAGES_A_MINUTE;
+  }
+
+  /** Each node may give up a neighbour. */
+  replaceSilent(): void {
+    for (const [node, { silence, heard, brought }] of this.#ears) {
+      const silent = silence.find(this.#network.nowMs, heard, () =>
+        this.#network
+          .neighborsOf(node)
+          .map((neighbour) => ({ neighbour, brought: brought.get(neighbour) ?? 0, isPal: false })),
+      );
+      const peers = silent.map((each) => this.#network.contactOf(each).peer);
+      if (peers.length > 0) this.#network.input(node, { type: 'SilenceNoticed', peers });
+    }
+  }
+
+  #flood(author: NodeIndex, around: ReadonlyMap<NodeIndex, readonly NodeIndex[]>): number {
+    const heardMs = new Map<NodeIndex, number>();
+    const heap = new Heap<NodeIndex>();
+    heap.push(0, author);
+    while (heap.nextMs !== Infinity) {
+      const nowMs = heap.nextMs;
+      const node = heap.pop()!;
+      if (heardMs.has(node)) continue;
+      heardMs.set(node, nowMs);
+      if (node !== author) this.#ears.get(node)!.heard += 1;
+      for (const other of around.get(node)!) {
+        const ears = this.#ears.get(other);
+        const latencyMs = this.#latencies.ofLink(node, other);
+        // Nobody tells a neighbour what that neighbour has told them.
+        if (ears === undefined || (heardMs.get(other) ?? Infinity) + latencyMs <= nowMs) continue;
+        if (other !== author) ears.brought.set(node, (ears.brought.get(node) ?? 0) + 1);
+        heap.push(nowMs + latencyMs, other);
+      }
+    }
+    return heardMs.size;
+  }
+}

@@ -1,0 +1,236 @@
+/** Tools for compliance cases: they open connections and clean up, wait with a deadline, and record what arrives. */
+import { AssertionError, ok } from 'node:assert/strict';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import { parseAddress } from '../../transport/address/address.ts';
+import { MAX_MESSAGE_BYTES } from '../../transport/transport.ts';
+import type { Connection, Listening, Transport } from '../../transport/transport.ts';
+
+/** A transport for one case. Make a new one each time. */
+export interface TransportUnderTest {
+  readonly transport: Transport;
+  /** A free address to listen on, at each call: with port 0, or a new name. */
+  listenAddress(): string;
+  /**
+   * How long a case waits for something that must happen, in ms.
+   * @defaultValue 60,000 (enough for a slow machine under load)
+   */
+  readonly patienceMs?: number;
+  /** Releases everything. Called once, also after a failure. */
+  dispose(): Promise<void>;
+}
+
+/** One requirement of a transport, as a test. */
+export interface ComplianceCase {
+  readonly name: string;
+  /** @throws Error saying what was expected and what happened. */
+  run(make: () => Promise<TransportUnderTest>): Promise<void>;
+}
+
+/** The two ends of one connection. */
+export interface Pair {
+  readonly near: Connection;
+  readonly far: Connection;
+}
+
+export interface Tools {
+  readonly transport: Transport;
+  listen(address?: string): Promise<Listening>;
+  /** Where to listen to get the same address again. */
+  again(listening: Listening): string;
+  dial(address: string): Promise<Connection>;
+  /** Dials a listener made by `listen` and finds the other end. */
+  connect(listening: Listening, signal?: AbortSignal): Promise<Pair>;
+  /** Waits for something that must happen. `what` completes the sentence "Expected …". */
+  until(condition: () => boolean, what: string): Promise<void>;
+  /** Waits for an attempt to fail with `code`, and returns the error. `what` names the attempt. */
+  rejects(attempt: Promise<unknown>, code: ErrorCode, what: string): Promise<HearsayError>;
+  /** Waits a little, so that a wrong event has time to happen. */
+  turns(): Promise<void>;
+}
+
+/** Turns of the event loop that are enough for a wrong event to show. A close takes a handful. */
+const TURNS = 50;
+const DEFAULT_PATIENCE_MS = 60_000;
+/**
+ * A connection must start to buffer within this many messages: 32 MiB, more than a kernel takes by default (Linux: 4
+ * MiB to send, 6 MiB to receive).
+ */
+const MOST_FILLING = 512;
+
+/** A case that opens its own connections. */
+export function complianceCase(name: string, body: (tools: Tools) => Promise<void>): ComplianceCase {
+  return {
+    name,
+    run: async (make) => {
+      const subject = await make();
+      const opened: Connection[] = [];
+      const listenings: Listening[] = [];
+      try {
+        await body(toolsFor(subject, opened, listenings));
+      } finally {
+        for (const connection of opened) connection.terminate();
+        await Promise.all(listenings.map((listening) => listening.close()));
+        await subject.dispose();
+      }
+    },
+  };
+}
+
+/** A case about one open connection, without listeners yet. */
+export function connectionCase(name: string, body: (tools: Tools & Pair) => Promise<void>): ComplianceCase {
+  return complianceCase(name, async (tools) => body({ ...tools, ...(await tools.connect(await tools.listen())) }));
+}
+
+function toolsFor(
+  { transport, listenAddress, patienceMs }: TransportUnderTest,
+  opened: Connection[],
+  listenings: Listening[],
+): Tools {
+  const accepted = new Map<Listening, Connection[]>();
+  const given = new Map<Listening, string>();
+  const { until, settled } = patience(patienceMs ?? DEFAULT_PATIENCE_MS);
+  return {
+    transport,
+    until,
+    listen: async (address = listenAddress()) => {
+      const far: Connection[] = [];
+      const onConnection = (connection: Connection): void => {
+        far.push(connection);
+        opened.push(connection);
+      };
+      const listening = await settled(transport.listen(address, onConnection), `listen to succeed on ${address}`);
+      accepted.set(listening, far);
+      given.set(listening, address);
+      listenings.push(listening);
+      return listening;
+    },
+    again: (listening) => {
+      const address = given.get(listening) ?? '';
+      // The address to dial may be another one, as at a friend's door. Only a port of 0 has to be replaced.
+      return parseAddress(address).port === 0 ? listening.address : address;
+    },
+    dial: (address) => transport.dial(address, new AbortController().signal),
+    connect: async (listening, signal = new AbortController().signal) => {
+      const far = accepted.get(listening) ?? [];
+      const before = far.length;
+      const near = await settled(transport.dial(listening.address, signal), `dialling ${listening.address} to succeed`);
+      opened.push(near);
+      await until(() => far.length > before, 'the listener to get the connection');
+      return { near, far: far[before] as Connection };
+    },
+    rejects: async (attempt, code, what) => {
+      const outcome: unknown = await settled(attempt, `${what} to fail with ${code}`).then(
+        () => 'success',
+        (error: unknown) => error,
+      );
+      if (outcome instanceof AssertionError) throw outcome;
+      ok(
+        outcome instanceof HearsayError && outcome.code === code,
+        `Expected ${what} to fail with ${code}, got ${codeOf(outcome)}.`,
+      );
+      return outcome;
+    },
+    turns: async () => {
+      for (let i = 0; i < TURNS; i += 1) await turn();
+    },
+  };
+}
+
+function codeOf(outcome: unknown): string {
+  return outcome instanceof HearsayError ? outcome.code : String(outcome);
+}
+
+/** Waits with a deadline. Looks again and again, because a transport does not say when its buffer empties. */
+function patience(patienceMs: number): {
+  until: Tools['until'];
+  settled: <T>(promise: Promise<T>, what: string) => Promise<T>;
+} {
+  const until: Tools['until'] = async (condition, what) => {
+    const deadline = performance.now() + patienceMs;
+    while (!condition()) {
+      ok(performance.now() < deadline, `Expected ${what}; it did not happen.`);
+      // Not every turn, or waiting would keep the processor from whoever has to act.
+      await new Promise((resolve) => setTimeout(resolve, 1));
+    }
+  };
+  const settled = async <T>(promise: Promise<T>, what: string): Promise<T> => {
+    let isSettled = false;
+    const settle = (): void => void (isSettled = true);
+    promise.then(settle, settle);
+    await until(() => isSettled, what);
+    return promise;
+  };
+  return { until, settled };
+}
+
+function turn(): Promise<void> {
+  return new Promise((resolve) => void setImmediate(resolve));
+}
+
+/** Each end as the sender, and the other as the receiver. */
+export function bothWays(near: Connection, far: Connection): (readonly [from: Connection, to: Connection])[] {
+  return [
+    [near, far],
+    [far, near],
+  ];
+}
+
+export interface Recorder {
+  readonly messages: Uint8Array[];
+  readonly closes: string[];
+  /** Messages that came after `onClose`. Should be 0. */
+  late: number;
+}
+
+export function record(connection: Connection, onMessage?: (recorder: Recorder) => unknown): Recorder {
+  const recorder: Recorder = { messages: [], closes: [], late: 0 };
+  connection.listen({
+    onMessage: (message) => {
+      if (recorder.closes.length > 0) recorder.late += 1;
+      recorder.messages.push(message);
+      onMessage?.(recorder);
+    },
+    onClose: (reason) => recorder.closes.push(reason),
+  });
+  return recorder;
+}
+
+/**
+ * Sends large messages from `message` until one of them stays in the buffer for some turns, then 16 more. Somebody on
+ * the way may read on for a while.
+ * @returns how many it sent
+ */
+export async function fill(
+  connection: Connection,
+  message: (i: number) => Uint8Array,
+  turns: Tools['turns'],
+): Promise<number> {
+  let sent = 0;
+  const send = (): void => connection.send(message(sent++));
+  while (connection.bufferedBytes < MAX_MESSAGE_BYTES) {
+    while (connection.bufferedBytes < MAX_MESSAGE_BYTES) {
+      ok(sent < MOST_FILLING, 'bufferedBytes stays low whatever is sent.');
+      send();
+    }
+    await turns();
+  }
+  for (let i = 0; i < 16; i += 1) send();
+  return sent;
+}
+
+export function numbered(i: number, length = 4): Uint8Array {
+  const message = new Uint8Array(length);
+  new DataView(message.buffer).setUint32(0, i);
+  return message;
+}
+
+export function numberOf(message: Uint8Array): number {
+  return new DataView(message.buffer, message.byteOffset).getUint32(0);
+}
+
+/** Checks that a message arrived, and is a Uint8Array as the port demands. */
+export function bytesOf(message: Uint8Array | undefined): Uint8Array {
+  ok(message instanceof Uint8Array, 'A message is a Uint8Array.');
+  return message;
+}

@@ -1,0 +1,67 @@
+/** What the page and the chat say about removals and backups, in everyday words. */
+import type { LeftOutFile } from '../../groups/attachments/backed-up-files.ts';
+import type { GroupEvent, Person } from '../../groups/group.ts';
+import type { StillThere } from '../../groups/devices/me.ts';
+
+/** A sentence for an event that the user should see at once. `undefined` for those that belong in a log. */
+export function eventText({ name, person }: GroupEvent, people: readonly Person[]): string | undefined {
+  const found = people.find(({ devices }) => person !== undefined && devices.includes(person));
+  const who = found?.name ?? 'somebody';
+  switch (name) {
+    case 'removed':
+      return 'Somebody removed you. You keep what is here, and get nothing new.';
+    case 'unheard':
+      return `Some members are away, so what only they have seen of ${who} is gone.`;
+    case 'proposal':
+      return `You are asked whether ${who} should be the owner.`;
+    case 'revoked':
+      if (found?.role === 'reader')
+        return `Some messages of ${who} are gone: they came too late, since ${who} can only read now.`;
+      return `A removal also took away messages or a device of ${who}, which the remover had not seen. Anybody who is out by mistake needs a new invite.`;
+    case 'removal-undone':
+      return `The member who removed ${who} had been removed, or was no admin any more. If that person stays on the list, somebody has to remove them again.`;
+    case 'lost-device':
+      return `A device that ${person === undefined || found?.me === true ? 'you have' : `${who} has`} lost can still read along. Ask the member who let it in to remove it.`;
+    case 'not-linked':
+      return 'Another device of yours could not be let in, so it does not get these messages. Its hearsay may need an update.';
+    default:
+      return undefined;
+  }
+}
+
+/** The warning before a removal. @param unheard the names of the members who are away */
+export function unheardText(name: string, unheard: readonly string[]): string {
+  return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If you remove ${name} now, what only they have seen of ${name} is lost: messages, and friends whom ${name} let in.`;
+}
+
+const REMEDIES: Readonly<Record<StillThere['reason'], string>> = {
+  'old-rules': 'An early version of hearsay made that group. Upgrade the group, and this is mended.',
+  'not-in-group': 'This device may not change that. Ask the friend who invited you.',
+  limit: 'This device cannot end it there. Try another one of yours, or ask the friend who invited you.',
+  failed: 'Saving failed. hearsay tries again when it next starts.',
+};
+
+/** @param what the device or the backup that is still in a group */
+export function stillThereText(what: string, { group, friends, reason }: StillThere): string {
+  const from = friends.length === 0 ? '' : `, from ${friends.join(' and ')}`;
+  return `${what} still gets the messages of ${group}${from}. ${REMEDIES[reason]}`;
+}
+
+/** Names of files in one sentence (our choice). */
+const MAX_NAMES = 10;
+
+/** What a backup lacks. Empty if it has all of the user's files. */
+export function leftOutText(files: readonly LeftOutFile[]): string {
+  const sentence = (reason: LeftOutFile['reason'], why: string): string => {
+    const names = files.filter((one) => one.reason === reason).map(({ name = 'a file without a name' }) => name);
+    if (names.length === 0) return '';
+    const shown = names.length > MAX_NAMES ? [...names.slice(0, MAX_NAMES), '…'] : names;
+    return `${names.length} of your files ${names.length === 1 ? 'is' : 'are'} not in it, ${why}: ${shown.join(', ')}. `;
+  };
+  return (sentence('no-room', 'for lack of room') + sentence('not-here', 'since this device has no copy')).trim();
+}
+
+/** The warning that goes with a link to a group for several people. */
+export function allFriendsText(people: number): string {
+  return `All ${people} also become your friends: they get what your apps share with friends, even after they are out of the group.`;
+}

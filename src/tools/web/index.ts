@@ -1,0 +1,5 @@
+/** `hearsay/web`: a page that shows a node, beside the app that you are building. For Node only. */
+export { friendPage } from './server/friend-page.ts';
+export { showPage } from './server/show-page.ts';
+export type { PageOptions, ShownPage } from './server/show-page.ts';
+export type { ShownApp } from './follow-app.ts';

@@ -1,0 +1,318 @@
+/** Shows a running node to pages, and does what they ask. The same in Node and in a tab. */
+import { filter, firstValueFrom, merge, Subject } from 'rxjs';
+import type { Subscription } from 'rxjs';
+import { Buffer } from '#platform';
+import { HearsayError } from '../../base/errors.ts';
+import type { Attachment } from '../../groups/files/attachment.ts';
+import type { GroupFile } from '../../groups/files/port.ts';
+import { shownGroupOf } from '../../groups/api/group-internals.ts';
+import type { Group } from '../../groups/group.ts';
+import { namesOthers } from '../../groups/invites/any-member/link-format.ts';
+import type { FileSource } from '../../groups/files/storage/file-store.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Newcomer } from '../../groups/devices/me.ts';
+import { removeMember } from '../../node/control/removal.ts';
+import { changeRole, leaveGroup } from '../../node/control/role-changes.ts';
+import type { HearsayNode } from '../../node/hearsay-node.ts';
+import { parseInvite } from '../../pals/invite.ts';
+import type { Friend } from '../../pals/pals-handle.ts';
+import type { Diary } from './diary.ts';
+import { AppFollower } from './follow-app.ts';
+import type { ShownApp } from './follow-app.ts';
+import { GroupsFollower } from './follow-groups.ts';
+import { followNode } from './follow-node.ts';
+import { leftOutText } from './group-words.ts';
+import type { Command, Invitation, Me, Reader, SavedBackup, Source } from './lines.ts';
+import type { Names } from './names.ts';
+import { peopleOf, personsOf } from './people.ts';
+import { Picture } from './picture.ts';
+import type { Frame } from './picture.ts';
+import { newTalk } from './talk.ts';
+import { isEditable } from './text-of.ts';
+
+/** How often figures and groups are read again, in ms. */
+const LOOK_MS = 2_000;
+/** Changes of friends and links come in bursts. */
+const PAUSE_MS = 50;
+
+export interface NodeSourceOptions {
+  readonly node: HearsayNode;
+  readonly app: ShownApp;
+  /** What our user is called, if not as the node says. */
+  readonly name?: string;
+  readonly names: Pick<Names, 'of' | 'call' | 'renamed'>;
+  readonly frame?: Pick<Frame, 'beyond' | 'canPractise'>;
+  /** Where a browser finds a page that makes it a friend, if this node serves one. */
+  friendPage(): Promise<string | undefined>;
+}
+
+export class NodeSource implements Source {
+  readonly picture: Picture;
+  readonly #given: NodeSourceOptions;
+  readonly #app: AppFollower;
+  readonly #groups: GroupsFollower;
+  readonly #subscription: Subscription;
+  readonly #interval: ReturnType<typeof setInterval>;
+  #persons: ReadonlyMap<string, string> = new Map();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  /** Devices that want to be the user's. Pages ask about the first one. */
+  readonly #newcomers = new Set<Newcomer>();
+  /** The friend whom the user removed last. */
+  #parted: Friend | undefined;
+  readonly #answers = new Subject<Extract<Command, { readonly do: 'confirm' }>>();
+
+  constructor(given: NodeSourceOptions) {
+    const { node, app, frame } = given;
+    this.#given = given;
+    this.picture = new Picture(
+      { me: this.#me, app: app.name, canPractise: false, ...frame },
+      (peer) => this.#persons.get(peer) ?? peer,
+    );
+    this.#app = new AppFollower(node.id, app, this.picture, frame?.beyond !== undefined);
+    this.#groups = new GroupsFollower(node, this.picture);
+    this.#subscription = followNode(node, this.picture);
+    // Ends with the node, which answers no questions from then on.
+    this.#subscription.add(
+      merge(node.events$, node.pals.changes$, node.me.devices$, app.config$).subscribe({
+        next: () => this.lookSoon(),
+        error: () => this.close(),
+      }),
+    );
+    this.#interval = setInterval(() => void this.#look(), LOOK_MS);
+    // The subscription ends with the node's events, and its children never see them complete.
+    this.#subscription.add(() => this.close());
+    void this.#look();
+  }
+
+  /**
+   * Ends once the picture has the groups that there are now. A page that opens sooner shows another conversation, and
+   * what its user types at once goes there.
+   */
+  ready(): Promise<void> {
+    return this.#look();
+  }
+
+  read(reader: Reader): () => void {
+    return this.picture.read(reader);
+  }
+
+  /** See {@link AppFollower.remember}. */
+  remember(diary: Diary): void {
+    this.#app.remember(diary);
+  }
+
+  close(): void {
+    clearInterval(this.#interval);
+    clearTimeout(this.#timer);
+    this.#answers.complete();
+    this.#subscription.unsubscribe();
+    this.#app.close();
+    this.#groups.close();
+  }
+
+  /** Something changed. */
+  lookSoon(): void {
+    clearTimeout(this.#timer);
+    if (this.#subscription.closed) return;
+    this.#timer = setTimeout(() => void this.#look(), PAUSE_MS);
+  }
+
+  get #me(): Me {
+    const { node, name = node.name } = this.#given;
+    const { backedUpMs, devices, backups } = node.me;
+    const [newcomer] = this.#newcomers;
+    return {
+      id: node.id,
+      name,
+      devices,
+      ...(backedUpMs !== undefined && { backedUpMs }),
+      ...(backups.length > 0 && { backups }),
+      ...(newcomer !== undefined && { newcomer }),
+    };
+  }
+
+  async #look(): Promise<void> {
+    const { node, app, names } = this.#given;
+    this.#persons = personsOf(node);
+    this.picture.me(this.#me);
+    const lists = new Map(node.pals.people().map((friend) => [friend.id, friend.lists]));
+    const nameOf = (peer: PeerId): string => names.of(peer, lists.get(peer), this.#groups.nameOf(peer));
+    this.picture.people(peopleOf(node, app.name, nameOf));
+    this.#app.explainRecent();
+    await this.#groups.look().catch((error: Error) => this.picture.happened(error.message, undefined, true));
+  }
+
+  async perform(command: Command): Promise<unknown> {
+    const { node, app, names } = this.#given;
+    switch (command.do) {
+      case 'say':
+        return this.#say(command);
+      case 'invite':
+        return this.#invite(command);
+      case 'accept':
+        return this.#accept(command.link.trim());
+      case 'meet':
+        return this.#meet(command.peer as PeerId);
+      case 'part':
+        this.#parted = node.pals.people().find(({ id }) => id === command.peer);
+        return node.pals.part(command.peer as PeerId);
+      case 'rename':
+        await node.rename(command.name);
+        await names.renamed();
+        return this.lookSoon();
+      case 'revoke':
+        return node.me.revoke(command.id).finally(() => this.lookSoon());
+      case 'backup':
+        return this.#backup();
+      case 'link':
+        return this.#invitation(await node.me.link({ confirm: (one) => this.#confirm(one) }), 'device');
+      case 'confirm':
+        return this.#answers.next(command);
+      case 'lose':
+        return node.me.remove(command.device as PeerId, { now: command.now });
+      case 'name':
+        await names.call(command.peer as PeerId, command.name);
+        return this.lookSoon();
+      case 'config':
+        return app.poke('gossip-config', command.change);
+      case 'explain':
+        return this.#app.explain(command.id);
+      case 'practise':
+        throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
+          field: 'practise',
+          message: 'There are no pretend friends here.',
+        });
+      default:
+        return this.#inGroup(command);
+    }
+  }
+
+  async #inGroup(command: Extract<Command, { readonly group: string }>): Promise<unknown> {
+    const group = await this.#group(command.group);
+    switch (command.do) {
+      case 'edit':
+        return this.#edit(command);
+      case 'take-back':
+        return group.takeBack(command.id);
+      case 'remove':
+        return removeMember(group, command.peer as PeerId, command.now ?? true, command.unfriend);
+      case 'may-remove':
+        return this.#mayRemove(command.group, command.peer);
+      case 'mute':
+        return group.mute(command.peer as PeerId, command.on, { everywhere: true });
+      case 'leave':
+        // A device that was removed can only delete its own copy.
+        return leaveGroup(
+          group,
+          group.people.some(({ me }) => me),
+          command.successor,
+        );
+      case 'roles':
+        return changeRole(group, command.change);
+    }
+  }
+
+  /** Whoever takes back a removal wants all devices and labels of the friend back. */
+  async #meet(peer: PeerId): Promise<void> {
+    const { devices, lists } = this.#parted?.id === peer ? this.#parted : { devices: [peer], lists: [] };
+    await Promise.all(devices.map((device) => this.#given.node.pals.meet(device, lists)));
+  }
+
+  async #mayRemove(name: string, peer: string): Promise<boolean> {
+    const group = shownGroupOf(await this.#group(name));
+    const { devices = [] } = group.people.find(({ id }) => id === peer) ?? {};
+    let isAllowed = false;
+    await group.command((core) => void (isAllowed = core.mayRemove(devices)));
+    return isAllowed;
+  }
+
+  async attach(group: string, source: FileSource, about: Pick<Attachment, 'name' | 'type'>): Promise<Attachment> {
+    return (await this.#group(group)).attach(source, about);
+  }
+
+  async file(group: string, attachment: Attachment): Promise<GroupFile> {
+    return (await this.#group(group)).file(attachment);
+  }
+
+  /** Of those that there are. A page may not know yet that the user left one. */
+  #group(name: string): Promise<Group> {
+    return this.#given.node.group(name, { create: false });
+  }
+
+  async #say({ text, group, files = [] }: Extract<Command, { readonly do: 'say' }>): Promise<void> {
+    if (group === undefined) return this.#given.app.poke('say', text);
+    await (await this.#group(group)).send(files.length === 0 ? text : { text, files });
+  }
+
+  /** Its files stay. */
+  async #edit({ group: name, id, text }: Extract<Command, { readonly do: 'edit' }>): Promise<void> {
+    const group = await this.#group(name);
+    const { data } = group.history.find((one) => one.id === id) ?? {};
+    if (data !== undefined && !isEditable(data))
+      throw new HearsayError('HEARSAY_REFUSED', {
+        field: 'id',
+        message: 'The page shows only a part of this message, so it cannot change it.',
+      });
+    await group.edit(id, typeof data === 'object' && data !== null ? { ...data, text } : text);
+  }
+
+  /** Asks on all pages, about one newcomer after the other. */
+  async #confirm(newcomer: Newcomer): Promise<boolean> {
+    this.#newcomers.add(newcomer);
+    this.lookSoon();
+    // Somebody else may have another link of the user, and wait at the same time.
+    const answer$ = this.#answers.pipe(filter(({ code }) => code === newcomer.code));
+    const answer = await firstValueFrom(answer$, { defaultValue: undefined });
+    this.#newcomers.delete(newcomer);
+    this.lookSoon();
+    return answer?.isOurs === true;
+  }
+
+  async #backup(): Promise<SavedBackup> {
+    const { words, data, leftOut = [] } = await this.#given.node.me.backup();
+    this.lookSoon();
+    return { words, data: Buffer.from(data).toString('base64'), leftOut: leftOutText(leftOut) };
+  }
+
+  async #invite({
+    group,
+    people,
+    befriend,
+    anyMember,
+  }: Extract<Command, { readonly do: 'invite' }>): Promise<Invitation> {
+    const { node } = this.#given;
+    if (group === undefined) return this.#invitation(await node.pals.invite({ people }));
+    const talk = await (group === '' ? node.group(newTalk(Date.now())) : this.#group(group));
+    const link = await talk.invite({ people, befriend, anyMember });
+    return { ...(await this.#invitation(link)), ...(namesOthers(link) && { namesOthers: true }) };
+  }
+
+  async #invitation(link: string, wanted?: 'device'): Promise<Invitation> {
+    const page = await this.#given.friendPage();
+    const isLocal = parseInvite(link, Date.now(), wanted).addresses.every((address) =>
+      /^\w+:\/\/(127\.|localhost|\[::1\])/.test(address),
+    );
+    return { link, isLocal, ...(page !== undefined && { page: `${page}#${link}` }) };
+  }
+
+  /** A link of a friend, or of a group. Both begin a friendship, unless the link is for guests. */
+  async #accept(link: string): Promise<void> {
+    const { node } = this.#given;
+    const { inviter, group } = parseInvite(link, Date.now());
+    try {
+      await node.accept(link).catch((error: HearsayError) => {
+        if (error.code !== 'HEARSAY_GROUP_EXISTS') throw error;
+        return node.accept(link, { as: freeName(String(error.value), node.groups) });
+      });
+    } catch (error) {
+      // That was no group's link. We are friends now, and wanted no more.
+      const isFriends = (error as HearsayError).value === 'bad-invite' && node.pals.mutuals().includes(inviter);
+      if (!isFriends || group !== undefined) throw error;
+    }
+  }
+}
+
+/** A name for another group that is called the same. */
+function freeName(name: string, taken: readonly string[]): string {
+  for (let number = 2; ; number += 1) if (!taken.includes(`${name}-${number}`)) return `${name}-${number}`;
+}

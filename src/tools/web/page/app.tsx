@@ -1,0 +1,128 @@
+/** The page as a whole. */
+import type { VNode } from 'preact';
+import { Newcomer } from './panels/devices.tsx';
+import { Explain } from './panels/explain.tsx';
+import { Invite, inviting } from './panels/invite.tsx';
+import { Lead } from './graph/lead.tsx';
+import { Neighbourhood } from './graph/neighbourhood.tsx';
+import { Numbers } from './graph/numbers.tsx';
+import { show, shown } from './graph/playback.ts';
+import { Say } from './chat/say.tsx';
+import { all, attempt, beyond, isUp, look, me, people, person, spoken, status } from './state.ts';
+import { Talk } from './chat/talk.tsx';
+import { Undo } from './chat/undo.tsx';
+import { times } from './words.ts';
+import { isYouOpen, You } from './panels/you.tsx';
+
+export function App(): VNode {
+  if (status.value === 'locked') return <Locked />;
+  const isPractice = beyond.value !== undefined;
+  // Not before the page knows where the line belongs: one that moves loses what is typed.
+  const say = all.value !== undefined && <Say />;
+  return (
+    <>
+      <header class="top">
+        <span class="name">hearsay</span>
+        <Status />
+        {!isPractice && me.value !== undefined && (
+          <button onClick={() => (isYouOpen.value = true)}>
+            <span class="hidden">You: </span>
+            {me.value.name}
+          </button>
+        )}
+        <button class="primary" onClick={() => (inviting.value = true)}>
+          Invite a friend
+        </button>
+      </header>
+      <main class={isPractice ? status.value : `${status.value} real`}>
+        <section class="stage" aria-label="Who hears whom">
+          <Lead />
+          <Neighbourhood />
+          {isPractice ? say : <Explain />}
+        </section>
+        <div class="side">
+          {isPractice && <Explain />}
+          <Talk />
+          {!isPractice && say}
+        </div>
+        <Numbers />
+      </main>
+      <Undo />
+      <Invite />
+      <You />
+      <Newcomer />
+      <p class="hidden" role="log">
+        {spoken.value}
+      </p>
+    </>
+  );
+}
+
+function Status(): VNode {
+  const isPractice = beyond.value !== undefined && status.value === 'live';
+  return (
+    <p role="status" class={`status ${status.value}`}>
+      {isPractice ? 'These friends are pretend.' : stateOf()}
+      {isPractice && (
+        <>
+          <span> Nothing leaves this machine.</span>{' '}
+          <button class="text" onClick={() => void attempt({ do: 'practise', on: false })}>
+            Stop practising
+          </button>
+        </>
+      )}
+    </p>
+  );
+}
+
+function stateOf(): string {
+  if (status.value === 'lost') return 'hearsay has stopped. This page goes on when it runs again.';
+  if (status.value === 'crowded') return 'Too many of these pages are open. Close some, and this one goes on.';
+  if (all.value === undefined) return 'Connecting …';
+  if (people.value.length === 0) return 'No friends yet';
+  const connected = people.value.filter((one) => one.relation === 'friend' && isUp(one)).length;
+  return connected === 0
+    ? 'All your friends are away. They hear you when they are back.'
+    : `${times(connected, 'friend', 'friends')} connected`;
+}
+
+function Locked(): VNode {
+  const open = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const link = new FormData(event.currentTarget as HTMLFormElement).get('link') as string;
+    location.hash = link.trim().replace(/^.*#/, '');
+  };
+  return (
+    <main class="locked">
+      <h1>This page needs its key</h1>
+      <p>Type “hearsay” in the terminal again, or paste the link that it printed. The key is in it.</p>
+      <form class="copy" onSubmit={open}>
+        <input name="link" aria-label="The link with the key" required autofocus autocomplete="off" />
+        <button class="primary">Open</button>
+      </form>
+    </main>
+  );
+}
+
+/** `/` goes to the line, Escape back to the latest message. */
+export function listenToKeys(): void {
+  addEventListener('keydown', (event) => {
+    if (
+      event.target instanceof HTMLInputElement ||
+      event.target instanceof HTMLTextAreaElement ||
+      event.target instanceof HTMLSelectElement ||
+      event.metaKey ||
+      event.ctrlKey ||
+      event.altKey ||
+      inviting.value
+    )
+      return;
+    if (event.key === '/') {
+      event.preventDefault();
+      document.getElementById('say')?.focus();
+    } else if (event.key === 'Escape') {
+      if (person.value === '') show(shown.value);
+      else look('');
+    }
+  });
+}

@@ -1,0 +1,228 @@
+/** The page of a friend: the same, with a node of its own in the tab. */
+import { effect, signal } from '@preact/signals';
+import type { Signal } from '@preact/signals';
+import { render } from 'preact';
+import type { VNode } from 'preact';
+import type { HearsayError } from '../../../base/errors.ts';
+import { createNode } from '../../../node/create-node.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import type { NodeOptions } from '../../../node/options.ts';
+import { parseInvite } from '../../../pals/invite.ts';
+import { gossiper } from '../../../node/topics/gossiper.ts';
+import { Diary } from '../diary.ts';
+import { Names } from '../names.ts';
+import { NodeSource } from '../node-source.ts';
+import { TALK } from '../talk.ts';
+import { App, listenToKeys } from './app.tsx';
+import { home, me, obeyedBy, take } from './state.ts';
+
+/** The invite behind the # works once, so it does not stay in the address. */
+const link = signal(decoded(location.hash.slice(1)));
+history.replaceState(null, '', location.pathname);
+const name = signal(localStorage.getItem('name') ?? '');
+const problem = signal('');
+/** What the user does, or waits for. `linking`: the link did not work, but may do later, or another one may. */
+const stage = signal<'naming' | 'linking' | 'opening' | 'ready'>('naming');
+const MAX_NAME = 40;
+let backup: NodeOptions['backup'];
+/** The link is the user's own, for one more device. */
+const isOwn = deviceLink(link.value);
+/** What the other device shows, too. */
+const code = signal('');
+
+function Friend(): VNode {
+  if (stage.value === 'ready') return <App />;
+  const inviter = inviterIn(link.value);
+  if (code.value !== '')
+    return (
+      <main class="locked">
+        <Code />
+      </main>
+    );
+  return (
+    <main class="locked">
+      <span class="name">hearsay</span>
+      <h1>{title(inviter)}</h1>
+      {stage.value === 'opening' && problem.value === '' && (
+        <p>{inviter === undefined ? 'One moment …' : `Connecting to ${inviter} …`}</p>
+      )}
+      {stage.value === 'naming' && (
+        <Question of={name} label="What do your friends call you?" button="Join" maxLength={MAX_NAME} />
+      )}
+      {stage.value === 'naming' && <Restore />}
+      {stage.value === 'linking' && <Question of={link} label="A link from a friend" button="Try again" />}
+      {problem.value !== '' && (
+        <p class="problem" role="alert">
+          {problem.value}
+        </p>
+      )}
+      <p class="quiet">This page has no server. It runs in your browser, and only friends hear you.</p>
+    </main>
+  );
+}
+
+/** Asks for something that was missing or did not work, and tries again. */
+function Question({
+  of,
+  label,
+  button,
+  maxLength,
+}: {
+  readonly of: Signal<string>;
+  readonly label: string;
+  readonly button: string;
+  readonly maxLength?: number;
+}): VNode {
+  const begin = (event: SubmitEvent): void => {
+    event.preventDefault();
+    of.value = (new FormData(event.currentTarget as HTMLFormElement).get('answer') as string).trim();
+    backup = undefined; // It may not have opened.
+    void open();
+  };
+  return (
+    <form class="copy" onSubmit={begin}>
+      <label class="hidden" for="answer">
+        {label}
+      </label>
+      <input
+        id="answer"
+        name="answer"
+        {...(maxLength !== undefined && { maxLength })}
+        required
+        autofocus
+        placeholder={label}
+        defaultValue={of.value}
+        onFocus={({ currentTarget }) => currentTarget.select()}
+      />
+      <button class="primary">{button}</button>
+    </form>
+  );
+}
+
+/** For somebody whose browser lost everything, or who has another one now. */
+function Restore(): VNode {
+  const restore = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    const data = new Uint8Array(await (form.get('file') as File).arrayBuffer());
+    backup = { data, words: form.get('words') as string };
+    void open();
+  };
+  return (
+    <details class="restore">
+      <summary>Do you have a backup?</summary>
+      <form onSubmit={(event) => void restore(event)}>
+        <label for="file">The file</label>
+        <input id="file" name="file" type="file" required />
+        <label for="words">Its six words</label>
+        <input id="words" name="words" required autocomplete="off" autocapitalize="none" spellcheck={false} />
+        <button>Bring everything back</button>
+      </form>
+    </details>
+  );
+}
+
+/** A link that somebody cut in the middle is still for the user to see. */
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
+function title(inviter: string | undefined): string {
+  if (isOwn) return 'One more device of yours';
+  return inviter === undefined ? 'Talk among friends' : `${inviter} wants to talk to you`;
+}
+
+/** A `dialog` of the other device asks about the code. */
+function Code(): VNode {
+  return (
+    <>
+      <h1 class="code">{code.value}</h1>
+      <p>Your other device asks whether it is you. Say yes there if it shows the same number.</p>
+    </>
+  );
+}
+
+function deviceLink(text: string): boolean {
+  try {
+    parseInvite(text, Date.now(), 'device');
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function inviterIn(text: string): string | undefined {
+  try {
+    return parseInvite(text, Date.now()).name;
+  } catch {
+    return undefined;
+  }
+}
+
+/** One tab at a time can run the node. Another one says so, and takes over when the first closes. */
+async function startNode(): Promise<HearsayNode> {
+  const own = isOwn ? { link: link.value, showCode: (digits: string) => void (code.value = digits) } : undefined;
+  const options = { dir: 'hearsay', ...(backup === undefined ? (own ?? { name: name.value }) : { backup }) };
+  try {
+    return await createNode(options);
+  } catch (error) {
+    if ((error as HearsayError).code !== 'HEARSAY_LOCKED') throw error;
+  }
+  problem.value = 'hearsay is open in another tab. Go on there, or close that tab.';
+  const node = await createNode({ ...options, wait: true });
+  problem.value = '';
+  return node;
+}
+
+let source: NodeSource | undefined;
+
+async function open(): Promise<void> {
+  [stage.value, problem.value] = ['opening', ''];
+  try {
+    source ??= await start();
+    const { value } = link;
+    if (value !== '' && !isOwn) await source.perform({ do: 'accept', link: value });
+    const shown = source;
+    await shown.ready();
+    home.value = inviterIn(value) ?? home.value;
+    obeyedBy({
+      perform: (command) => shown.perform(command),
+      attach: (group, file) => shown.attach(group, file, file),
+      addressOf: async (group, attachment) => (await shown.file(group, attachment)).url(),
+    });
+    shown.read(take);
+    stage.value = 'ready';
+  } catch (error) {
+    const { field, message } = error as HearsayError;
+    problem.value = field === 'name' ? 'That name does not work here. Try a shorter one.' : message;
+    stage.value = source === undefined ? 'naming' : 'linking';
+  }
+}
+
+async function start(): Promise<NodeSource> {
+  const node = await startNode();
+  const app = await node.run(
+    TALK.app,
+    gossiper(TALK.config, () => undefined),
+  );
+  const names = new Names(node);
+  const shown = new NodeSource({
+    node,
+    app,
+    names,
+    friendPage: () => Promise.resolve(`${location.origin}/`),
+  });
+  await names.start(() => shown.lookSoon());
+  shown.remember(await Diary.open(node, app.name));
+  return shown;
+}
+
+// Not sooner: with a name that does not work, nobody would be asked for another.
+effect(() => void (me.value !== undefined && localStorage.setItem('name', me.value.name)));
+render(<Friend />, document.body);
+listenToKeys();
+if (name.value !== '' || isOwn) void open();

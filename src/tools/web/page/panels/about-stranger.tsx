@@ -1,0 +1,28 @@
+/** Somebody whom you have never met: how far is it, and do they hear you? Only pretend friends show so many. */
+import type { VNode } from 'preact';
+import { treeOf } from '../graph/layout.ts';
+import { attempt, beyond, config, look, myId, nameOf, people } from '../state.ts';
+
+export function AboutStranger({ id }: { readonly id: string }): VNode {
+  const name = nameOf(id);
+  const crowd = { me: myId.value, friends: people.value.map((one) => one.id), ties: beyond.value?.ties ?? [] };
+  const steps = treeOf(crowd).ringOf.get(id) ?? 0;
+  const { hops } = config.value;
+  return (
+    <section class="explain" aria-label={`About ${name}`}>
+      <header>
+        <h2>{name}</h2>
+        <button class="text" onClick={() => look('')}>
+          Back to the message
+        </button>
+      </header>
+      <p class="about">
+        {name} is {steps} steps away. What you say goes {hops}
+        {steps > hops ? '.' : `, so ${name} hears you, though you have never met.`}
+      </p>
+      {steps > hops && (
+        <button onClick={() => void attempt({ do: 'config', change: { hops: steps } })}>Let it go {steps}</button>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,129 @@
+/** The user's devices: one more, or one less. */
+import { signal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import type { VNode } from 'preact';
+import type { Device, StillThere } from '../../../../groups/devices/me.ts';
+import { stillThereText } from '../../group-words.ts';
+import type { Invitation } from '../../lines.ts';
+import { QrCode } from './qr-code.tsx';
+import { ask, attempt as tryTo, me } from '../state.ts';
+
+const link = signal<Invitation | undefined>(undefined);
+/** The device that the user is about to remove. */
+const lost = signal<Device | undefined>(undefined);
+const told = signal('');
+
+interface DevicesProps {
+  /** Does something, and shows why it failed. */
+  readonly attempt: (work: () => Promise<unknown>) => Promise<boolean>;
+  readonly isBusy: boolean;
+}
+
+export function Devices({ attempt, isBusy }: DevicesProps): VNode {
+  const { devices = [] } = me.value ?? {};
+  const begin = async (): Promise<void> => void (link.value = (await ask({ do: 'link' })) as Invitation);
+  return (
+    <section class="part">
+      <h3>Your devices</h3>
+      <ul>
+        {devices.map((device) => (
+          <li key={device.id}>
+            {device.name} <span class="quiet">{stateOf(device)}</span>{' '}
+            {!device.isThis && (
+              <button class="text no" onClick={() => (lost.value = device)}>
+                I lost it<span class="hidden">: {device.name}</span>
+              </button>
+            )}
+          </li>
+        ))}
+      </ul>
+      {told.value !== '' && <p role="status">{told.value}</p>}
+      {lost.value !== undefined && <Lost device={lost.value} attempt={attempt} isBusy={isBusy} />}
+      {link.value !== undefined && <Link of={link.value} />}
+      <button disabled={isBusy} onClick={() => void attempt(begin)}>
+        Add a phone or another computer
+      </button>
+    </section>
+  );
+}
+
+function stateOf({ isThis, online }: Device): string {
+  return isThis ? 'this one' : online ? 'online' : 'away';
+}
+
+function Link({ of: { link: text, page, isLocal } }: { readonly of: Invitation }): VNode {
+  return (
+    <div class="invite">
+      <QrCode text={page ?? text} name="QR code for your other device" />
+      <div>
+        <p>
+          {page === undefined
+            ? 'On the other computer, run hearsay link with this line.'
+            : 'Scan this code with your phone, or open the link on the other computer.'}{' '}
+          It gets your groups and friends once you say yes here.
+        </p>
+        <div class="copy">
+          <input
+            readOnly
+            value={page ?? text}
+            aria-label="Link for your other device"
+            onFocus={(event) => event.currentTarget.select()}
+          />
+        </div>
+        <p class="quiet">It works once, within an hour. Whoever has it can ask to be you, so send it to nobody.</p>
+        {isLocal && (
+          <p class="problem">Only browsers on this computer can use it, since hearsay listens nowhere else.</p>
+        )}
+      </div>
+    </div>
+  );
+}
+
+/** Asks first. Removing it at once may lose what nobody else has yet. */
+function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readonly device: Device }): VNode {
+  const remove = (now: boolean) => async (): Promise<void> => {
+    const still = (await ask({ do: 'lose', device: id, now })) as readonly StillThere[];
+    lost.value = undefined;
+    told.value = still.map((one) => stillThereText(name, one)).join(' ') || `${name} gets nothing new.`;
+  };
+  return (
+    <div role="group" aria-label={`Remove ${name}`}>
+      <p>{name} keeps what it has, and gets nothing new from anybody.</p>
+      <button disabled={isBusy} onClick={() => void attempt(remove(false))}>
+        Remove it
+      </button>{' '}
+      <button disabled={isBusy} class="text no" onClick={() => void attempt(remove(true))}>
+        Remove it now, even if something that it wrote last is lost
+      </button>{' '}
+      <button class="text" onClick={() => (lost.value = undefined)}>
+        Keep it
+      </button>
+    </div>
+  );
+}
+
+/** Another device has the link. Stands over everything until the user has answered. */
+export function Newcomer(): VNode {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const { newcomer } = me.value ?? {};
+  useEffect(() => {
+    // It may be open, with the question about another one.
+    dialog.current!.close();
+    if (newcomer !== undefined) dialog.current!.showModal();
+  }, [newcomer?.code]);
+  const answer = (isOurs: boolean) => () => {
+    link.value = undefined;
+    if (newcomer !== undefined) void tryTo({ do: 'confirm', code: newcomer.code, isOurs });
+  };
+  return (
+    <dialog ref={dialog} class="newcomer" aria-labelledby="newcomer" onCancel={answer(false)}>
+      <p id="newcomer">
+        Is “{newcomer?.name}” your own device, and does it show <b>{newcomer?.code}</b>?
+      </p>
+      <button class="primary" onClick={answer(true)}>
+        Yes, let it in
+      </button>{' '}
+      <button onClick={answer(false)}>No</button>
+    </dialog>
+  );
+}

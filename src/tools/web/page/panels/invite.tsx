@@ -1,0 +1,288 @@
+/** Invites: a code for a phone, and a link for everybody else. */
+import { computed, signal } from '@preact/signals';
+import type { Signal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import type { VNode } from 'preact';
+import { allFriendsText } from '../../group-words.ts';
+import type { Invitation } from '../../lines.ts';
+import { TALK } from '../../talk.ts';
+import { Dialog } from './dialog.tsx';
+import { talks, titleOf } from '../places.ts';
+import { QrCode } from './qr-code.tsx';
+import { added, all, ask, groups, spoken } from '../state.ts';
+
+export const inviting: Signal<boolean> = signal(false);
+const invitation = signal<Invitation | undefined>(undefined);
+const problem = signal('');
+const isCopied = signal(false);
+const isBusy = signal(false);
+/** In place of a group: a friendship alone. No group can be called that. */
+const FRIENDSHIP = '\n';
+const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link that works while you are here.';
+/** The group that the invite is for. "": a new one. */
+const chosen = signal<string | undefined>(undefined);
+/** Next to an app of the user's own, the page makes no groups. */
+const place = computed(() => chosen.value ?? (all.value?.app === TALK.app ? '' : FRIENDSHIP));
+/** What the shown link is for, as long as nobody has it. So whoever closes the dialog gets the same one again. */
+let unused = '';
+/** How many people the invite is for. */
+const people = signal(1);
+/** Whether those who join the group become friends, too. */
+const befriends = signal(true);
+const isForGuests = computed(() => !befriends.value && place.value !== FRIENDSHIP);
+/** The others in all groups. A guest shows nowhere else. */
+const members = computed(() =>
+  groups.value.flatMap(({ name, people: inside }) =>
+    inside.flatMap(({ id, me }) => (me ? [] : { group: name, key: `${id} ${name}` })),
+  ),
+);
+/** Whether the other members may let the friend in, too, if the group has any. */
+const sharesWork = signal(true);
+const hasOthers = computed(() => members.value.some(({ group }) => group === place.value));
+const isForAnyMember = computed(() => sharesWork.value && hasOthers.value);
+/** Counts the user's choices, so that a link for an earlier one is not shown. */
+let requests = 0;
+/** Whether the link waits for a press of its button. */
+const isOnRequest = signal(false);
+
+/** @param isAsked A link for any member takes places in the group, so it is not made at each change of a field. */
+async function prepare(isAsked = false): Promise<void> {
+  const [group, count, guests, anyMember] = [place.value, people.value, isForGuests.value, isForAnyMember.value];
+  const wanted = `${count} ${guests} ${anyMember} ${group}`;
+  problem.value = '';
+  if (wanted === unused) return;
+  [invitation.value, isCopied.value, unused, isOnRequest.value] = [undefined, false, '', anyMember && !isAsked];
+  const request = (requests += 1);
+  if (isOnRequest.value) return;
+  try {
+    const made = (await ask({
+      do: 'invite',
+      people: count,
+      ...(group !== FRIENDSHIP && { group, befriend: !guests, anyMember }),
+    })) as Invitation;
+    // The user may have chosen something else meanwhile.
+    if (request === requests) [invitation.value, unused] = [made, guests ? '' : wanted];
+  } catch (error) {
+    problem.value = anyMember ? `${NOT_FOR_ANY_MEMBER} ${(error as Error).message}` : (error as Error).message;
+  }
+}
+
+export function Invite(): VNode {
+  /** The user's friends and the members of groups at the last look. Somebody new has used the invite. */
+  const before = useRef<readonly string[] | undefined>(undefined);
+  useEffect(() => {
+    before.current = undefined;
+    if (inviting.value && all.value !== undefined) void prepare();
+  }, [inviting.value, all.value === undefined]);
+  useEffect(() => {
+    if (!inviting.value || all.value === undefined) return;
+    const invited = isForGuests.value
+      ? members.value.filter(({ group }) => place.value === '' || group === place.value).map(({ key }) => key)
+      : added.value;
+    const hasCome = invited.some((key) => before.current?.includes(key) === false);
+    before.current = [...added.value, ...members.value.map(({ key }) => key)];
+    if (!hasCome) return;
+    unused = '';
+    // More may come, who need the link, too.
+    inviting.value = people.value > 1;
+    // Of a conversation, the page says who is there.
+    if (place.value === FRIENDSHIP) spoken.value = 'You have a new friend';
+  }, [inviting.value, added.value, members.value]);
+  return (
+    <Dialog name="invite" title="Invite a friend" isOpen={inviting}>
+      <Place />
+      <People />
+      {place.value !== FRIENDSHIP && <Friendship />}
+      {hasOthers.value && <AnyMember />}
+      {isOnRequest.value && (
+        <p>
+          <button class="primary" onClick={() => void prepare(true)}>
+            Make the link
+          </button>
+        </p>
+      )}
+      {invitation.value !== undefined && <Offer of={invitation.value} />}
+      {invitation.value === undefined && !isOnRequest.value && problem.value === '' && (
+        <p class="quiet waits">One moment …</p>
+      )}
+      <Accept />
+      {problem.value !== '' && (
+        <p class="problem" role="alert">
+          {problem.value}
+        </p>
+      )}
+    </Dialog>
+  );
+}
+
+function Place(): VNode {
+  const choose = ({ currentTarget: { value } }: { readonly currentTarget: HTMLSelectElement }): void => {
+    chosen.value = value;
+    void prepare();
+  };
+  return (
+    <p class="place">
+      <label for="place">Invite them</label>{' '}
+      <select id="place" value={place.value} onChange={choose}>
+        {all.value?.app === TALK.app && <option value="">to talk with you</option>}
+        {talks.value.map(({ name }) => (
+          <option key={name} value={name}>
+            into {titleOf(name)}
+          </option>
+        ))}
+        <option value={FRIENDSHIP}>to be friends, and no more</option>
+      </select>
+    </p>
+  );
+}
+
+function People(): VNode {
+  const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
+    if (!currentTarget.reportValidity()) return;
+    people.value = currentTarget.valueAsNumber;
+    void prepare();
+  };
+  return (
+    <p class="place">
+      <label for="places">How many people may use it?</label>{' '}
+      <input
+        id="places"
+        type="number"
+        required
+        min="1"
+        max="32"
+        value={people.value}
+        onFocus={(event) => event.currentTarget.select()}
+        onChange={choose}
+      />
+    </p>
+  );
+}
+
+function Friendship(): VNode {
+  const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
+    befriends.value = currentTarget.checked;
+    void prepare();
+  };
+  return (
+    <p>
+      <label>
+        <input type="checkbox" checked={befriends.value} onChange={choose} /> Make them my friends, too
+      </label>{' '}
+      {befriends.value && people.value > 1 && <b role="status">{allFriendsText(people.value)}</b>}
+    </p>
+  );
+}
+
+function AnyMember(): VNode {
+  const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
+    sharesWork.value = currentTarget.checked;
+    void prepare();
+  };
+  return (
+    <p>
+      <label>
+        <input type="checkbox" checked={sharesWork.value} onChange={choose} /> Other members can let them in while I am
+        away
+      </label>{' '}
+      {sharesWork.value && <span class="quiet">Untick this if your friend has an older hearsay.</span>}
+    </p>
+  );
+}
+
+async function write(text: string): Promise<void> {
+  if (isSecureContext) return navigator.clipboard.writeText(text);
+  // Pages over plain http from another computer have no `navigator.clipboard`.
+  const fill = (event: ClipboardEvent): void => {
+    event.clipboardData?.setData('text/plain', text);
+    event.preventDefault();
+  };
+  document.addEventListener('copy', fill);
+  const isDone = document.execCommand('copy');
+  document.removeEventListener('copy', fill);
+  if (!isDone) throw new Error('The browser does not copy.');
+}
+
+function Offer({ of: { link, page, isLocal, namesOthers } }: { readonly of: Invitation }): VNode {
+  const copy = (text: string) => () =>
+    void write(text).then(
+      () => ([isCopied.value, unused] = [true, '']),
+      () => (problem.value = 'Your browser did not let this page copy. Select the link, and copy it yourself.'),
+    );
+  return (
+    <div class="invite">
+      <QrCode text={page ?? link} name="QR code of the invite link" />
+      <div>
+        {page !== undefined && (
+          <p>
+            <b>On a phone or a computer in your network:</b> scan this code or open the link. A browser is enough
+            {isForGuests.value ? '.' : ', and you are friends.'}
+          </p>
+        )}
+        {page === undefined && <p>Send your friend this link, to paste into their own hearsay page.</p>}
+        <div class="copy">
+          <input
+            readOnly
+            value={page ?? link}
+            aria-label="Invite link"
+            onFocus={(event) => event.currentTarget.select()}
+            onCopy={() => void (unused = '')}
+          />
+          <button class="primary" onClick={copy(page ?? link)}>
+            {isCopied.value ? 'Copied' : 'Copy link'}
+          </button>
+        </div>
+        <p class="quiet">
+          {people.value === 1
+            ? 'It works once, within 7 days, for whoever opens it first. So keep it between you.'
+            : `It works within 7 days, for the first ${people.value} people who open it. So keep it between you.`}
+        </p>
+        {namesOthers === true && (
+          <p class="quiet">
+            You or another member have to be online when they use it.
+            {page !== undefined &&
+              ' The code and the link for browsers open a page from this computer, so they need you.'}
+          </p>
+        )}
+        {namesOthers !== true && hasOthers.value && <p class="quiet">This one works only while you are here.</p>}
+        {page !== undefined && (
+          <p class="quiet">
+            Does your friend have hearsay?{' '}
+            <button class="text" onClick={copy(link)}>
+              Copy a link for the app
+            </button>
+          </p>
+        )}
+        {isLocal && (
+          <p class="problem">Only browsers on this computer can use it, since hearsay listens nowhere else.</p>
+        )}
+      </div>
+    </div>
+  );
+}
+
+function Accept(): VNode {
+  const accept = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    const form = event.currentTarget as HTMLFormElement;
+    const given = new FormData(form).get('link') as string;
+    [isBusy.value, problem.value] = [true, ''];
+    try {
+      await ask({ do: 'accept', link: given });
+      form.reset();
+      inviting.value = false;
+    } catch (error) {
+      problem.value = (error as Error).message;
+    }
+    isBusy.value = false;
+  };
+  return (
+    <form onSubmit={(event) => void accept(event)}>
+      <label for="accept">Did a friend send you a link?</label>
+      <div class="copy">
+        <input id="accept" name="link" required placeholder="hearsay:invite?…" autocomplete="off" />
+        <button disabled={isBusy.value}>{isBusy.value ? 'Connecting …' : 'Become friends'}</button>
+      </div>
+    </form>
+  );
+}

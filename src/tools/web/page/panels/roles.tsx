@@ -1,0 +1,161 @@
+/** The owner, admins and readers of the open conversation, and what the user may change about them. */
+import { computed } from '@preact/signals';
+import type { ReadonlySignal } from '@preact/signals';
+import { useState } from 'preact/hooks';
+import type { VNode } from 'preact';
+import type { Role } from '../../../../groups/group.ts';
+import type { RoleChange } from '../../../../node/control/role-changes.ts';
+import type { GroupView } from '../../lines.ts';
+import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-words.ts';
+import { TAKE_OVER, unheardReaderText, UPGRADE } from '../../role-words.ts';
+import { ask, groups, nameOf, place } from '../state.ts';
+
+/** The open conversation, if it has roles. */
+export const ranked: ReadonlySignal<GroupView | undefined> = computed(() =>
+  groups.value.find(({ name, roles }) => name === place.value && roles !== undefined),
+);
+/** `undefined` where there are no roles, and after a removal. */
+export const myRole: ReadonlySignal<Role | undefined> = computed(() => ranked.value?.people.find(({ me }) => me)?.role);
+
+/** Somebody's role, and the other ones that the user can give. @param devices of that person */
+export function RoleOf({
+  devices,
+  name,
+}: {
+  readonly devices: readonly string[];
+  readonly name: string;
+}): VNode | null {
+  const { id: person, role } = ranked.value?.people.find(({ id }) => devices.includes(id)) ?? {};
+  if (person === undefined || role === undefined) return null;
+  const isOwner = myRole.value === 'owner';
+  const mayChange = role !== 'owner' && (isOwner || (myRole.value === 'admin' && role !== 'admin'));
+  const to = (wanted: 'admin' | 'member' | 'reader'): RoleChange => ({
+    type: 'role',
+    person,
+    role: wanted,
+    now: false,
+  });
+  return (
+    <div role="group" aria-label={`What ${name} may do here`}>
+      <p>{roleText({ name, me: false, role })}.</p>
+      {isOwner && mayChange && role !== 'admin' && <Change label={`Make ${name} an admin`} change={to('admin')} />}
+      {mayChange && role !== 'member' && <Change label={`Make ${name} a member`} change={to('member')} />}
+      {mayChange && role !== 'reader' && <Change label={`Let ${name} only read`} change={to('reader')} />}
+      {isOwner && mayChange && (
+        <Change
+          label={`Hand the group over to ${name}`}
+          change={{ type: 'hand-over', person }}
+          warning={handOverText(name)}
+        />
+      )}
+    </div>
+  );
+}
+
+/** Who has which role, who may invite, and the way out if the owner is gone. Without roles, the way to get them. */
+export function Roles(): VNode | null {
+  const open = groups.value.find(({ name }) => name === place.value);
+  if (open?.roles === undefined && open?.people.some(({ me }) => me) === true)
+    return <Change key={open.name} label="Upgrade this conversation" change={{ type: 'upgrade' }} warning={UPGRADE} />;
+  if (ranked.value === undefined || myRole.value === undefined) return null;
+  const { people, roles } = ranked.value;
+  const isOpen = roles!.inviters === 'members';
+  return (
+    <>
+      <ul aria-label="Who may do what">
+        {people.map(({ id, me, role }) => (
+          <li key={id}>{roleText({ name: nameOf(id), me, role: role! })}</li>
+        ))}
+      </ul>
+      <p>
+        {!people.some(({ role }) => role === 'owner') && NO_OWNER} {invitersText(roles!.inviters)}
+      </p>
+      {myRole.value === 'owner' ? (
+        <Change
+          key="inviters"
+          label={isOpen ? 'Let only admins invite' : 'Let members invite, too'}
+          change={{ type: 'inviters', inviters: isOpen ? 'admins' : 'members' }}
+        />
+      ) : (
+        <Change
+          key="take-over"
+          label="Offer to carry on as the owner"
+          change={{ type: 'take-over' }}
+          warning={TAKE_OVER}
+        />
+      )}
+    </>
+  );
+}
+
+/** Stays folded until the user looks at it: somebody who does not agree has it there for good. */
+export function Proposals(): VNode {
+  const { proposals = [] } = (myRole.value && ranked.value?.roles) ?? {};
+  return (
+    <>
+      {proposals.map(({ person, isRival }) => {
+        const name = nameOf(person);
+        return (
+          <details key={`${place.value} ${person}`} class="quiet">
+            <summary>{proposalText({ name, isRival })}</summary>
+            <p>If you do nothing, the owner stays the same for you.</p>
+            <Change
+              label={`Accept ${name} as the owner`}
+              change={{ type: 'follow', person }}
+              warning={followText(name)}
+            />
+          </details>
+        );
+      })}
+    </>
+  );
+}
+
+interface ChangeProps {
+  readonly label: string;
+  readonly change: RoleChange;
+  /** If it cannot be undone: what the user reads before saying yes. */
+  readonly warning?: string;
+}
+
+/** A button for one change. It asks first if there is a warning, or if members are away who may know more. */
+function Change({ label, change, warning }: ChangeProps): VNode {
+  const [question, setQuestion] = useState('');
+  const [failure, setFailure] = useState('');
+  const [isBusy, beBusy] = useState(false);
+  const perform = async (): Promise<void> => {
+    beBusy(true);
+    setFailure('');
+    try {
+      const sure = change.type === 'role' ? { ...change, now: question !== '' } : change;
+      const away = (await ask({ do: 'roles', group: place.value, change: sure })) as readonly string[];
+      setQuestion(away.length > 0 && change.type === 'role' ? unheardReaderText(nameOf(change.person), away) : '');
+    } catch (error) {
+      setFailure((error as Error).message);
+    }
+    beBusy(false);
+  };
+  const isAsked = question !== '';
+  return (
+    <p>
+      {isAsked && <span role="alert">{question} </span>}
+      <button
+        class="text"
+        disabled={isBusy}
+        onClick={() => (warning === undefined || isAsked ? void perform() : setQuestion(warning))}
+      >
+        {isAsked ? 'Yes, do it' : label}
+      </button>{' '}
+      {isAsked && (
+        <button class="text" onClick={() => setQuestion('')}>
+          No
+        </button>
+      )}
+      {failure !== '' && (
+        <span class="problem" role="alert">
+          {failure}
+        </span>
+      )}
+    </p>
+  );
+}

@@ -1,0 +1,58 @@
+/**
+ * The page for friends without hearsay: whoever opens it with an invite is a friend, in a browser tab, also on a phone.
+ * It holds no key.
+ */
+import { expectMethods, expectObject } from '../../../base/arguments.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
+import { FRIEND_HEADERS, pageFiles } from './files.ts';
+import type { PageFile } from './files.ts';
+
+/** Tells our page from another one at the same address. */
+const OURS = '/friend.js';
+const ANSWER_MS = 2_000;
+
+let files: Promise<ReadonlyMap<string, PageFile>> | undefined;
+
+/**
+ * Serves that page at the node's listening address, for the QR code of `showPage`.
+ * @example createNode({ dir, listen: 'ws://0.0.0.0:7700', transports: [wsTransport({ page: friendPage })] })
+ */
+export function friendPage(request: WebRequest, response: WebResponse): void {
+  expectObject('request', request);
+  expectMethods('response', response, 'the response of an HTTP server', 'writeHead', 'end');
+  const { url = '/' } = request;
+  files ??= pageFiles('friend');
+  files.then(
+    (found) => {
+      const file = found.get(url.replace(/\?.*/, ''));
+      response.writeHead(file === undefined ? 404 : 200, {
+        ...FRIEND_HEADERS,
+        'Content-Type': file?.type ?? 'text/plain',
+      });
+      response.end(file?.body ?? 'Nothing here.');
+    },
+    () => {
+      files = undefined;
+      response.writeHead(500, { 'Content-Type': 'text/plain' });
+      response.end('The files of this page are missing. Build hearsay again.');
+    },
+  );
+}
+
+/**
+ * Where friends find it: the first of the node's addresses that serves it. We ask, because an app may serve a page of
+ * its own there.
+ */
+export async function friendPageOf({ addresses }: Pick<HearsayNode, 'addresses'>): Promise<string | undefined> {
+  for (const address of addresses) {
+    const page = /^ws(s?:\/\/[^/#]+)/.exec(address)?.[1];
+    if (page === undefined) continue;
+    const response = await fetch(`http${page}${OURS}`, {
+      method: 'HEAD',
+      signal: AbortSignal.timeout(ANSWER_MS),
+    }).catch(() => undefined);
+    if (response?.ok === true) return `http${page}/`;
+  }
+  return undefined;
+}

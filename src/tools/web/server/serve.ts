@@ -1,0 +1,276 @@
+/** Serves the page and its two endpoints: to this machine only, and to whoever has the key. */
+import { Buffer } from 'node:buffer';
+import { randomBytes, timingSafeEqual } from 'node:crypto';
+import type { EventEmitter } from 'node:events';
+import { createServer } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { WebSocketServer } from 'ws';
+import { HearsayError } from '../../../base/errors.ts';
+import { command } from '../commands.ts';
+import { DESK, FileDesk, UPLOADS } from './file-desk.ts';
+import { HEADERS } from './files.ts';
+import type { PageFile } from './files.ts';
+import type { Line, Source } from '../lines.ts';
+
+export const MAX_PAGES = 64;
+export const MAX_COMMAND_BYTES: number = 16 * 1024;
+/** A page that reads too slowly is cut off. It connects again, and gets the latest. */
+const MAX_UNREAD_BYTES: number = 4 * 1024 * 1024;
+
+const HTTP_PORT = 80;
+
+type Refusal = readonly [status: number, text: string];
+
+/** Where lines for a page go. */
+interface Outlet {
+  send(text: string): unknown;
+  unreadBytes(): number;
+  cut(): unknown;
+}
+
+export interface Served {
+  readonly port: number;
+  /**
+   * A path that leads to the page once, and has no key. Other users of this machine can see with which address a
+   * browser starts. Only the newest works.
+   */
+  newTicket(): string;
+  close(): Promise<void>;
+}
+
+/**
+ * @param key what a page must show to learn or do anything
+ * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
+ */
+export async function serve(
+  port: number,
+  key: string,
+  files: ReadonlyMap<string, PageFile>,
+  source: Source,
+): Promise<Served> {
+  const hosts = new Set<string>();
+  const tickets = new Set<string>();
+  const teller = new Teller(source);
+  const desk = new FileDesk(source);
+
+  const server = createServer((request, response) => void answer(request, response).catch(() => response.destroy()));
+
+  /** Why somebody may not ask at all. */
+  function refusal({ headers: { host = '', origin } }: IncomingMessage): Refusal | undefined {
+    // Somebody else's name can point at this machine (DNS rebinding).
+    if (!hosts.has(host)) return [421, 'This page answers at 127.0.0.1 and localhost only.'];
+    if (origin !== undefined && origin !== `http://${host}`) return [403, 'Only its own page may ask this node.'];
+    return undefined;
+  }
+
+  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { method, url = '/', headers } = request;
+    const refused = refusal(request);
+    if (refused !== undefined) return end(response, ...refused);
+    const file = method === 'GET' ? files.get(url) : undefined;
+    if (file !== undefined)
+      return void response.writeHead(200, { ...HEADERS, 'Content-Type': file.type }).end(file.body);
+    if (method === 'GET' && tickets.delete(url))
+      return void response.writeHead(302, { ...HEADERS, Location: `/#${key}` }).end();
+    if (method === 'GET' && desk.has(url)) return desk.give(url, request, response);
+    const locked = keyRefusal(headers.authorization, `Bearer ${key}`);
+    if (locked !== undefined) return end(response, ...locked);
+    if (method === 'POST' && url === '/do') return obey(request, response);
+    if (method === 'POST' && url.startsWith(UPLOADS)) return reply(response, () => desk.take(url, request));
+    if (url === '/lines' && (method === 'GET' || method === 'HEAD')) {
+      response.setHeader(DESK, desk.path);
+      return teller.answer(response, method === 'HEAD');
+    }
+    end(response, 404, 'Nothing here.');
+  }
+
+  async function obey(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const text = await textIn(request);
+    if (text === undefined)
+      return json(response, 413, { ok: false, code: 'HEARSAY_TOO_LARGE', message: 'That is too long.' });
+    await reply(response, async () => {
+      const read = command.safeParse(parsed(text));
+      const [issue] = read.error?.issues ?? [];
+      if (issue?.code === 'too_big' && issue.origin !== 'number')
+        throw new HearsayError('HEARSAY_TOO_LARGE', {
+          field: String(issue.path[0]),
+          message: `That is too much. The page takes up to ${issue.maximum} ${issue.origin === 'array' ? 'files' : 'characters'} here.`,
+        });
+      if (!read.success)
+        throw new HearsayError('HEARSAY_BAD_DATA', {
+          field: 'command',
+          message: 'The page asked for something that this node does not know. Reload it.',
+        });
+      return source.perform(read.data);
+    });
+  }
+
+  const sockets = await acceptSockets(
+    server,
+    teller,
+    (request) => refusal(request) ?? keyRefusal(request.headers['sec-websocket-protocol'], key),
+  );
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', (cause: NodeJS.ErrnoException) => reject(listenError(port, cause)));
+    server.listen(port, '127.0.0.1', resolve);
+  });
+  const { port: real } = server.address() as AddressInfo;
+  // Browsers leave out the port of http.
+  for (const name of ['127.0.0.1', 'localhost']) hosts.add(real === HTTP_PORT ? name : `${name}:${real}`);
+  const close = (): Promise<void> =>
+    new Promise((resolve) => {
+      server.close(() => resolve());
+      server.closeAllConnections();
+      for (const socket of sockets.clients) socket.terminate();
+    });
+  return { port: real, newTicket: () => replaced(tickets), close };
+}
+
+async function reply(response: ServerResponse, work: () => Promise<unknown>): Promise<void> {
+  try {
+    json(response, 200, { ok: true, value: (await work()) ?? null });
+  } catch (error) {
+    const { code = 'HEARSAY_INVARIANT', message } = reasonOf(error);
+    json(response, 409, { ok: false, code, message });
+  }
+}
+
+/** Tells pages everything, each until its connection closes. */
+class Teller {
+  readonly #source: Source;
+  #pages = 0;
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  refusal(): Refusal | undefined {
+    return this.#pages < MAX_PAGES ? undefined : [503, `${MAX_PAGES} pages are open already. Close one.`];
+  }
+
+  /** @param isAsking wants to know only whether it may listen */
+  answer(response: ServerResponse, isAsking: boolean): void {
+    const refused = this.refusal();
+    if (refused !== undefined) return end(response, ...refused);
+    response.writeHead(200, { ...HEADERS, 'Content-Type': 'application/x-ndjson; charset=utf-8' });
+    if (isAsking) return void response.end();
+    this.tell(response, {
+      send: (text) => response.write(text),
+      unreadBytes: () => response.writableLength,
+      cut: () => response.destroy(),
+    });
+  }
+
+  tell(connection: EventEmitter, { send, unreadBytes, cut }: Outlet): void {
+    this.#pages += 1;
+    const stop = this.#source.read((line: Line) => {
+      if (unreadBytes() > MAX_UNREAD_BYTES) cut();
+      else send(`${JSON.stringify(line)}\n`);
+    });
+    connection.once('close', () => {
+      this.#pages -= 1;
+      stop();
+    });
+  }
+}
+
+/**
+ * Browsers keep only six connections to one address, but any number of WebSockets. They let a page send no header with
+ * one, so the key comes as its subprotocol.
+ */
+async function acceptSockets(
+  server: Server,
+  teller: Teller,
+  refusal: (request: IncomingMessage) => Refusal | undefined,
+): Promise<WebSocketServer> {
+  const ws = await import('ws');
+  const sockets = new ws.WebSocketServer({
+    server,
+    path: '/lines',
+    maxPayload: 1,
+    verifyClient: ({ req }, verified) => {
+      const refused = refusal(req) ?? teller.refusal();
+      if (refused === undefined) verified(true);
+      else verified(false, ...refused);
+    },
+  });
+  sockets.on('error', () => undefined); // The server's own, which `serve` reports.
+  sockets.on('connection', (socket) => {
+    socket.on('error', () => undefined); // It closes, too.
+    teller.tell(socket, {
+      send: (text) => socket.send(text),
+      unreadBytes: () => socket.bufferedAmount,
+      cut: () => socket.terminate(),
+    });
+  });
+  return sockets;
+}
+
+/** Why somebody may not see or do what needs the key. */
+function keyRefusal(given: string | undefined, expected: string): Refusal | undefined {
+  const [bytes, wanted] = [Buffer.from(given ?? ''), Buffer.from(expected)];
+  const isKey = bytes.length === wanted.length && timingSafeEqual(bytes, wanted);
+  return isKey ? undefined : [401, 'Open the link that hearsay printed. The key is in it.'];
+}
+
+/** Puts a new ticket in the place of the last one. */
+function replaced(tickets: Set<string>): string {
+  const ticket = `/${randomBytes(16).toString('base64url')}`;
+  tickets.clear();
+  tickets.add(ticket);
+  return ticket;
+}
+
+/** `undefined` if it is too long. */
+async function textIn(request: IncomingMessage): Promise<string | undefined> {
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  for await (const part of request as AsyncIterable<Buffer>) {
+    bytes += part.length;
+    if (bytes > MAX_COMMAND_BYTES) return undefined;
+    parts.push(part);
+  }
+  return Buffer.concat(parts).toString();
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The cause of a failed handler says more than the failure. */
+function reasonOf(error: unknown): { readonly code?: string; readonly message: string } {
+  return error instanceof HearsayError && error.code === 'HEARSAY_AGENT_FAILED' && error.cause instanceof Error
+    ? error.cause
+    : (error as Error);
+}
+
+function listenError(port: number, cause: NodeJS.ErrnoException): HearsayError {
+  if (cause.code !== 'EADDRINUSE')
+    return new HearsayError('HEARSAY_LISTEN_FAILED', {
+      field: 'port',
+      message: `The page cannot listen on port ${port}: ${cause.message}`,
+      value: port,
+      cause,
+    });
+  return new HearsayError('HEARSAY_PORT_IN_USE', {
+    field: 'port',
+    message: `Port ${port} is in use. Choose another one for the page.`,
+    value: port,
+    cause,
+  });
+}
+
+function end(response: ServerResponse, status: number, text: string): void {
+  response.writeHead(status, { ...HEADERS, 'Content-Type': 'text/plain; charset=utf-8' }).end(text);
+}
+
+function json(response: ServerResponse, status: number, value: unknown): void {
+  response
+    .writeHead(status, { ...HEADERS, 'Content-Type': 'application/json; charset=utf-8' })
+    .end(JSON.stringify(value));
+}

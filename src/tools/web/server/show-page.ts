@@ -1,0 +1,127 @@
+/** `showPage`: puts together a node, its pretend friends and the page. */
+import { isObservable } from 'rxjs';
+import { expectObject } from '../../../base/arguments.ts';
+import { expect } from '../../../base/errors.ts';
+import type { HearsayError } from '../../../base/errors.ts';
+import type { App } from '../../../node/app.ts';
+import { PAGE } from '../../../node/control/port.ts';
+import type { PageAddress } from '../../../node/control/port.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import { gossiper } from '../../../node/topics/gossiper.ts';
+import { Diary } from '../diary.ts';
+import { pageFiles } from './files.ts';
+import type { ShownApp } from '../follow-app.ts';
+import { friendPageOf } from './friend-page.ts';
+import { Names } from '../names.ts';
+import { NodeSource } from '../node-source.ts';
+import { KEY, pageAgent } from './page-agent.ts';
+import { serve } from './serve.ts';
+import { Shown } from '../shown.ts';
+import { TALK } from '../talk.ts';
+
+/** The same each time, so that an open page finds the node again after a restart. */
+const USUAL_PORT = 7780;
+const MAX_PORT = 65_535;
+
+/** Options of {@link showPage}. */
+export interface PageOptions {
+  /**
+   * The app whose messages the page shows. What you write on the page comes to it as `app.poke('say', text)`.
+   * @defaultValue a talk among friends, as in `hearsay up --web`
+   */
+  readonly app?: ShownApp;
+  /** @defaultValue 7780, or a free port if another program uses that */
+  readonly port?: number;
+  /** Begins with thirteen pretend friends, if you have no friend yet. @defaultValue false */
+  readonly practise?: boolean;
+}
+
+/** A page that is open for browsers on this machine. */
+export interface ShownPage extends AsyncDisposable {
+  /** Open it in a browser. Whoever has it can read everything, speak as you and make friends. */
+  readonly url: string;
+  /** @internal */
+  newAddress(): PageAddress;
+  /** The node runs on. */
+  close(): Promise<void>;
+}
+
+/**
+ * Shows a node in a page: its friends, how messages travel, and why somebody did not get one.
+ * @example
+ * const { url } = await showPage(node);
+ * console.log(`Open ${url}`);
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_PORT_IN_USE`, and `HEARSAY_ALREADY_RUNNING` if the node has a
+ *   page already
+ */
+export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
+  check(node, options);
+  const { port, practise = false } = options;
+  // With a given app, nothing waits before we listen to it: its first messages may be on their way.
+  const own =
+    options.app === undefined
+      ? await node.run(
+          TALK.app,
+          gossiper(TALK.config, () => undefined),
+        )
+      : undefined;
+  const app = options.app ?? own!;
+  const names = new Names(node);
+  // A tab can only take part in our own talk.
+  const friendPage = async (): Promise<string | undefined> => (app.name === TALK.app ? friendPageOf(node) : undefined);
+  const source = new NodeSource({ node, app, names, frame: { canPractise: true }, friendPage });
+  const shown = new Shown(node, source, app.name, practise && node.pals.mutuals().length === 0);
+  let keeper: App | undefined;
+  let diary: Diary | undefined;
+  let newAddress: (() => PageAddress) | undefined;
+  const end = async (): Promise<void> => {
+    await Promise.all([shown.close(), names.close(), own?.close(), keeper?.close(), diary?.close()]);
+  };
+  try {
+    await names.start(() => source.lookSoon());
+    diary = await Diary.open(node, app.name);
+    source.remember(diary);
+    const files = await pageFiles('page');
+    keeper = await node.run(
+      PAGE,
+      pageAgent(() => newAddress?.()),
+    );
+    const key = keeper.peek(KEY) as string;
+    await source.ready();
+    const served = await serve(port ?? USUAL_PORT, key, files, shown).catch((error: HearsayError) => {
+      if (port !== undefined || error.code !== 'HEARSAY_PORT_IN_USE') throw error;
+      return serve(0, key, files, shown);
+    });
+    const close = async (): Promise<void> => {
+      await served.close();
+      await end();
+    };
+    const origin = `http://127.0.0.1:${served.port}`;
+    // Behind the #, the key reaches no request, log or referrer.
+    const url = `${origin}/#${key}`;
+    newAddress = () => ({ url, urlOnce: origin + served.newTicket() });
+    return { url, newAddress, close, [Symbol.asyncDispose]: close };
+  } catch (error) {
+    await end();
+    throw error;
+  }
+}
+
+function check(node: HearsayNode, options: PageOptions): void {
+  expect(typeof node?.run === 'function', 'node', 'to be a node from `createNode`', typeof node);
+  expectObject('options', options);
+  const { app, port = 0, practise = false } = options;
+  expect(
+    app === undefined || isObservable(app?.received$),
+    'app',
+    'to be a running app under `withGossip`',
+    typeof app,
+  );
+  expect(
+    Number.isInteger(port) && port >= 0 && port <= MAX_PORT,
+    'port',
+    `to be an integer from 0 to ${MAX_PORT}`,
+    port,
+  );
+  expect(typeof practise === 'boolean', 'practise', 'to be a boolean', practise);
+}

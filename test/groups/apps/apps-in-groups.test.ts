@@ -1,0 +1,63 @@
+import { expect, test } from '@jest/globals';
+import { withGossip } from '../../../src/index.ts';
+import type { Group, HearsayNode } from '../../../src/index.ts';
+import { simulateApp } from '../../../src/tools/sim/index.ts';
+
+/** Three members with a shared list, in a group that keeps five chat messages. */
+async function members() {
+  const [groups, lists]: [Group[], string[][]] = [[], []];
+  const keep = { messages: 5 };
+  const run = async (node: HearsayNode) => {
+    const last = groups.at(-1);
+    groups.push(
+      last === undefined ? await node.group('trip', { keep }) : await node.accept(await last.invite(), { keep }),
+    );
+    const list: string[] = [];
+    lists.push(list);
+    const object = { add: (item: string) => void list.push(item), mark: () => void list.push('!') };
+    const shared = withGossip(object, {
+      methods: { add: String, mark: () => undefined },
+      reset: () => (list.length = 0),
+    });
+    return node.run('list', shared, { in: groups.at(-1)! });
+  };
+  return { town: await simulateApp({ people: 3, run }), groups, lists };
+}
+
+test('calls in a group outlive the chat around them, evict none of it, and reach a member who was away', async () => {
+  const { town, groups, lists } = await members();
+  town.away([2]);
+  for (let i = 0; i < 100; i += 1) {
+    await town.apps[0]!.call.add(`call ${i}`);
+    await groups[0]!.send(`chat ${i}`);
+  }
+  await town.apps[2]!.call.add('apart');
+  town.back();
+  await town.pass(120_000);
+  expect(lists[0]).toHaveLength(101);
+  expect(lists).toEqual([lists[0], lists[0], lists[0]]);
+  expect(groups.map(({ history }) => history.length)).toEqual([5, 5, 5]);
+  expect(town.apps.map(({ isComplete }) => isComplete)).toEqual([true, true, true]);
+  await town.close();
+});
+
+test('a call that would pass the limit of a group fails and changes nothing, after a warning', async () => {
+  const { town, lists } = await members();
+  const [app, events] = [town.apps[0]!, [] as string[]];
+  app.events$.subscribe(({ name }) => events.push(name));
+  town.away([1, 2]);
+  const large = 'x'.repeat(1_000_000);
+  for (let i = 0; i < 16; i += 1) await app.call.add(large);
+  expect(events).toEqual(['nearly-full']);
+  await expect(app.call.add(large)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
+  expect(lists[0]!.length).toBe(16);
+  await town.close();
+});
+
+test('a method without an argument is shared in a group', async () => {
+  const { town, lists } = await members();
+  await town.apps[0]!.call.mark(undefined);
+  await town.pass(60_000);
+  expect(lists).toEqual([['!'], ['!'], ['!']]);
+  await town.close();
+});

@@ -1,0 +1,78 @@
+/** A friend or a label that the user dropped stays dropped, whatever a device that was off does meanwhile. */
+import { expect, jest, test } from '@jest/globals';
+import { SharedMap } from '../../../src/groups/sync/shared-map.ts';
+import { Timed } from '../support/timed.ts';
+import type { Device } from '../support/timed.ts';
+
+const labelsAt = ({ node }: Device): readonly string[] => node.pals.people().map(({ lists }) => lists.join());
+
+/** Bob is in Ann's family, and her phone is off. */
+async function family(): Promise<{ world: Timed; laptop: Device; phone: Device; bob: Device }> {
+  const world = new Timed();
+  const [laptop, bob] = [await world.device('Ann'), await world.device('Bob')];
+  await laptop.befriend(bob);
+  await world.until(laptop.node.pals.meet(bob.id, ['family']));
+  const phone = await laptop.link();
+  await phone.stop();
+  return { world, laptop, phone, bob };
+}
+
+/** The phone runs before it hears of the laptop's change. */
+async function apart(world: Timed, laptop: Device, phone: Device, act?: () => Promise<void>): Promise<void> {
+  await world.settle();
+  await laptop.stop();
+  await phone.start();
+  await act?.();
+  await world.settle();
+  await laptop.start();
+  await world.settle();
+}
+
+test.each([
+  ['friend', [], []],
+  ['label', ['family'], ['']],
+])('a dropped %s does not return by a device that the friend links meanwhile', async (_what, lists, left) => {
+  const { world, laptop, phone, bob } = await family();
+  await world.until(laptop.node.pals.part(bob.id, lists));
+  const tablet = await bob.link();
+  await apart(world, laptop, phone);
+  expect([labelsAt(laptop), labelsAt(phone)]).toEqual([left, left]);
+  await world.until(phone.node.pals.meet(tablet.id, ['family']));
+  await world.settle();
+  for (const { node } of [laptop, phone]) expect(node.pals.targets('family')).toContain(tablet.id);
+});
+
+test.each([
+  ['friend', [], []],
+  ['label', ['family'], ['a,b']],
+])('a dropped %s outvotes more changes that another device makes apart', async (_what, lists, left) => {
+  const { world, laptop, phone, bob } = await family();
+  await world.until(laptop.node.pals.part(bob.id, lists));
+  await apart(world, laptop, phone, async () => {
+    for (const label of ['a', 'b']) await world.until(phone.node.pals.meet(bob.id, [label])).then(() => world.settle());
+  });
+  expect([labelsAt(laptop), labelsAt(phone)]).toEqual([left, left]);
+});
+
+test('a friend stays one on the new device after losing the one that it inherited from', async () => {
+  const { world, laptop, phone, bob } = await family();
+  const tablet = await bob.link();
+  await world.until(tablet.node.me.remove(bob.id, { now: true }));
+  await apart(world, laptop, phone);
+  for (const { node } of [laptop, phone]) expect(node.pals.targets('family')).toEqual([tablet.id]);
+});
+
+test('a friend who is dropped while the map is full stays away, and other devices follow once it has room', async () => {
+  const { world, laptop, phone, bob } = await family();
+  const put = jest.spyOn(SharedMap.prototype, 'put').mockImplementation((values) => Object.keys(values).length === 0);
+  try {
+    await world.until(laptop.node.pals.part(bob.id));
+    await apart(world, laptop, phone);
+    expect(labelsAt(laptop)).toEqual([]);
+  } finally {
+    put.mockRestore();
+  }
+  await phone.stop();
+  await apart(world, laptop, phone);
+  expect([labelsAt(laptop), labelsAt(phone)]).toEqual([[], []]);
+});

@@ -1,0 +1,266 @@
+/** The files of one group, with folders on the disk, and members who answer as a test says. */
+import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, jest, test } from '@jest/globals';
+import { firstValueFrom } from 'rxjs';
+import { concat } from '../../../src/base/util/concat.ts';
+import type { Attachment } from '../../../src/groups/files/attachment.ts';
+import { CHUNK_BYTES, HASHES, lengthOf } from '../../../src/groups/files/chunks.ts';
+import { Files } from '../../../src/groups/files/files.ts';
+import { openFileStore } from '../../../src/groups/files/storage/folder.ts';
+import { GroupFiles } from '../../../src/groups/files/group-files.ts';
+import type { FileProgress, FilesPort, GroupFile } from '../../../src/groups/files/port.ts';
+import { BUSY, readQuestion } from '../../../src/groups/files/question.ts';
+import { serveFile } from '../../../src/groups/files/streaming/serve-file.ts';
+import type { FileStore } from '../../../src/groups/files/storage/file-store.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'hearsay-store-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+let made = 0;
+const store = (group: string = String((made += 1))): Promise<FileStore> => openFileStore(root, group);
+const ANN = 'a'.repeat(64) as PeerId;
+const LARGE = `${'0'.repeat(64)}-5000000`;
+
+class Member {
+  readonly awaited = new Set<number>();
+  online: readonly PeerId[] = [ANN];
+  tick: () => void = () => undefined;
+  #last = 0;
+  readonly port: FilesPort = {
+    clock: { now: () => 0, after: (_delayMs, run) => ((this.tick = run), () => (this.tick = () => undefined)) },
+    parcels: {
+      expect: () => (this.awaited.add((this.#last += 1)), this.#last),
+      forget: (number) => void this.awaited.delete(number),
+      isFull: () => false,
+      send: () => undefined,
+      isCarried: () => false,
+    },
+    online: () => this.online,
+    isMember: () => true,
+    // Says yes, and then nothing comes.
+    tell: (_to, _question, answer) => answer(undefined),
+    ownerOf: () => undefined,
+    kept: () => Promise.resolve(undefined),
+    copy: () => Promise.resolve(false),
+    arrived: () => undefined,
+    keptBytes: () => undefined,
+    warn: () => undefined,
+  };
+}
+
+test('a file that is here is not read again for each Blob of it', async () => {
+  const place = await store();
+  const files = new Files(place, new Member().port);
+  const { file } = await files.attach(new Uint8Array(1_000), {});
+  let finds = 0;
+  place.find = () => Promise.resolve(void (finds += 1));
+  await files.whole(file);
+  files.spread([{ file, size: 1_000, name: '', type: '', key: '' }], ANN);
+  expect(finds).toBe(0);
+  await files.close();
+});
+
+test('nobody waits for the answers of a member who left, or after the end', async () => {
+  const member = new Member();
+  const files = new Files(await store(), member.port);
+  files.load(LARGE).subscribe({ error: () => undefined });
+  await Promise.resolve();
+  expect(member.awaited.size).toBe(1);
+  member.online = [];
+  member.tick();
+  expect(member.awaited.size).toBe(0);
+  member.online = [ANN];
+  member.tick();
+  expect(member.awaited.size).toBe(1);
+  await files.close();
+  expect(member.awaited.size).toBe(0);
+});
+
+test('an app hears of progress only when there is some', async () => {
+  const member = new Member();
+  const files = new GroupFiles({
+    ...member.port,
+    dir: root,
+    group: 'progress',
+    hasFiles: () => false,
+    erasures: () => ({ files: [], done: () => undefined }),
+    isTakenBack: () => false,
+    opened: () => undefined,
+  });
+  const film = files.file({ file: LARGE, size: 5_000_000, name: 'film', type: 'video/mp4', key: 'k'.repeat(43) });
+  const told: FileProgress[] = [];
+  film.progress$.subscribe((progress) => told.push(progress));
+  film.blob().catch(() => undefined);
+  await firstValueFrom(film.progress$);
+  member.tick();
+  member.tick();
+  expect(told).toEqual([{ loadedBytes: 0, from: 0 }]);
+  await files.close();
+});
+
+test('a member whose link broke is asked again a moment later', async () => {
+  let nowMs = 0;
+  const clock = jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  const member = new Member();
+  const refusals = ['unreachable'];
+  let asked = 0;
+  const tell: FilesPort['tell'] = (_to, _question, answer) => {
+    asked += 1;
+    answer(refusals.pop());
+  };
+  const files = new Files(await store(), { ...member.port, tell });
+  files.load(LARGE).subscribe({ error: () => undefined });
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(asked).toBe(1);
+  nowMs = 1_000;
+  member.tick();
+  expect(asked).toBe(2);
+  await files.close();
+  clock.mockRestore();
+});
+
+test('files that load by themselves and never end have no more room than others, and the app can ask for one', async () => {
+  const takes: Parameters<FilesPort['parcels']['expect']>[1][] = [];
+  const [giver, member] = [new Member(), new Member()];
+  const send: FilesPort['parcels']['send'] = (_to, number, form, parts) => takes[number - 1]!(concat(parts), 0, form);
+  const ann = new Files(await store(), { ...giver.port, parcels: { ...giver.port.parcels, send } });
+  const photos: Attachment[] = [];
+  for (const size of [300_000, 300_001, 300_002, 300_003]) photos.push(await ann.attach(new Uint8Array(size), {}));
+  let givesAll = false;
+  const warned: string[] = [];
+  const place = await store();
+  const begun = new Set<string>();
+  const begin = place.begin.bind(place);
+  place.begin = (file, ...about) => begin(file, ...about).finally(() => begun.add(file));
+  const files = new Files(place, {
+    ...member.port,
+    parcels: { ...member.port.parcels, expect: (_from, take) => takes.push(take) },
+    tell: (_to, question, answer) =>
+      givesAll || readQuestion(question)!.chunk === HASHES ? void ann.asked(ANN, question, answer) : answer(BUSY),
+    keptBytes: () => 700_000,
+    warn: (name) => warned.push(name),
+  });
+  files.spread(photos, ANN);
+  while (begun.size < photos.length || place.files.size > 2) await new Promise((resolve) => setImmediate(resolve));
+  expect(warned).toEqual(['not-saved']);
+  givesAll = true;
+  const { file } = photos.find((photo) => !place.files.has(photo.file))!;
+  await files.whole(file);
+  expect(place.files.get(file)).toMatchObject({ isWhole: true });
+  await Promise.all([ann.close(), files.close()]);
+});
+
+test('a large file is taken in while many others are open', async () => {
+  const place = await store();
+  const others: string[] = [];
+  for (let i = 1; i < 10; i += 1) others.push(await place.add(new Uint8Array(i)));
+  const film = join(root, 'film');
+  writeFileSync(film, new Uint8Array(40 * CHUNK_BYTES));
+  let isDone = false;
+  const added = place.add(film).finally(() => (isDone = true));
+  for (let i = 0; !isDone; i += 1) await place.read(others[i % others.length]!, 0, 0, 1);
+  expect(await added).toMatch(/-10485760$/);
+  await place.close();
+});
+
+test('attaching a file again leaves the Blobs of it as they are', async () => {
+  const place = await store();
+  const file = await place.add(new Uint8Array(9));
+  const blob = await place.blob(file, '');
+  await place.add(new Uint8Array(9));
+  expect((await blob.arrayBuffer()).byteLength).toBe(9);
+  await place.close();
+});
+
+test('a file whose hashes a power cut took is not whole', async () => {
+  const place = await store('cut');
+  const file = await place.add(new Uint8Array(9));
+  await place.close();
+  const path = join(root, 'files', 'cut');
+  truncateSync(
+    join(
+      path,
+      readdirSync(path).find((name) => name.endsWith('.whole'))!,
+    ),
+    0,
+  );
+  expect((await store('cut')).files.get(file)).toMatchObject({ isWhole: false });
+});
+
+test('a crash while a file is removed leaves nothing that counts as whole', async () => {
+  const place = await store('torn');
+  const file = await place.add(new Uint8Array(9));
+  await place.close();
+  rmSync(join(root, 'files', 'torn', file));
+  expect([...(await store('torn')).files.keys()]).toEqual([]);
+  expect(readdirSync(join(root, 'files', 'torn'))).toEqual([]);
+});
+
+test('a file that is too large is refused before it is copied', async () => {
+  const disk = join(root, 'disk.img');
+  writeFileSync(disk, '');
+  truncateSync(disk, 4 * 2 ** 30 + 1);
+  await expect((await store()).add(disk)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
+});
+
+test('whoever only asks for the headers of a film loads none of it', async () => {
+  const streamed: string[] = [];
+  const stream = (): ReadableStream => (streamed.push('all of it'), new Blob(['film']).stream());
+  const film = { size: 600_000, type: 'video/mp4', stream } as unknown as GroupFile;
+  const server = createServer((request, response) => void serveFile(film, request, response));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  const { headers } = await fetch(`http://127.0.0.1:${port}/`, { method: 'HEAD' });
+  expect([headers.get('content-length'), streamed]).toEqual(['600000', []]);
+  server.close();
+});
+
+test('of two files that end at the same time, one goes if there is no room for both', async () => {
+  const place = await store();
+  const sizes = [300_000, 300_001];
+  const whole: string[] = [];
+  for (const size of sizes) {
+    const file = await place.add(new Uint8Array(size));
+    // As if it had come from Ann, and a crash had been faster than `finish`.
+    const hashes = (await place.read(file, HASHES, 0, lengthOf(file, HASHES)))!;
+    await place.remove(file);
+    await place.begin(file, ANN, hashes);
+    for (const chunk of [0, 1]) await place.write(file, chunk, [new Uint8Array(lengthOf(file, chunk))]);
+    whole.push(file);
+  }
+  const removed: (string | undefined)[] = [];
+  place.remove = (file) => Promise.resolve(void removed.push(file));
+  const finish = place.finish.bind(place);
+  let ended = 0;
+  place.finish = async (file) => {
+    await finish(file);
+    ended += 1;
+    while (ended < sizes.length) await new Promise((resolve) => setImmediate(resolve));
+  };
+  const files = new Files(place, { ...new Member().port, keptBytes: () => 500_000 });
+  await Promise.all(whole.map((file) => files.whole(file)));
+  while (removed.length < sizes.length) await new Promise((resolve) => setImmediate(resolve));
+  expect(new Set(removed).size).toBe(1);
+  await files.close();
+});
+
+test('whoever still reads a file when the group closes, leaves none open', async () => {
+  const place = await store();
+  const file = await place.add(new Uint8Array(3 * CHUNK_BYTES));
+  const finding = expect(place.find(file)).rejects.toThrow('closed');
+  await place.close();
+  await finding;
+});
+
+test('a stream of a file that the disk cannot read fails as the store, and not as a file that is gone', async () => {
+  const place = await store();
+  const files = new Files(place, new Member().port);
+  const { file } = await files.attach(new Uint8Array(9), {});
+  place.read = () => Promise.reject(new Error('EIO'));
+  await expect(files.read(file, 0)).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  await files.close();
+});

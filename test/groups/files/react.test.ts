@@ -1,0 +1,62 @@
+/** The hook that shows a file, with real folders. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from '@jest/globals';
+import { createElement } from 'react';
+import { act, create } from 'react-test-renderer';
+import type { ReactTestRenderer } from 'react-test-renderer';
+import { createNode, MemoryNetwork } from '../../../src/index.ts';
+import type { Attachment, Group, HearsayNode } from '../../../src/index.ts';
+import { useFile } from '../../../src/integrations/react.ts';
+import type { ShownFile } from '../../../src/integrations/react.ts';
+
+Object.assign(globalThis, { IS_REACT_ACT_ENVIRONMENT: true });
+
+const root = mkdtempSync(join(tmpdir(), 'hearsay-shown-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+let shown: ShownFile;
+
+function File({ trip, photo }: { readonly trip: Group<unknown>; readonly photo?: Attachment }): null {
+  shown = useFile(trip, photo);
+  return null;
+}
+
+/** Renders until the component shows that. */
+async function until(isSo: () => boolean): Promise<void> {
+  while (!isSo()) await act(() => new Promise<void>((resolve) => setImmediate(resolve)));
+}
+
+test('a component shows how far a file is, then the file, and then another one', async () => {
+  const network = new MemoryNetwork();
+  const open = (name: string): ReturnType<typeof createNode> =>
+    createNode({ dir: join(root, name), transports: [network.transport(name)], listen: `memory://${name}` });
+  const [ann, bob] = [await open('ann'), await open('bob')];
+  const group = await ann.group('trip', { files: { load: 0 } });
+  const trip = await bob.accept(await group.invite(), { files: { load: 0 } });
+  const photo = await group.attach(new Uint8Array(700_000), { type: 'image/png' });
+  await ann.close();
+
+  let page!: ReactTestRenderer;
+  await act(async () => void (page = create(createElement(File, { trip }))));
+  expect(shown).toEqual({ url: undefined, loadedBytes: 0, from: 0, error: undefined });
+  await act(async () => page.update(createElement(File, { trip, photo })));
+  expect(shown.url).toBeUndefined();
+
+  let again!: HearsayNode;
+  await act(async () => void (await (again = await open('ann')).group('trip')));
+  await until(() => shown.url !== undefined);
+  expect(shown).toMatchObject({ loadedBytes: 700_000, from: 1, error: undefined });
+  expect(shown.isUnavailable).toBeUndefined();
+  const blob = await (await fetch(shown.url!)).blob();
+  expect([blob.size, blob.type]).toEqual([700_000, 'image/png']);
+
+  const { url } = shown;
+  await act(async () => page.update(createElement(File, { trip, photo: { ...photo, file: '../x' } })));
+  await until(() => shown.error !== undefined);
+  expect(shown).toMatchObject({ url: undefined, error: { code: 'HEARSAY_BAD_DATA' } });
+  await expect(fetch(url!)).rejects.toThrow();
+  await act(async () => page.unmount());
+  await Promise.all([again.close(), bob.close()]);
+});

@@ -1,0 +1,154 @@
+/** One link for several people, and how its inviter keeps hold of it. */
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { MemoryLevel } from 'memory-level';
+import type { Group, HearsayNode } from '../../../src/index.ts';
+import type { Remains } from '../../support/nodes.ts';
+import { FIRST, versionOf } from '../../support/version.ts';
+import { Friends, history, people } from '../support/friends.ts';
+
+let friends: Friends;
+beforeEach(() => {
+  friends = new Friends();
+});
+const olds: HearsayNode[] = [];
+afterEach(() => Promise.all(olds.splice(0).map((node) => node.close())));
+
+const used = { code: 'HEARSAY_INVITE_USED', message: 'This invite is used up. Ask for a new one.' };
+
+test('one link lets in as many people as it is for, each once, and tells the next one that it is used up', async () => {
+  const [[, ann]] = await friends.group('Ann');
+  const link = await ann.invite({ people: 3 });
+  const [bob, cat, dan, eve] = [
+    await friends.node('Bob'),
+    await friends.node('Cat'),
+    await friends.node('Dan'),
+    await friends.node('Eve'),
+  ];
+  await Promise.all([bob, cat].map((node) => node.accept(link)));
+  const atBob = await bob.accept(link);
+  await bob.pals.redeem(link);
+  expect(ann.placesLeft(link)).toBe(1);
+  await dan.accept(link);
+  await expect(eve.accept(link)).rejects.toMatchObject(used);
+  expect([ann.placesLeft(link), eve.pals.targets()]).toEqual([0, []]);
+  for (const group of [ann, atBob])
+    expect(await people(group as Group<string>, ({ length }) => length === 4)).toEqual(['Ann', 'Bob', 'Cat', 'Dan']);
+});
+
+/** A node of the first version, and what is left of it. */
+async function startOld(name: string): Promise<[HearsayNode, Remains]> {
+  const { createIdentity, createNode } = await versionOf(FIRST);
+  const remains = { identity: createIdentity(), store: new MemoryLevel(), listen: `memory://${name}` };
+  const node = await createNode({ ...remains, transports: [friends.network.memory.transport(name)], name });
+  olds.push(node);
+  return [node, remains];
+}
+
+test('a member with the first version uses the same link as everybody into a group that is as old', async () => {
+  const [[founder], [dan]] = [await startOld('Ann'), await startOld('Dan')];
+  const bob = await (await friends.node('Bob')).accept<string>(await (await founder.group('trip')).invite());
+  const [link, full] = [await bob.invite({ people: 2 }), await bob.invite()];
+  await (await friends.node('Cat')).accept(full);
+  await expect(dan.accept(full)).rejects.toMatchObject({ code: 'HEARSAY_INVITE_USED' });
+  await (await dan.accept<string>(link)).send('hi');
+  expect(await history(bob, ({ length }) => length === 1)).toEqual(['Dan: hi']);
+  expect(bob.placesLeft(link)).toBe(1);
+});
+
+test('the first version tells its user to update before it uses up a link to a new group', async () => {
+  const [[annNode, ann]] = await friends.group('Ann');
+  const link = await ann.invite();
+  const [dan] = await startOld('Dan');
+  for (const use of [dan.accept(link), dan.pals.redeem(link)])
+    await expect(use).rejects.toMatchObject({
+      code: 'HEARSAY_BAD_INVITE',
+      message: 'This invite has version 2, but this node reads version 1. Update hearsay.',
+    });
+  expect([ann.placesLeft(link), annNode.pals.leeches()]).toEqual([1, []]);
+  // A link for friends alone keeps its form.
+  await dan.pals.redeem(await annNode.pals.invite());
+  expect(annNode.pals.mutuals()).toEqual([dan.id]);
+});
+
+test('a link that is older than its group lets in nobody with the first version, and works after an update', async () => {
+  const [[, ann]] = await friends.group('Ann');
+  const [before, bobs] = await startOld('Bob');
+  const link = await (await before.group('trip')).invite();
+  await before.close();
+  const [dan, dans] = await startOld('Dan');
+  const bob = await friends.network.node('Bob', { name: 'Bob' }, bobs);
+  // The group that Bob was alone in gives way to that of Ann, and its links lead there.
+  await bob.accept(await ann.invite(), { as: 'trip' });
+  await expect(dan.accept(link)).rejects.toMatchObject({ message: 'The inviter refused: update-hearsay.' });
+  expect(dan.groups).toEqual([]);
+  await dan.close();
+  const updated = await friends.network.node('Dan', { name: 'Dan' }, dans);
+  await updated.accept(link);
+  expect(await people(ann, ({ length }) => length === 3)).toEqual(['Ann', 'Bob', 'Dan']);
+});
+
+test('an inviter can take back a link, or all links to a group', async () => {
+  const [[annNode, ann]] = await friends.group('Ann');
+  const other = await annNode.group('other');
+  const [link, second, third] = [await ann.invite({ people: 3 }), await ann.invite(), await ann.invite()];
+  const elsewhere = await other.invite();
+  const left = (): number[] => [link, second, third, elsewhere].map((one) => ann.placesLeft(one));
+  const bob = await friends.node('Bob');
+  const atBob = await bob.accept(link);
+  const forgotten = ann.uninvite(Promise.resolve(link) as unknown as string);
+  await expect(forgotten).rejects.toMatchObject({ message: '`link` is a promise. Did you forget `await`?' });
+  await ann.uninvite(link);
+  expect(left()).toEqual([0, 1, 1, 1]);
+  await expect((await friends.node('Cat')).accept(link)).rejects.toMatchObject({ code: 'HEARSAY_BAD_INVITE' });
+  expect(atBob.people).toHaveLength(2);
+  await ann.uninvite();
+  expect(left()).toEqual([0, 0, 0, 1]);
+  await annNode.pals.uninvite();
+  expect(left()).toEqual([0, 0, 0, 0]);
+  await expect(atBob.uninvite(link)).rejects.toMatchObject({ code: 'HEARSAY_BAD_INVITE' });
+});
+
+test('whoever was removed does not come back by the link that let them in', async () => {
+  const [[, ann]] = await friends.group('Ann');
+  const [link, other] = [await ann.invite({ people: 3 }), await ann.invite()];
+  const mal = await friends.node('Mal');
+  const atMal = await mal.accept(link);
+  await people(ann, ({ length }) => length === 2);
+  await ann.remove(mal.id);
+  await atMal.leave();
+  expect([ann.placesLeft(link), ann.placesLeft(other)]).toEqual([0, 1]);
+  await expect(mal.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_BAD_INVITE' });
+  expect(ann.people).toHaveLength(1);
+});
+
+test('whoever a third person removed does not come back by the same link either, but by a new one', async () => {
+  const [[, ann], [, bob]] = await friends.group('Ann', 'Bob');
+  const link = await bob.invite();
+  const mal = await friends.node('Mal');
+  const atMal = await mal.accept(link);
+  const has = (count: number) => people(bob, ({ length }) => length === count);
+  await Promise.all([has(3), people(ann, ({ length }) => length === 3)]);
+  await ann.remove(mal.id);
+  await Promise.all([has(2), atMal.leave()]);
+  await expect(mal.accept(link)).rejects.toMatchObject(used);
+  await mal.accept(await bob.invite());
+  expect(await has(3)).toContain('Mal');
+});
+
+test('whoever left by themselves can come back by the same link', async () => {
+  const [[, ann]] = await friends.group('Ann');
+  const link = await ann.invite();
+  const bob = await friends.node('Bob');
+  await (await bob.accept(link)).leave();
+  await people(ann, ({ length }) => length === 1);
+  await bob.accept(link);
+  expect(await people(ann, ({ length }) => length === 2)).toEqual(['Ann', 'Bob']);
+});
+
+test.each([{ people: 0 }, { people: 1.5 }, { people: 33 }, { people: 2, device: true }])(
+  'a link cannot be for %j',
+  async (options) => {
+    const [[, ann]] = await friends.group('Ann');
+    await expect(ann.invite(options)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG', field: 'people' });
+  },
+);

@@ -1,0 +1,149 @@
+/** Shared data at members whose app does not open them, on real nodes. */
+import { expect, test } from '@jest/globals';
+import * as Y from 'yjs';
+import { insideOf } from '../../../../src/base/util/facade.ts';
+import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
+import type { Replica } from '../../../../src/groups/sync/sync.ts';
+import type { Group } from '../../../../src/index.ts';
+import { decodePayload, encodePayload } from '../../../../src/marks/payload.ts';
+import { HearsayProvider } from '../../../../src/integrations/yjs/index.ts';
+import type { TestOptions } from '../../../support/nodes.ts';
+import { Friends } from '../../support/friends.ts';
+import type { Friend } from '../../support/friends.ts';
+
+/** A list to which everybody can only add. */
+class Lines implements Replica {
+  readonly all = new Set<string>();
+  readonly #stop: () => void;
+  readonly #group: Group<string>;
+  #waiting: (() => void)[] = [];
+
+  constructor(group: Group<string>) {
+    this.#group = group;
+    this.#stop = group.share('lines', this);
+  }
+
+  async add(line: string): Promise<void> {
+    this.all.add(line);
+    const handle = insideOf(this.#group) as GroupHandle;
+    await handle.whenShared();
+    await handle.command((core) => core.changed('lines'));
+    await handle.caughtUp(1_000);
+  }
+
+  /** The app does not open it any more. */
+  async close(): Promise<void> {
+    this.#stop();
+    await (insideOf(this.#group) as GroupHandle).command(() => undefined);
+  }
+
+  async has(...lines: readonly string[]): Promise<void> {
+    while (!lines.every((line) => this.all.has(line)))
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  }
+
+  summary = (): unknown => [...this.all].sort();
+  lacks = (theirs: unknown): boolean => listIn(theirs).some((line) => !this.all.has(line));
+  missing = (theirs: unknown): Uint8Array | undefined => {
+    const lines = [...this.all].filter((line) => !listIn(theirs).includes(line));
+    return lines.length === 0 ? undefined : encodePayload(lines);
+  };
+  merge = (bytes: Uint8Array): boolean => {
+    const decoded = decodePayload(bytes);
+    const before = this.all.size;
+    for (const line of listIn(decoded.ok ? decoded.value : undefined)) this.all.add(line);
+    for (const run of this.#waiting.splice(0)) run();
+    return this.all.size > before;
+  };
+}
+
+function listIn(theirs: unknown): readonly string[] {
+  return Array.isArray(theirs) ? (theirs as readonly string[]) : [];
+}
+
+/** A computer that is always on, and whose app opens nothing. */
+class Household {
+  readonly friends = new Friends();
+  server!: Friend;
+  group!: Group<string>;
+
+  static async make(options: TestOptions = {}): Promise<Household> {
+    const home = new Household();
+    home.server = await home.friends.node('Server', options);
+    home.group = await home.server.group<string>('trip');
+    return home;
+  }
+
+  async join(name: string): Promise<[Friend, Group<string>]> {
+    const node = await this.friends.node(name);
+    return [node, await node.accept<string>(await this.group.invite())];
+  }
+
+  async back(friend: Friend, name: string): Promise<[Friend, Group<string>]> {
+    const node = await this.friends.again(friend, name);
+    return [node, await node.group<string>('trip')];
+  }
+}
+
+test('a member whose app opens no document keeps them all, and the next one has them when `whenSynced` resolves', async () => {
+  const home = await Household.make();
+  const open = async (group: Group<string>, name: string): Promise<Y.Array<string>> => {
+    const provider = new HearsayProvider(group, new Y.Doc(), name);
+    await provider.whenSynced;
+    return provider.doc.getArray('lines');
+  };
+  const [ann, atAnn] = await home.join('Ann');
+  for (const name of ['list', 'a/b']) (await open(atAnn, name)).push([`milk in ${name}`]);
+  await ann.close();
+  const [, atBob] = await home.join('Bob');
+  for (const name of ['list', 'a/b']) expect((await open(atBob, name)).toJSON()).toEqual([`milk in ${name}`]);
+});
+
+test('an app that opens shared data later finds what others left there, also after a restart and alone', async () => {
+  const home = await Household.make();
+  const [ann, atAnn] = await home.join('Ann');
+  await new Lines(atAnn).add('milk');
+  await ann.close();
+  await home.server.close();
+  const [, group] = await home.back(home.server, 'Server');
+  await new Lines(group).has('milk');
+});
+
+test('others get what an app wrote before it closed shared data', async () => {
+  const home = await Household.make();
+  const lines = new Lines(home.group);
+  const [ann] = await home.join('Ann');
+  await ann.close();
+  await lines.add('milk');
+  await lines.close();
+  const [, atBob] = await home.join('Bob');
+  await new Lines(atBob).has('milk');
+});
+
+test('after somebody was removed and the group got a new secret, members still get what was left before', async () => {
+  const home = await Household.make();
+  const [ann, atAnn] = await home.join('Ann');
+  const [mallory] = await home.join('Mallory');
+  await new Lines(atAnn).add('milk');
+  await ann.close();
+  await home.group.remove(mallory.id);
+  const [, atBob] = await home.join('Bob');
+  await new Lines(atBob).has('milk');
+  const [, again] = await home.back(ann, 'Ann');
+  await new Lines(again).has('milk');
+});
+
+test('a node with `keep: false` keeps nothing for members, and its own app has documents as before', async () => {
+  const home = await Household.make({ keep: false });
+  const lines = new Lines(home.group);
+  await lines.add('milk');
+  const [ann, atAnn] = await home.join('Ann');
+  await new Lines(atAnn).has('milk');
+  await lines.close();
+  const [, atBob] = await home.join('Bob');
+  const bobs = new Lines(atBob);
+  await bobs.has('milk');
+  await ann.close();
+  await bobs.add('bread');
+  expect(bobs.all).toEqual(new Set(['milk', 'bread']));
+});

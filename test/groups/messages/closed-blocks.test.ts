@@ -1,0 +1,76 @@
+/** Blocks of app entries that a start leaves closed, and all that needs them later. */
+import { expect, test } from '@jest/globals';
+import { newsOfFiles } from '../../../src/groups/attachments/heard-news.ts';
+import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/saved-group.ts';
+import { saidOf } from '../../../src/node/in-group/message.ts';
+import { LaterCircle } from '../support/circle.ts';
+import type { Member } from '../support/circle.ts';
+
+const PHOTO = { file: `${'a'.repeat(64)}-5`, name: 'photo.jpg', type: 'image/jpeg', key: 'b'.repeat(43) };
+
+/** Ann writes four blocks and six more entries. @param other what she says in place of some calls, by number */
+function written(other: Readonly<Record<number, 'chat' | 'photo'>> = {}): Member {
+  const ann = new LaterCircle('Ann').members[0]!;
+  for (let number = 1; number <= 1_030; number += 1) {
+    const call = { session: '0'.repeat(12), number, count: number, mark: 'add' };
+    const said = saidOf('list', { ...call, data: other[number] === 'photo' ? { photo: PHOTO } : number });
+    ann.act((core) => core.say(other[number] === 'chat' ? { data: 'hello' } : said));
+  }
+  ann.restart();
+  return ann;
+}
+
+const openAt = ({ core, creator }: Member): number => core.apps.log.lines.get(creator)!.length;
+const numbersAt = ({ core }: Member): number[] => core.apps.log.entries.map(({ number }) => number);
+const ALL = Array.from({ length: 1_030 }, (_, i) => i + 1);
+
+test('a start opens the last block, and a question opens only the block that it is about', () => {
+  const ann = written();
+  const { log } = ann.core.apps;
+  const { bytes } = log;
+  expect([openAt(ann), ann.core.apps.isComplete]).toEqual([256 + 6, true]);
+  expect([log.countBefore(ann.creator, 800), openAt(ann)]).toEqual([799, 256 + 6]);
+  expect([log.get(ann.creator, 512)?.data, openAt(ann)]).toEqual([['add', 512, 512], 2 * 256 + 6]);
+  expect([log.by(ann.creator, 512).length, openAt(ann)]).toEqual([1_030 - 512, 3 * 256 + 6]);
+  expect(numbersAt(ann)).toEqual(ALL);
+  expect(bytes).toBe(log.entries.reduce((sum, { size }) => sum + size!, 0));
+});
+
+test('a newcomer gets the entries of closed blocks, and a member who lacks only newer ones opens none', () => {
+  const ann = written();
+  const bob = ann.circle.join('Bob');
+  expect([numbersAt(bob), bob.core.apps.isComplete]).toEqual([ALL, true]);
+  bob.disconnect();
+  ann.restart();
+  ann.say('later');
+  bob.connect();
+  expect([bob.texts, openAt(ann)]).toEqual([['later'], 256 + 6]);
+});
+
+test('a block with chat or a file is open after a start, so the chat shows and the file is known', () => {
+  const ann = written({ 100: 'photo', 300: 'chat' });
+  const [all] = newsOfFiles(ann.core.all, ann.core);
+  const data = all?.type === 'all' ? all.entries.map((entry) => entry.data) : [];
+  expect([ann.texts, openAt(ann)]).toEqual([['hello'], 1_030 - 256 - 1]);
+  expect(data).toContainEqual(['add', 100, { photo: PHOTO }]);
+});
+
+test('a block that is made anew with chat loses the notes that it had as a block of calls', () => {
+  const ann = new LaterCircle('Ann').members[0]!;
+  for (const keyOf of [appBlocksKey, closedBlocksKey]) ann.saved.set(keyOf(ann.creator), [0]);
+  ann.restart();
+  for (let i = 0; i < 256; i += 1) ann.say(i);
+  ann.restart();
+  expect(ann.texts).toHaveLength(256);
+});
+
+test('a gap before a closed block is a hole, and a member fills it', () => {
+  const ann = written();
+  const bob = ann.circle.join('Bob');
+  bob.disconnect();
+  bob.saved.delete(`block/${ann.creator}/1`);
+  bob.start();
+  expect([...bob.core.apps.log.holes]).toEqual([[ann.creator, new Set([512])]]);
+  bob.connect();
+  expect([numbersAt(bob), bob.core.apps.isComplete]).toEqual([ALL, true]);
+});

@@ -1,0 +1,71 @@
+/** Cat, a friend who keeps for a group. Its members visit her one after the other. */
+import type { GroupCore } from '../../../src/groups/core/group-core.ts';
+import type { KeeperWish } from '../../../src/groups/keepers/client/group-keepers.ts';
+import type { Keeping } from '../../../src/groups/keepers/client/keeping.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { MAX_LETTER_BYTES } from '../../../src/groups/keepers/server/wire.ts';
+import { tipOf } from '../../../src/groups/keepers/server/tip.ts';
+import { KeeperCircle as KeeperCircle, HonestKeeper } from '../../../src/tools/sim/keepers/circle.ts';
+import type { Codec } from '../../../src/tools/sim/keepers/circle.ts';
+import type { Member } from './circle.ts';
+
+const CAT = 'c'.repeat(64) as PeerId;
+
+export class Cat {
+  readonly #shelves = new HonestKeeper(new KeeperCircle({ hashOf: tipOf } as Codec), CAT);
+  readonly letters: { readonly to: PeerId; readonly bytes: Uint8Array }[] = [];
+  /** Members who are no friends of hers. */
+  readonly strangers = new Set<Member>();
+  /** She refuses all items. */
+  isFull = false;
+  /** Shelves that friends began. */
+  readonly #begun = new Set<string>();
+
+  /** The member is alone, and online for a while. */
+  visit(member: Member, run: (core: GroupCore) => void = () => undefined): void {
+    member.start();
+    member.wishes.length = 0;
+    member.act((core) => core.keepers.befriend(this.strangers.has(member) ? [] : [CAT]));
+    this.serve(member);
+    for (const { to, bytes } of this.letters) if (to === member.identity.id) member.act((core) => core.opens(bytes));
+    this.serve(member);
+    member.act(run);
+    this.serve(member);
+  }
+
+  /** Does what the member has asked for until now. */
+  serve(member: Member): void {
+    for (let wish = member.wishes.shift(); wish !== undefined; wish = member.wishes.shift()) this.#do(member, wish);
+  }
+
+  #do(member: Member, wish: KeeperWish): void {
+    const { nowMs } = member;
+    const said = (run: (keeping: Keeping) => void): void => void member.act((core) => core.keepers.run(run));
+    if (wish.keeper !== CAT) return;
+    const isFriend = !this.strangers.has(member);
+    if (wish.type === 'follow') {
+      if (isFriend) member.act((core) => core.keepers.introduced(CAT, ['ws://cat.example']));
+      said((keeping) => keeping.linked(wish.shelf));
+      said((keeping) => keeping.told(wish.shelf, this.#shelves.state(wish.shelf), nowMs));
+    } else if (wish.type === 'close') this.#shelves.close(wish.shelf);
+    else if (wish.type === 'post') {
+      const isAllowed = isFriend || this.#begun.has(wish.post.shelf);
+      if (isAllowed && wish.post.bytes.length <= MAX_LETTER_BYTES) this.letters.push(wish.post);
+    } else if (wish.type === 'ask')
+      said((keeping) =>
+        keeping.summarized(wish.shelf, wish.chain, this.#shelves.summary(wish.shelf, wish.chain), nowMs),
+      );
+    else if (wish.type === 'read') {
+      const [items, last] = this.#shelves.items(wish.shelf, wish.chain, wish.after);
+      said((keeping) => {
+        for (const item of items) keeping.item(wish.shelf, wish.chain, item, nowMs);
+        keeping.ended(wish.shelf, wish.chain, last, nowMs);
+      });
+    } else if (wish.type === 'put') {
+      if (isFriend) this.#begun.add(wish.put.shelf);
+      const isAllowed = this.#begun.has(wish.put.shelf);
+      const refused = this.isFull ? 'full' : isAllowed ? this.#shelves.put(member.identity.id, wish.put) : 'forbidden';
+      said((keeping) => keeping.answered(wish.put.shelf, wish.put.chain, refused, nowMs));
+    }
+  }
+}

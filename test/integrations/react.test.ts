@@ -1,0 +1,52 @@
+/** The hooks for apps and for shared values. Those for groups and files are tested in their folders. */
+import { expect, test } from '@jest/globals';
+import { createElement, useLayoutEffect } from 'react';
+import type { ReactElement } from 'react';
+import { act, create } from 'react-test-renderer';
+import type { ReactTestRenderer } from 'react-test-renderer';
+import * as Y from 'yjs';
+import { withGossip } from '../../src/index.ts';
+import { useApp, useShared } from '../../src/integrations/react.ts';
+import { befriend, next, TestNetwork } from '../support/nodes.ts';
+import { List } from '../wrapper/object/shared.ts';
+
+Object.assign(globalThis, { IS_REACT_ACT_ENVIRONMENT: true });
+
+async function render(element: ReactElement): Promise<ReactTestRenderer> {
+  let page!: ReactTestRenderer;
+  await act(async () => void (page = create(element)));
+  return page;
+}
+
+test('`useApp` shows our calls and those of a friend, although each read makes a new array', async () => {
+  const network = new TestNetwork();
+  const [ann, bob, list] = [await network.node('ann'), await network.node('bob'), new List()];
+  const atAnn = await ann.run('list', withGossip(list, { methods: { add: String } }));
+  const atBob = await bob.run('list', withGossip(new List(), { methods: { add: String } }));
+  await befriend(ann, bob);
+  const page = await render(createElement(() => useApp(atAnn, () => list.items).join()));
+  await act(() => atAnn.call.add('milk'));
+  expect(page.toJSON()).toBe('milk');
+  await act(async () => void (await Promise.all([next(atAnn.received$), atBob.call.add('eggs')])));
+  expect(page.toJSON()).toBe('milk,eggs');
+  await act(async () => page.unmount());
+});
+
+test('both hooks show a change between the render and their subscription', async () => {
+  const app = await (await new TestNetwork().node('ann')).run('idle', {});
+  const [items, list] = [new Y.Doc().getArray<string>('items'), new List()];
+  const Shared = (): string => useShared(items).join();
+  const Wrapped = (): string => useApp(app, () => list.items).join();
+  const Writer = (): null => {
+    useLayoutEffect(() => {
+      items.push(['milk']);
+      list.add('eggs');
+    }, []);
+    return null;
+  };
+  const page = await render(
+    createElement('p', null, createElement(Shared), createElement(Wrapped), createElement(Writer)),
+  );
+  expect(page.toJSON()).toMatchObject({ children: ['milk', 'eggs'] });
+  await act(async () => page.unmount());
+});

@@ -1,0 +1,55 @@
+/** A friend's door passes the tests for transports, over WebSockets and in memory. */
+import { describe, test } from '@jest/globals';
+import { callOf } from '../../../src/network/relay/call.ts';
+import { Carrier } from '../../../src/network/relay/carrier.ts';
+import { waitingAddress, withDoors } from '../../../src/network/relay/with-doors.ts';
+import { systemClock } from '../../../src/base/clock.ts';
+import { primitives } from '../../../src/base/crypto/index.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { nodeLimits } from '../../../src/base/limits.ts';
+import { transportCompliance } from '../../../src/tools/testing/index.ts';
+import type { TransportUnderTest } from '../../../src/tools/testing/index.ts';
+import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { rtcTransport } from '../../../src/transport/rtc/rtc-transport.ts';
+import type { Transport } from '../../../src/transport/transport.ts';
+import { wsTransport } from '../../../src/transport/ws/ws.ts';
+
+/** The suite sends tens of megabytes at once, which is above the budget of a friend. */
+const limits = nodeLimits({ maxCarriedBytesPerSecond: 1e12, maxCarriedBurstBytes: 1e12 });
+
+async function atADoor(ofCarrier: Transport, ours: Transport, address: string): Promise<TransportUnderTest> {
+  const carrier = new Carrier('pals', systemClock, limits);
+  const listening = await ofCarrier.listen(
+    address,
+    (connection) => connection.terminate(),
+    (visitor) => carrier.visited(visitor),
+  );
+  let friends = 0;
+  return {
+    transport: withDoors(ours),
+    listenAddress: () => {
+      const secret = primitives().randomBytes(16);
+      friends += 1;
+      carrier.promise(`${friends}`.repeat(64) as PeerId, callOf(secret), true);
+      return waitingAddress(listening.address, secret);
+    },
+    dispose: async () => {
+      carrier.close();
+      await listening.close();
+    },
+  };
+}
+
+describe.each([
+  ['ws', () => atADoor(wsTransport(), wsTransport(), 'ws://127.0.0.1:0')],
+  ['rtc', () => atADoor(rtcTransport(), rtcTransport(), 'rtc://127.0.0.1:0')],
+  [
+    'memory',
+    () => {
+      const network = new MemoryNetwork();
+      return atADoor(network.transport('ann'), network.transport('bob'), 'memory://ann');
+    },
+  ],
+])('a door over %s', (_name, make) => {
+  test.each(transportCompliance)('$name', async ({ run }) => run(make));
+});

@@ -1,0 +1,56 @@
+import { execFileSync, execSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from '@jest/globals';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+test('the npm package has the library and its documents, and nothing that only its developers need', () => {
+  const listing = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
+    cwd: ROOT,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'ignore'],
+    shell: process.platform === 'win32',
+  });
+  const [{ files }] = JSON.parse(listing) as [{ files: { path: string }[] }];
+  const paths = files.map(({ path }) => path);
+  expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/command.md']));
+  expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([]);
+});
+
+test('the command runs in a checkout after each build', async () => {
+  const script = (name: string): Promise<unknown> => import(new URL(`../../scripts/${name}`, import.meta.url).href);
+  const { LAYERS } = (await script('layers.js')) as { readonly LAYERS: readonly string[][] };
+  const { WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
+  const checkout = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
+  try {
+    for (const path of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'tsconfig.browser.json', 'scripts'])
+      cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
+    symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'), 'junction');
+    // Building the whole source takes a minute.
+    const stub = (path: string, text = 'export {};\n'): void => {
+      mkdirSync(dirname(join(checkout, 'src', path)), { recursive: true });
+      writeFileSync(join(checkout, 'src', `${path}.ts`), text);
+    };
+    for (const [, path = ''] of readFileSync(join(ROOT, 'package.json'), 'utf8').matchAll(/"\.\/dist\/(.*)\.js"/g))
+      if (!/^(bundled|cli)\//.test(path)) stub(path);
+    // The build fails unless the package reaches each file that its scripts name.
+    const named = [...LAYERS.flat(), ...WITH_NODE]
+      .map((file) => file.replace(/^src\/|\.[jt]s$/g, ''))
+      .filter((path) => path !== 'index');
+    for (const path of named) stub(path);
+    stub('index', `export const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`);
+    writeFileSync(join(checkout, 'src/tools/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
+    const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
+    expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');
+  } finally {
+    rmSync(checkout, { recursive: true });
+  }
+});
+
+test('the smallest pages with withGossip and with a group stay within their size limits', () => {
+  // Ends with an error when it is more.
+  expect(execFileSync(process.execPath, ['scripts/size.js'], { cwd: ROOT, encoding: 'utf8' })).toContain('with gzip');
+});

@@ -1,0 +1,44 @@
+/**
+ * Checks the cost of a start by what it loads, because times depend on the machine. The first node should stand after
+ * 500 ms of CPU at most.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from '@jest/globals';
+import { spawnFixture } from '../support/child.ts';
+
+interface Report {
+  readonly packages: string[];
+  readonly files: number;
+  /** Whether a stream of the node is an `Observable` of the app's own rxjs. */
+  readonly sharesRxjs: boolean;
+}
+
+const dir = mkdtempSync(join(tmpdir(), 'hearsay-startup-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+test('importing the package loads rxjs and no other package', async () => {
+  expect(await spawnFixture('fixtures/loaded').next()).toMatchObject({ packages: ['rxjs'] });
+});
+
+test('a node with URLs as addresses loads neither the multiaddr package nor the noble packages', async () => {
+  const process = spawnFixture('fixtures/loaded', [join(dir, 'node')]);
+  await process.next();
+  const { packages, files, sharesRxjs } = (await process.next()) as Report;
+  expect(packages).toEqual(expect.arrayContaining(['level', 'rxjs', 'ws']));
+  expect(packages.filter((name) => /multiformats|noble/.test(name))).toEqual([]);
+  // Each takes half a millisecond of CPU. Without the bundle for Node there are 500.
+  expect(files).toBeLessThan(120);
+  expect(sharesRxjs).toBe(true);
+});
+
+test('the command loads neither the simulator nor the store before somebody asks for them', async () => {
+  const { packages, bytes } = (await spawnFixture('fixtures/loaded', ['', '#command']).next()) as {
+    packages: string[];
+    bytes: number;
+  };
+  expect(packages).toEqual(['commander', 'rxjs']);
+  // With both, there are 600,000.
+  expect(bytes).toBeLessThan(200_000);
+});

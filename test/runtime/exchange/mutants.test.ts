@@ -1,0 +1,100 @@
+/** Takes one promise at a time out of the exchange. The simulation must notice each, or it proves little. */
+import { expect, test } from '@jest/globals';
+import { mutantOf } from '../../support/mutant.ts';
+import type { Mutation } from '../../support/mutant.ts';
+import { simulate } from './support/simulate.ts';
+
+const SEEDS = 12;
+const SLOW_DISK_MS = 500;
+const EVERYTHING = {
+  nodes: 16,
+  degree: 4,
+  rumors: 100,
+  hops: 5,
+  faultsMs: 3_000,
+  cuts: 70,
+  kills: 25,
+  stalls: 0.02,
+  slowApp: 0.1,
+  slowGivers: 0.05,
+  fullDisks: 15,
+};
+
+async function mutant(mutation: Mutation): Promise<typeof simulate> {
+  const simulation = 'test/runtime/exchange/support/simulate.ts';
+  return (
+    await mutantOf<{ simulate: typeof simulate }>(simulation, 'runtime', mutation, [
+      'test/runtime/exchange/support/disk.ts',
+    ])
+  ).simulate;
+}
+
+function isSound(run: typeof simulate, seed: string, diskMs?: number): boolean {
+  try {
+    const { missing, twice, wrongReach } = run({ ...EVERYTHING, ...(diskMs !== undefined && { diskMs }), seed });
+    return missing + twice + wrongReach === 0;
+  } catch {
+    return false;
+  }
+}
+
+test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
+  {
+    without: 'that rumors on a broken link are sent again',
+    file: 'exchange/telling.ts',
+    code: 'if (slot >= 0) rumors.untell(slot, to.column);',
+  },
+  { without: 'that a pal which returns catches up', file: 'exchange/peer.ts', code: 'this.next = this.cursor + 1;' },
+  {
+    without: 'that the longer reach wins',
+    file: 'exchange/exchange.ts',
+    code: 'if (reach <= rumors.reach[slot]! ||',
+    changed: 'if (true ||',
+  },
+  {
+    without: 'that absent pals are owed a longer reach',
+    file: 'exchange/peer.ts',
+    code: 'this.cursor = Math.min(this.cursor, number - 1);',
+  },
+  {
+    without: 'that a rumor is on disk before it is acknowledged',
+    file: 'exchange/peer.ts',
+    code: 'Math.min(this.written, ',
+    changed: 'Math.min(this.received, ',
+  },
+  {
+    without: 'that a rumor which comes during a write is not on disk with it',
+    file: 'exchange/exchange.ts',
+    code: 'if (this.#log.isWriting) return this.#log.take();',
+    changed: 'if (this.#log.isWriting) for (const peer of this.#peers.all()) peer.recorded = peer.received;',
+    diskMs: SLOW_DISK_MS,
+  },
+  {
+    without: 'that a start remembers which rumors the app has had',
+    file: 'exchange/exchange.ts',
+    code: 'this.#handed = handed;',
+    changed: 'this.#handed = 0;',
+  },
+  {
+    without: 'that acknowledgements wait for offered rumors',
+    file: 'exchange/peer.ts',
+    code: 'this.#openPlaces.length > 0 ? this.#openPlaces[0]! - 1 : this.received',
+    changed: 'this.received',
+  },
+  {
+    without: 'that another peer is asked when one leaves',
+    file: 'exchange/wanted.ts',
+    code: 'if (place < wanted.next) wanted.next -= 1;',
+  },
+])('the simulation notices an exchange without "$without"', async ({ diskMs, ...mutation }) => {
+  const run = await mutant(mutation);
+  const seeds = Array.from({ length: SEEDS }, (_, seed) => `mutant ${seed}`);
+  expect(seeds.some((seed) => !isSound(run, seed, diskMs))).toBe(true);
+});
+
+test.each([undefined, SLOW_DISK_MS])(
+  'the exchange itself passes with the same seeds, with a disk that takes %s ms',
+  (diskMs) => {
+    for (let seed = 0; seed < SEEDS; seed += 1) expect(isSound(simulate, `mutant ${seed}`, diskMs)).toBe(true);
+  },
+);

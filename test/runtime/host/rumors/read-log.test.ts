@@ -1,0 +1,195 @@
+/** A node on disk writes checkpoints of an agent's rumors, and starts from the newest. */
+import { Buffer } from 'node:buffer';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { MemoryLevel } from 'memory-level';
+import { firstValueFrom, map, take, toArray } from 'rxjs';
+import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/entries.ts';
+import * as today from '../../../../src/index.ts';
+import type { Agent, GossipApp, HearsayNode } from '../../../../src/index.ts';
+import type { NodeLimits } from '../../../../src/base/limits.ts';
+import { loneHost } from '../../../support/lone-host.ts';
+import type { LoneHost } from '../../../support/lone-host.ts';
+import { SECOND, versionOf } from '../../../support/version.ts';
+
+type Library = typeof today;
+
+/** A poke publishes all its lines. */
+function says({ defineMarks, withGossip }: Library): Agent {
+  const marks = defineMarks({ line: String });
+  return withGossip({ onPoke: ({ data }) => (data as string[]).map((line) => marks.invent('line', line)) }, { marks });
+}
+
+function lines(name: string, count: number): string[] {
+  return Array.from({ length: count }, (_, i) => `${name} ${i};`);
+}
+
+describe('the start of an agent', () => {
+  /** @param isUnreadable by the number of the read, from 0 */
+  async function start(
+    level: MemoryLevel,
+    {
+      limits = {},
+      isUnreadable = (_read: number): boolean => false,
+    }: { limits?: Partial<NodeLimits>; isUnreadable?: (read: number) => boolean } = {},
+  ): Promise<LoneHost & { readonly reads: number }> {
+    const lone = await loneHost({ level, limits });
+    const readRumor = lone.store.readRumor.bind(lone.store);
+    let reads = 0;
+    lone.store.readRumor = (position, bytes, done) =>
+      isUnreadable(reads++) ? done(undefined) : readRumor(position, bytes, done);
+    await lone.host.run('lines', says(today));
+    await lone.quiet();
+    return { ...lone, reads };
+  }
+
+  /** Each poke makes a part. */
+  async function say({ host }: LoneHost, name: string, pokes: number, each: number): Promise<void> {
+    for (let i = 0; i < pokes; i += 1) await host.poke('lines', 'say', lines(`${name} ${i}`, each));
+  }
+
+  /** The disk as a process leaves it that is killed now. */
+  async function killed(lone: LoneHost): Promise<MemoryLevel> {
+    await lone.quiet();
+    const [copy, view] = [new MemoryLevel(), { keyEncoding: 'view', valueEncoding: 'view' }];
+    const entries = await (lone.level as MemoryLevel).iterator<Uint8Array, Uint8Array>(view).all();
+    await copy.batch(
+      entries.map(([key, value]) => ({ type: 'put', key, value })),
+      view,
+    );
+    return copy;
+  }
+
+  const knows = ({ host }: LoneHost, { reports }: LoneHost): boolean => {
+    const ids = reports.flatMap((report) => (report.type === 'published' ? report.rumor.id : []));
+    return ids.length > 0 && ids.every((id) => host.rumors('lines')!.wayOf(id) !== undefined);
+  };
+
+  test.each([
+    [512, 1],
+    [511, 7],
+  ])('after a close with %i rumors reads %i parts', async (count, reads) => {
+    const level = new MemoryLevel();
+    const first = await start(level);
+    await say(first, 'many', 6, 80);
+    await say(first, 'rest', 1, count - 480);
+    await first.close();
+    const second = await start(level);
+    expect([second.reads, knows(second, first)]).toEqual([reads, true]);
+  });
+
+  test('after a crash replays what came since the last checkpoint, and spares the next start that', async () => {
+    const first = await start(new MemoryLevel());
+    await say(first, 'old', 6, 100);
+    const second = await start(await killed(first));
+    await say(second, 'new', 2, 10);
+    const third = await start(await killed(second));
+    expect([second.reads, third.reads, knows(third, first), knows(third, second)]).toEqual([6, 3, true, true]);
+  });
+
+  test('after a crash in a long run replays at most twice the rumors of its table', async () => {
+    const first = await start(new MemoryLevel());
+    await say(first, 'many', 35, 1_000);
+    expect((await start(await killed(first))).reads).toBe(2);
+  });
+
+  test('replays all parts if the checkpoint cannot be read', async () => {
+    const level = new MemoryLevel();
+    const first = await start(level);
+    await say(first, 'many', 6, 100);
+    await first.close();
+    const second = await start(level, { isUnreadable: (read) => read === 0 });
+    expect([second.reads, knows(second, first)]).toEqual([1 + 7, true]);
+  });
+
+  test('writes no checkpoint that would push rumors out of a small journal', async () => {
+    const [level, limits] = [new MemoryLevel(), { maxPayloadWindowBytes: 2 ** 20 }];
+    const first = await start(level, { limits });
+    await say(first, 'many', 6, 100);
+    await first.close();
+    const { store } = await start(level, { limits });
+    expect((await store.findRumors('lines')).map(({ head }) => head)).not.toContain(CHECKPOINT_HEAD);
+  });
+});
+
+describe('a friend who was away gets from a directory with a checkpoint', () => {
+  let dir: string;
+  const open: HearsayNode[] = [];
+  beforeEach(async () => {
+    dir = await mkdtemp(join(tmpdir(), 'hearsay-checkpoint-'));
+  });
+  afterEach(async () => {
+    await closeAll();
+    await rm(dir, { recursive: true });
+  });
+
+  async function closeAll(): Promise<void> {
+    for (const node of open.splice(0)) await node.close();
+  }
+
+  async function start(library: Library, name: string): Promise<{ node: HearsayNode; app: GossipApp }> {
+    const node = await library.createNode({ dir: join(dir, name), listen: 'ws://127.0.0.1:0' });
+    open.push(node);
+    return { node, app: (await node.run('lines', says(library))) as GossipApp };
+  }
+
+  /** Ann says each list in a write of its own, while her friend Bob is away. */
+  async function apart(...lists: readonly (readonly string[])[]): Promise<void> {
+    const [ann, bob] = [await start(today, 'ann'), await start(today, 'bob')];
+    await bob.node.pals.redeem(await ann.node.pals.invite());
+    const heard = firstValueFrom(bob.app.received$);
+    await ann.app.poke('say', ['hello']);
+    await heard;
+    await bob.node.close();
+    for (const list of lists) await ann.app.poke('say', list);
+    await closeAll();
+    expect((await readFile(join(dir, 'ann/db/journal-0'))).includes(Buffer.of(2, 0x40, 0, 0))).toBe(true);
+  }
+
+  async function heardByBob(library: Library, count: number): Promise<Set<unknown>> {
+    const bob = await start(today, 'bob');
+    const heard = firstValueFrom(
+      bob.app.received$.pipe(
+        map(({ data }) => data),
+        take(count),
+        toArray(),
+      ),
+    );
+    const ann = await start(library, 'ann');
+    await ann.node.pals.redeem(await bob.node.pals.invite());
+    return new Set(await heard);
+  }
+
+  test.each(['this version', SECOND])('all rumors, if %s opens it', async (version) => {
+    await apart(lines('note', 600));
+    expect(await heardByBob(version === SECOND ? await versionOf(SECOND) : today, 600)).toEqual(
+      new Set(lines('note', 600)),
+    );
+  });
+
+  test(`also those that ${SECOND} has added behind it`, async () => {
+    await apart(lines('note', 600));
+    await (await start(await versionOf(SECOND), 'ann')).app.poke('say', ['later']);
+    await closeAll();
+    expect(await heardByBob(today, 601)).toEqual(new Set([...lines('note', 600), 'later']));
+  });
+
+  test('all rumors but those of a damaged record', async () => {
+    await apart(lines('first', 300), ['damaged'], lines('last', 300));
+    const name = join(dir, 'ann/db/journal-0');
+    const bytes = await readFile(name);
+    bytes[bytes.indexOf('damaged')]! ^= 1;
+    await writeFile(name, bytes);
+    expect(await heardByBob(today, 600)).toEqual(new Set([...lines('first', 300), ...lines('last', 300)]));
+  });
+
+  test('all rumors, if a crash has left half of it', async () => {
+    await apart(lines('note', 600));
+    const name = join(dir, 'ann/db/journal-0');
+    const bytes = await readFile(name);
+    await writeFile(name, bytes.subarray(0, bytes.length - 20_000));
+    expect(await heardByBob(today, 600)).toEqual(new Set(lines('note', 600)));
+  });
+});

@@ -1,0 +1,127 @@
+/** `hearsay backup`, `restore` and `name`. */
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { createNode } from '../../../src/index.ts';
+import { linesOf } from '../../groups/support/friends.ts';
+import { spawnModule } from '../../support/child.ts';
+import { run } from './command.ts';
+import { directory, newDir } from './processes.ts';
+
+const start = (dir: string, name: string) => createNode({ dir, name, listen: false });
+
+test.each(['runs', 'does not run'])('a node that %s is saved in a file, and is back on a new computer', async (how) => {
+  const [dir, next, file] = [newDir(), newDir(), join(directory, `ann ${how}.backup`)];
+  const ann = await start(dir, 'Ann');
+  await (await ann.group('notes')).send('Buy stamps');
+  if (how !== 'runs') {
+    await ann.close();
+    await run(['name', 'Ann', '-d', dir]);
+  }
+  const { code, output, errors } = await run(['backup', file, '-d', dir]);
+  expect({ code, output }).toEqual({ code: 0, output: [expect.stringMatching(/^([a-z]+ ){5}[a-z]+$/)] });
+  expect(errors.join()).toContain(file);
+  await ann.close();
+  if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).toBe(0o600);
+
+  const typed = output[0]!.toUpperCase().replaceAll(' ', '\n');
+  const restored = await run(['restore', file, '-d', next], `${typed}\n`);
+  expect(restored).toMatchObject({
+    code: 0,
+    errors: [
+      expect.anything(),
+      expect.stringMatching(/^You are Ann here, too, with 1 group and 0 friends\. Run `hearsay --dir .*` to go on\.$/),
+    ],
+  });
+  expect((await run(['name', '-d', next])).output).toEqual(['Ann']);
+  await using again = await start(next, 'Ann');
+  expect(linesOf(await again.group<string>('notes'))).toEqual(['Ann: Buy stamps']);
+});
+
+test('a backup takes the place of no other file, and leaves none if it fails', async () => {
+  const [dir, file] = [newDir(), join(directory, 'mine.txt')];
+  await (await start(dir, 'Ann')).close();
+  writeFileSync(file, 'my own');
+  expect(await run(['backup', file, '-d', dir])).toMatchObject({ code: 2, errors: [expect.stringMatching(/already/)] });
+  expect(readFileSync(file, 'utf8')).toBe('my own');
+  const nowhere = join(directory, 'no such folder', 'ann.backup');
+  expect(await run(['backup', nowhere, '-d', dir])).toMatchObject({
+    code: 1,
+    errors: [expect.stringMatching(/ENOENT/)],
+  });
+  const other = join(directory, 'nobody.backup');
+  expect(await run(['backup', other, '-d', newDir()])).toMatchObject({
+    code: 1,
+    errors: [expect.stringMatching(/no node/)],
+  });
+  expect(existsSync(other)).toBe(false);
+});
+
+test('wrong words say so, and the right ones work afterwards', async () => {
+  const [dir, next, file] = [newDir(), newDir(), join(directory, 'words.backup')];
+  await (await start(dir, 'Ann')).close();
+  const [words = ''] = (await run(['backup', file, '-d', dir])).output;
+  const wrong = await run(['restore', file, '-d', next], 'zoo zoo zoo zoo zoo zoo');
+  expect(wrong).toMatchObject({ code: 1, errors: [expect.anything(), expect.stringMatching(/not the words/)] });
+  expect(await run(['restore', file, '-d', next], words)).toMatchObject({ code: 0 });
+});
+
+test('a file that is damaged or no backup says so before anybody types words', async () => {
+  const [dir, file] = [newDir(), join(directory, 'cut.backup')];
+  writeFileSync(file, 'hearsay-backup-1\n and not much more');
+  expect(await run(['restore', file, '-d', dir])).toMatchObject({
+    code: 1,
+    errors: [expect.stringMatching(/damaged/)],
+  });
+  expect(existsSync(dir)).toBe(false);
+});
+
+test('a new name is known at once where a node runs, and otherwise at its next start', async () => {
+  const dir = newDir();
+  const ann = await start(dir, 'Ann');
+  expect(await run(['name', 'Zoë', '-d', dir])).toEqual({
+    code: 0,
+    output: [],
+    errors: ['Your friends now call you Zoë.'],
+  });
+  expect(ann.name).toBe('Zoë');
+  await ann.close();
+  expect((await run(['name', '-d', dir])).output).toEqual(['Zoë']);
+  expect(await run(['name', ' ', '-d', dir])).toMatchObject({ code: 2 });
+});
+
+if (existsSync('/usr/bin/script')) {
+  test('in a terminal, the command ends once somebody has typed the six words', async () => {
+    const [dir, next, file] = [newDir(), newDir(), join(directory, 'typed.backup')];
+    await (await start(dir, 'Ann')).close();
+    const [words = ''] = (await run(['backup', file, '-d', dir])).output;
+    const desk = spawnModule('test/cli/fixtures/at-desk.js', [newDir(), 'restore', file, '-d', next]);
+    await desk.line((text) => text.includes('Type the six words'));
+    desk.process.stdin!.write(`${words}\r`);
+    expect(await desk.ended).toEqual({ code: 0, signal: null });
+  });
+}
+
+test.each(['runs', 'does not run'])('the backups of a node that %s are listed, and one is revoked', async (how) => {
+  const dir = newDir();
+  await using ann = await start(dir, 'Ann');
+  await ann.group('notes');
+  await ann.me.backup();
+  const { id } = ann.me.backups[0]!;
+  if (how !== 'runs') await ann.close();
+  expect((await run(['backup', '--list', '-d', dir])).output).toEqual([expect.stringContaining(`${id}  `)]);
+  expect(await run(['backup', '--revoke', 'none', '-d', dir])).toMatchObject({ code: 1 });
+  expect(await run(['backup', '--revoke', id, '-d', dir])).toMatchObject({ code: 0, output: [] });
+  expect(await run(['backup', '--list', '-d', dir])).toMatchObject({ code: 0, output: [] });
+});
+
+test('a backup through a running node holds a large file, and names the one that has no room', async () => {
+  const [dir, file] = [newDir(), join(directory, 'with files.backup')];
+  await using ann = await start(dir, 'Ann');
+  const notes = await ann.group('notes');
+  for (const [name, mib] of Object.entries({ 'fits.mp4': 60, 'long.mp4': 65 }))
+    await notes.send(await notes.attach(new Uint8Array(mib * 2 ** 20), { name }));
+  const { code, errors } = await run(['backup', file, '-d', dir]);
+  expect([code, errors.at(-1)]).toEqual([0, '1 of your files is not in it, for lack of room: long.mp4.']);
+  expect(statSync(file).size).toBeGreaterThan(60 * 2 ** 20);
+});

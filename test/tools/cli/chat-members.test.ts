@@ -1,0 +1,49 @@
+/** `/mute`, `/remove` and `/leave` in a chat, on real groups. */
+import { expect, test } from '@jest/globals';
+import { MemberCommands } from '../../../src/tools/cli/chat/members.ts';
+import type { Group, HearsayNode } from '../../../src/index.ts';
+import { enter } from '../../../src/node/control/room.ts';
+import { Friends, people } from '../../groups/support/friends.ts';
+
+async function typing(node: HearsayNode, group: Group<string>): Promise<(line: string) => Promise<string | undefined>> {
+  const commands = new MemberCommands(await enter(node, 'trip'));
+  return (line) => commands.obey(line.split(' ')[0]!, line.split(' ')[1] ?? '', group.people);
+}
+
+test('a removal asks first, and warns of members who are away before it goes ahead', async () => {
+  const [[ann, trip], [bob], [cat]] = await new Friends().group('Ann', 'Bob', 'Cat');
+  await Promise.all([bob.close(), cat.close()]);
+  await people(trip, (all) => all.filter(({ online }) => online).length === 1);
+  const type = await typing(ann, trip);
+  expect(await type('remove bob')).toMatch(/^Bob keeps what is there/);
+  expect(await type('remove bob')).toMatch(/^Cat is away\./);
+  expect(trip.people).toHaveLength(3);
+  expect(await type('remove bob')).toBe('Bob is out.');
+  expect(await people(trip, ({ length }) => length === 2)).toEqual(['Ann', 'Cat']);
+});
+
+test('of two members with one name, the start of the id chooses whom to mute', async () => {
+  const [[ann, trip], [bob]] = await new Friends().group('Ann', 'Bob', 'Bob');
+  const type = await typing(ann, trip);
+  expect(await type('mute Bob')).toMatch(/^Who do you mean/);
+  await type(`mute ${bob.id.slice(0, 8)}`);
+  expect(trip.people.filter(({ muted }) => muted).map(({ id }) => id)).toEqual([bob.id]);
+});
+
+test('leaving takes the same command twice in a row', async () => {
+  const [[ann, trip]] = await new Friends().group('Ann');
+  const type = await typing(ann, trip);
+  for (const line of ['leave', 'save', 'leave']) await type(line);
+  expect(ann.groups).toEqual(['trip']);
+  await type('leave');
+  expect(ann.groups).toEqual([]);
+});
+
+test('/unfriend asks for itself, and ends the friendship with the membership', async () => {
+  const [[ann, trip]] = await new Friends().group('Ann', 'Bob');
+  const type = await typing(ann, trip);
+  await type('remove Bob');
+  expect(await type('unfriend Bob')).toMatch(/Your friendship ends, too\.$/);
+  expect(await type('unfriend Bob')).toBe('Bob is out.');
+  expect(ann.pals.targets()).toEqual([]);
+});

@@ -1,0 +1,55 @@
+/** `hearsay link`, on the device that a person has and on the new one. */
+import { expect, test } from '@jest/globals';
+import { createNode } from '../../../src/index.ts';
+import type { HearsayNode } from '../../../src/index.ts';
+import type { Running } from '../../support/child.ts';
+import { run } from './command.ts';
+import { complains, end, hearsay, newDir } from './processes.ts';
+
+const start = (dir: string): Promise<HearsayNode> => createNode({ dir, name: 'Ann', listen: 'ws://localhost:0' });
+
+/** Answers the question with that number. */
+async function answer(terminal: Running, question: number, text: string): Promise<void> {
+  await complains(terminal, new RegExp(`(Type yes or no[^]*){${question}}`));
+  terminal.write(text);
+}
+
+test.each(['runs', 'does not run'])('a node that %s takes in another device, once its user says yes', async (how) => {
+  const [dir, next] = [newDir(), newDir()];
+  const ann = await start(dir);
+  await (await ann.group('notes')).send('Buy stamps');
+  if (how !== 'runs') {
+    await ann.close();
+    await run(['name', 'Ann', '-d', dir]);
+  }
+  const laptop = hearsay('link', '-d', dir, '-a', 'localhost');
+  const link = await laptop.line();
+  const refused = run(['link', link, '-d', next]);
+  await answer(laptop, 1, 'what?');
+  expect(await refused).toMatchObject({ code: 1, errors: [expect.anything(), expect.stringMatching(/did not let/)] });
+
+  const accepted = run(['link', link, '-d', newDir()]);
+  await answer(laptop, 2, 'yes');
+  const { code, errors } = await accepted;
+  expect({ code, last: errors.at(-1) }).toEqual({
+    code: 0,
+    last: expect.stringMatching(
+      /^You are Ann here, too, with 1 group and 0 friends\. Run `hearsay --dir .*` to go on\.$/,
+    ),
+  });
+  const [digits] = /\d{3} \d{3}/.exec(errors[0]!)!;
+  expect(laptop.errors).toContain(`does it show ${digits}?`);
+  if (how === 'runs') expect(await laptop.ended).toEqual({ code: 0, signal: null });
+  else await end(laptop);
+  await ann.close();
+});
+
+test('a node that nobody can reach says so, and goes on', async () => {
+  const dir = newDir();
+  await using ann = await createNode({ dir, name: 'Ann', listen: false });
+  expect(await run(['link', '-d', dir])).toMatchObject({
+    code: 1,
+    errors: [expect.stringMatching(/HEARSAY_NO_ADDRESS/)],
+  });
+  expect((await run(['status', '-d', dir])).output.join()).toContain(ann.id);
+});

@@ -1,0 +1,105 @@
+/** What simulated people run: an app under `withGossip`, and a CRDT that they share in groups. */
+import type { Observable } from 'rxjs';
+import { save } from '../../../../src/base/agent.ts';
+import type { Agent } from '../../../../src/base/agent.ts';
+import type { Replica } from '../../../../src/groups/sync/sync.ts';
+import { defineMarks } from '../../../../src/marks/define-marks.ts';
+import type { GossipApp } from '../../../../src/node/app.ts';
+import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
+import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
+
+export const HOPS = 2;
+
+const marks = defineMarks({ tip: (text: unknown) => String(text) });
+
+/** Counts how often it got each tip. */
+const tips: Agent = {
+  onPoke: ({ data }) => marks.invent('tip', String(data)),
+  onAgent(wire, sign, { saved }) {
+    const heard = marks.heard(wire, sign);
+    return heard?.mark === 'tip' ? save(heard.data, Number(saved.get(heard.data) ?? 0) + 1) : undefined;
+  },
+  onWatch: () => undefined,
+  onPeek: (_path, { saved }) => new Map(saved),
+};
+
+/** The same app as an object, whose state depends on the order of its calls. */
+class TipList {
+  list: string[] = [];
+
+  add(text: string): void {
+    this.list.push(text);
+  }
+}
+
+export type AppKind = 'agent' | 'object';
+
+export interface Tips {
+  readonly app: Omit<GossipApp, 'published$'> & { readonly published$: Observable<{ id: string }> };
+  add(text: string): Promise<void>;
+  /** The tips that the app has, each as often as it got it. An object has them in order, and its own, too. */
+  list(): readonly string[];
+}
+
+/** @param counted wraps the app */
+export async function runTips(
+  node: HearsayNode,
+  kind: AppKind,
+  counted: <T extends object>(app: T) => T,
+): Promise<Tips> {
+  if (kind === 'agent') {
+    const app = counted(await node.run('tips', withGossip(tips, { marks, hops: HOPS })));
+    const counts = () => [...(app.peek('/') as ReadonlyMap<string, number>)];
+    return {
+      app,
+      add: (text) => (text.length % 2 === 0 ? app.poke('add', text) : app.publish('tip', text)),
+      list: () => counts().flatMap(([text, count]) => Array<string>(count).fill(text)),
+    };
+  }
+  const object = new TipList();
+  const options = {
+    methods: { add: (text: unknown) => String(text) },
+    reset: () => void (object.list = []),
+    hops: HOPS,
+  };
+  const app = counted(await node.run('tips', withGossip(object, options)));
+  return { app: app as unknown as Tips['app'], add: (text) => app.call.add(text), list: () => object.list };
+}
+
+/** A grow-only set of texts. */
+export class SharedSet implements Replica {
+  readonly items = new Set<string>();
+  readonly #got: (item: string) => void;
+
+  constructor(got: (item: string) => void) {
+    this.#got = got;
+  }
+
+  /** Summaries go to the disk and to keepers in whatever form, so they name no text. */
+  summary(): readonly number[] {
+    return [...this.items].map(numberOf).sort((a, b) => a - b);
+  }
+
+  lacks(theirs: unknown): boolean {
+    const ours = this.summary();
+    return Array.isArray(theirs) && theirs.some((one: number) => !ours.includes(one));
+  }
+
+  missing(theirs: unknown): Uint8Array | undefined {
+    const news = [...this.items].filter((item) => !Array.isArray(theirs) || !theirs.includes(numberOf(item)));
+    return news.length === 0 ? undefined : Buffer.from(news.join(' '));
+  }
+
+  merge(bytes: Uint8Array): boolean {
+    const news = String(Buffer.from(bytes))
+      .split(' ')
+      .filter((item) => !this.items.has(item));
+    for (const item of news) {
+      this.items.add(item);
+      this.#got(item);
+    }
+    return news.length > 0;
+  }
+}
+
+const numberOf = (item: string): number => Number(/\d+/.exec(item)![0]);

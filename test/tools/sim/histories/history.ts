@@ -1,0 +1,305 @@
+/**
+ * Draws a history from a seed and runs it, or runs a given one again. Each seed has a world and weights of its own
+ * (swarm testing: Groce et al., ISSTA 2012), so that steps which are rare on average are common in some histories.
+ */
+import { seededRandom } from '../../../../src/base/random.ts';
+import { check } from './checkers.ts';
+import type { ExemptionName } from './exemptions.ts';
+import type { Violation } from './model.ts';
+import { DEVICES } from './steps/devices.ts';
+import { FAULTS } from './steps/faults.ts';
+import { FRIENDS } from './steps/friends.ts';
+import { GROUP_APPS } from './steps/group-apps.ts';
+import { MEMBERS } from './steps/members.ts';
+import { MESSAGES } from './steps/messages.ts';
+import { hasRoles, ROLES } from './steps/roles.ts';
+import { SETTLING } from './steps/settling.ts';
+import { Dice } from './steps/step.ts';
+import type { Kind } from './steps/step.ts';
+import { World } from './world.ts';
+
+const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
+const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...ROLES };
+type Kinds = typeof KINDS;
+type Name = keyof Kinds;
+
+const countedAs = (name: Name): string => `${KINDS[name].isFault === true ? 'fault' : 'step'}.${name}`;
+/** The names under which {@link History.counts} has the kinds of steps. */
+export const COUNTED_KINDS = (Object.keys(KINDS) as Name[]).map(countedAs);
+
+/** What happens, and how many ms pass after it. */
+export type Step = { [N in Name]: readonly [N, Parameters<Kinds[N]['run']>[1], pauseMs?: number] }[Name];
+
+export interface Options {
+  /** Exemptions that do not apply. */
+  readonly strict?: readonly ExemptionName[];
+  /** Checkers that do not count. */
+  readonly ignored?: readonly string[];
+  readonly isLogged?: boolean;
+}
+
+export interface History {
+  readonly seed: number;
+  readonly steps: readonly Step[];
+  readonly violation: Violation | undefined;
+  /** A hash of all that the nodes emitted, sent and wrote, with the times. */
+  readonly trace: string;
+  readonly counts: ReadonlyMap<string, number>;
+  readonly members: ReadonlySet<string>;
+  readonly lines: readonly string[];
+}
+
+/** Steps of a history, after those that set its world up. */
+const MIN_STEPS = 50;
+/** One history in nine runs an app in its groups, so that such apps meet every theme. */
+const hasGroupApps = (seed: number): boolean => seed % 9 === 4;
+const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan'];
+const PAUSES_MS: readonly (readonly number[])[] = [
+  [0, 0, 40, 300],
+  [0, 300, 300, 3_000],
+  [300, 1_000, 3_000],
+];
+/** Without these, little else can happen. */
+const BASICS: readonly string[] = ['send', 'open', 'join', 'start', 'freeDisk'];
+
+const ROLE_STEPS = Object.entries(ROLES).flatMap(([name, { weight }]) => Array<Name>(weight).fill(name as Name));
+
+/** What a history is mostly about. Its lists are what it draws from, in place of the usual ones. */
+interface Theme {
+  /** Weights on top of the usual ones. */
+  readonly favours: Partial<Record<Name, number>>;
+  readonly people?: readonly number[];
+  readonly moreDevices?: readonly number[];
+  readonly keepers?: readonly number[];
+  readonly groups?: readonly number[];
+}
+
+/** The last digit of a seed picks one. */
+const THEMES: readonly Theme[] = [
+  { favours: {} },
+  // Members come and go.
+  {
+    favours: { join: 5, remove: 8, leave: 3, invite: 2, accept: 3, partition: 4, heal: 3, stop: 5 },
+    people: [3, 3, 4],
+  },
+  // Several devices.
+  {
+    favours: { link: 6, lose: 4, close: 6, remove: 4, join: 5, leave: 2, stop: 12, start: 4, add: 2 },
+    people: [2],
+    moreDevices: [1, 2, 3],
+  },
+  // Backups.
+  {
+    favours: { backup: 10, restore: 10, revoke: 1, remove: 3, leave: 3, lose: 1, destroy: 0.5 },
+    people: [2, 3, 3],
+    moreDevices: [0, 2, 2, 3],
+  },
+  // Most are offline most of the time.
+  {
+    favours: { stop: 40, visit: 10, start: 4, remove: 6, leave: 1 },
+    people: [3, 3, 4],
+    moreDevices: [0, 0, 1],
+    keepers: [1],
+  },
+  // Long absences.
+  {
+    favours: { absence: 3, visit: 10, stop: 6, sleep: 1, takeTurns: 1, keepApart: 4 },
+    people: [2, 2, 3],
+    moreDevices: [0, 0, 1],
+    keepers: [1, 1, 1, 2],
+  },
+  // Files.
+  {
+    favours: { sendPhoto: 50, awaitKeeper: 25, loadPhoto: 20, takeBack: 2, keepApart: 5, stop: 3 },
+    people: [2, 2, 3],
+    moreDevices: [0, 0, 1],
+    keepers: [0, 1, 1, 1],
+  },
+  // A chat on bad lines and disks.
+  {
+    favours: {
+      markRead: 8,
+      edit: 4,
+      takeBack: 4,
+      partition: 4,
+      heal: 4,
+      loseFrames: 3,
+      crashAtWrite: 4,
+      fillDisk: 1,
+      copyDirectory: 1,
+      putCopyBack: 2,
+    },
+    people: [2, 2, 3],
+  },
+  // Groups of the same name.
+  {
+    favours: { open: 12, join: 8, send: 8, link: 2, stop: 3, partition: 2, keepApart: 3, leave: 2 },
+    people: [2],
+    moreDevices: [1, 2],
+    groups: [2, 3],
+    keepers: [0, 0, 0, 1],
+  },
+  // Apps.
+  {
+    favours: { publish: 20, configure: 3, befriend: 5, part: 3, meet: 2, block: 1, restartApp: 2, stop: 4, settle: 1 },
+    people: [3, 4],
+  },
+];
+
+/** Runs the history of a seed, or these steps in the world of that seed. It ends at the first violation. */
+export async function runHistory(seed: number, given: readonly Step[] | undefined, options: Options): Promise<History> {
+  const world = new World(seed, options.strict ?? [], options.ignored ?? []);
+  const { model, counts, members } = world;
+  if (options.isLogged === true) model.lines = [];
+  model.checkNow = () => {
+    model.violation ??= check(world, 'always');
+    model.reads.length = 0;
+  };
+  const steps: Step[] = [];
+  for (const step of given ?? draw(world, steps)) {
+    const [name, args, pauseMs = 0] = step;
+    const kind = KINDS[name] as Kind<unknown>;
+    model.step += 1;
+    model.lines?.push(JSON.stringify(step));
+    if ((await kind.run(world, args)) === false) continue;
+    steps.push(step);
+    world.count(countedAs(name));
+    await world.pass(pauseMs);
+    model.checkNow();
+    model.lines?.push(...describe(world));
+    if (model.violation !== undefined) break;
+  }
+  model.trace.add(world.wires.traffic.bytes);
+  return {
+    seed,
+    steps,
+    violation: model.violation,
+    trace: String(model.trace),
+    counts,
+    members,
+    lines: model.lines ?? [],
+  };
+}
+
+/** Each step is drawn when the one before it has run. @param done the steps that have */
+function* draw(world: World, done: readonly Step[]): Iterable<Step> {
+  const dice = new Dice(world, seededRandom(`history ${world.seed}`));
+  const pauses = dice.pick(PAUSES_MS)!;
+  const theme = THEMES[world.seed % THEMES.length]!;
+  const weights = drawWeights(dice, theme);
+  const total = weights.reduce((sum, [, weight]) => sum + weight, 0);
+  const drawn = function* (name: Name, from: Dice = dice): Iterable<Step> {
+    const args = KINDS[name].draw(from);
+    if (args !== undefined) yield [name, args, from.pick(pauses)] as Step;
+  };
+  // The model promises the most of a change that has reached everybody.
+  const changeOfRoles = function* (from: Dice, settlesOneIn: number): Iterable<Step> {
+    const isUpgrade = world.opens.some((open) => !open.hasRoles) && !from.oneIn(4);
+    for (const step of drawn(isUpgrade ? 'upgrade' : from.pick(ROLE_STEPS)!, from)) {
+      yield step;
+      if (step[0] === 'setRole') yield* sequelOf(step[1], dice);
+    }
+    if (from.oneIn(settlesOneIn)) yield ['settle', {}];
+  };
+  const apps = hasGroupApps(world.seed) ? new Dice(world, seededRandom(`apps ${world.seed}`)) : undefined;
+  const roles = hasRoles(world.seed) ? new Dice(world, seededRandom(`roles ${world.seed}`)) : undefined;
+  if (apps !== undefined) yield* drawn('runInGroups', apps);
+  yield* opening(dice, theme);
+  if (roles?.oneIn(world.protocol === 2 ? 4 : 2) === true) yield* changeOfRoles(roles, 2);
+  const length = done.length + MIN_STEPS + dice.below(11);
+  while (done.length < length) {
+    // If all devices are gone, somebody buys one.
+    if (world.users.length === 0) yield ['add', { device: `Eve${world.devices.length}` }];
+    let left = (dice.below(2 ** 30) / 2 ** 30) * total;
+    yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
+    if (apps?.oneIn(3) === true) yield* drawn(apps.oneIn(6) ? 'restartInGroup' : 'callInGroup', apps);
+    if (roles?.oneIn(10) === true) yield* changeOfRoles(roles, 8);
+  }
+  if (world.isApart || 'absence' in theme.favours || dice.oneIn(6)) yield* drawn('takeTurns');
+  yield ['settle', { n: 100_000 }];
+}
+
+/** A new role is put to the test: a reader writes at once, and an admin removes somebody, also without the owner. */
+function* sequelOf({ by, group, whom, role }: Parameters<Kinds['setRole']['run']>[1], dice: Dice): Iterable<Step> {
+  const room = dice.world.find(by)?.open.get(group)?.room;
+  const open = dice.world.opens.find((one) => one.device.label === whom && one.room === room);
+  if (open === undefined) return;
+  const place = { by: whom, group: open.name };
+  const other = dice.pick(open.listed.filter(({ label, person }) => label !== by && person !== open.device.person));
+  if (role === 'reader' && dice.oneIn(2)) yield ['send', { ...place, n: dice.number() }];
+  if (role !== 'admin' || other === undefined || !dice.oneIn(3)) return;
+  if (dice.oneIn(2)) yield ['leave', { by, group }];
+  yield ['settle', {}];
+  yield ['remove', { ...place, whom: other.label, now: true }];
+}
+
+/** Each seed leaves out some kinds of steps, and favours a few, and those of its theme. */
+function drawWeights(dice: Dice, { favours }: Theme): readonly (readonly [Name, number])[] {
+  const share = dice.pick(Object.keys(favours).length === 0 ? [5, 8] : [1, 2, 5]);
+  return (Object.keys(WEIGHTED) as Name[]).map((name) => {
+    const isIn = dice.below(10) < share || BASICS.includes(name);
+    const weight = isIn ? KINDS[name].weight * dice.pick([0.3, 0.3, 1, 1, 1, 3]) : 0;
+    return [name, weight + (favours[name] ?? 0) * dice.pick([0, 0.5, 1, 1, 1, 2, 2])];
+  });
+}
+
+/** People, keepers, second devices and a first group. */
+function* opening(dice: Dice, theme: Theme): Iterable<Step> {
+  dice.groups = dice.pick(theme.groups ?? [1, 1, 1, 2])!;
+  const people = PEOPLE.slice(0, dice.pick(theme.people ?? [2, 2, 3, 3, 3, 4]));
+  dice.maxUsers = people.length + dice.pick(theme.moreDevices ?? [0, 1, 1, 2])!;
+  const keepers = ['Kim', 'Lee'].slice(0, dice.pick(theme.keepers ?? [0, 0, 0, 1, 1, 2]));
+  const [isSmall, isFriendly, keepsNothing] = [dice.oneIn(5), !dice.oneIn(4), !dice.oneIn(4)];
+  if ('publish' in theme.favours || dice.oneIn(8)) yield ['runTips', SETTLING.runTips.draw(dice)!];
+  for (const device of people) {
+    const limit = isSmall && dice.oneIn(2) ? dice.pick([{ keep: 3 }, { keep: 8 }, { latest: 3 }]) : {};
+    yield ['add', { device, ...limit, ...(!keepsNothing && { keeps: true }) }];
+  }
+  yield* befriendKeepers(dice, keepers, people, isFriendly);
+  yield* secondDevices(dice, theme, people);
+  yield* firstGroup(dice, people);
+  if (dice.oneIn(3)) yield ['settle', {}];
+  if ('keepApart' in theme.favours ? !dice.oneIn(3) : keepers.length > 0 && dice.oneIn(5)) yield ['keepApart', {}];
+}
+
+/** @param isFriendly whether everybody is a friend of each keeper */
+function* befriendKeepers(
+  dice: Dice,
+  keepers: readonly string[],
+  people: readonly string[],
+  isFriendly: boolean,
+): Iterable<Step> {
+  for (const whom of keepers) {
+    yield ['add', { device: whom, isKeeper: true }];
+    for (const by of people) if (by === 'Ann' || isFriendly || dice.oneIn(2)) yield ['befriend', { by, whom }];
+  }
+}
+
+function* secondDevices(dice: Dice, theme: Theme, people: readonly string[]): Iterable<Step> {
+  for (const by of people)
+    if (dice.oneIn('link' in theme.favours ? 2 : 4) && dice.nextLabel(by) !== undefined)
+      yield ['link', { by, device: `${by}2` }];
+}
+
+function* firstGroup(dice: Dice, people: readonly string[]): Iterable<Step> {
+  yield ['open', { by: 'Ann', group: 'trip' }];
+  const inside = ['Ann'];
+  for (const who of people.slice(1))
+    if (!dice.oneIn(6)) {
+      yield ['join', { by: dice.oneIn(2) ? 'Ann' : dice.pick(inside)!, group: 'trip', who }, 300];
+      inside.push(who);
+    }
+}
+
+function describe(world: World): readonly string[] {
+  return world.opens.map(({ device, name, group, room, reign }) => {
+    const people = group.people.map(({ devices, role }) => {
+      const labels = devices.map((id) => world.find(id)?.label).join('+');
+      return role === 'member' ? labels : `${labels}(${role})`;
+    });
+    const keepers = group.keepers.map(({ id, hasAll }) => `${world.find(id)?.label}${hasAll ? '' : '?'}`);
+    const number = [...world.model.rooms.values()].indexOf(room);
+    const texts = group.history.map(({ data }) => /\d+/.exec(data.text));
+    return `      ${device.label} "${name}" #${number}${reign ? `/${reign.slice(0, 4)}` : ''}: ${people.join(' ')} | ${keepers.join(' ')} | ${texts.join(' ')}`;
+  });
+}

@@ -1,0 +1,105 @@
+/** Takes the place of `#database` and `#control`: the part of `abstract-level` that the store uses, on a `Disk`. */
+import type { Database, Operation } from '../../../../../src/store/database/database.ts';
+import type { Handle } from '../../../../../src/store/database/handle.ts';
+import { JournalLevel } from '../../../../../src/store/journal/journal-level.ts';
+import type { Disk } from './disk.ts';
+import { machine } from './machine.ts';
+
+export { openControl } from '../../../../../src/node/control/none.ts';
+
+type Range = Partial<Record<'gt' | 'gte' | 'lt' | 'lte', Uint8Array>> & { reverse?: boolean; limit?: number };
+
+const textOf = (key: Uint8Array): string => Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+
+class Level {
+  readonly status = 'open';
+  readonly supports = { additionalMethods: {} };
+  readonly #disk: Disk;
+  readonly #process: number;
+
+  constructor(disk: Disk) {
+    [this.#disk, this.#process] = [disk, disk.process];
+  }
+
+  get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    return Promise.resolve(this.#read(textOf(key)));
+  }
+
+  getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    return Promise.resolve(keys.map((key) => this.#read(textOf(key))));
+  }
+
+  batch(operations: readonly Operation[]): Promise<void> {
+    const change = (): void => {
+      for (const operation of operations)
+        if (operation.type === 'del') this.#disk.entries.delete(textOf(operation.key));
+        else {
+          this.#disk.entries.set(textOf(operation.key), Buffer.from(operation.value));
+          this.#disk.onWrite(operation.value);
+        }
+    };
+    return this.#disk.write(this.#process, change);
+  }
+
+  del(key: Uint8Array): Promise<void> {
+    return this.batch([{ type: 'del', key }]);
+  }
+
+  clear(range: Range): Promise<void> {
+    return this.#disk.write(this.#process, () => this.#keysIn(range).forEach((key) => this.#disk.entries.delete(key)));
+  }
+
+  iterator(range: Range): object {
+    return iteratorOver(this.#keysIn(range).map((key) => [Buffer.from(key, 'latin1'), this.#read(key)]));
+  }
+
+  keys(range: Range): object {
+    return iteratorOver(this.#keysIn(range).map((key) => Buffer.from(key, 'latin1')));
+  }
+
+  #read(key: string): Uint8Array | undefined {
+    const value = this.#disk.entries.get(key);
+    return value && Buffer.from(value);
+  }
+
+  #keysIn({ reverse = false, limit = Infinity, ...bounds }: Range): readonly string[] {
+    const [gt, gte, lt, lte] = [bounds.gt, bounds.gte, bounds.lt, bounds.lte].map((key) => key && textOf(key));
+    const isAbove = (key: string): boolean => (gt === undefined || key > gt) && (gte === undefined || key >= gte);
+    const isBelow = (key: string): boolean => (lt === undefined || key < lt) && (lte === undefined || key <= lte);
+    const keys = [...this.#disk.entries.keys()].filter((key) => isAbove(key) && isBelow(key)).sort();
+    return (reverse ? keys.reverse() : keys).slice(0, limit);
+  }
+}
+
+function iteratorOver(items: unknown[]): object {
+  return {
+    nextv: (count: number) => Promise.resolve(items.splice(0, count)),
+    all: () => Promise.resolve(items.splice(0)),
+    close: () => Promise.resolve(),
+    async *[Symbol.asyncIterator]() {
+      yield* items;
+    },
+  };
+}
+
+export function openDir(dir: string): Promise<Handle> {
+  const db = new Level(machine.disks.get(dir)!) as unknown as Database;
+  return Promise.resolve({
+    db,
+    dropped: undefined,
+    makeJournal: (...options) => new JournalLevel(db, ...options),
+    recover: undefined,
+    release: () => Promise.resolve(),
+  });
+}
+
+export function folderId(dir: string): Promise<string> {
+  return Promise.resolve(`copy ${machine.disks.get(dir)!.generation}`);
+}
+
+export const renewerOf = (): undefined => undefined;
+export const findTorn = (): Promise<undefined> => Promise.resolve(undefined);
+
+/** No simulated fault damages a database, so a node that wants to repair one has damaged it itself. */
+const undamaged = (): Promise<never> => Promise.reject(new Error('The node found its database damaged.'));
+export { undamaged as moveAside, undamaged as moveBack, undamaged as repairFiles };

@@ -1,0 +1,51 @@
+/** The directory of one node, in memory. It can run full, lose its node between two writes, and be copied. */
+import type { StoredFile } from '../../../../../src/groups/files/storage/fair-room.ts';
+
+export interface FileOnDisk extends StoredFile {
+  readonly hashes: Uint8Array;
+  readonly chunks: ReadonlyMap<number, Uint8Array>;
+}
+
+/** A new promise each time: a shared one would retain every history that has waited for it. */
+const never = (): Promise<never> => new Promise(() => undefined);
+
+export class Disk {
+  /** The database, by its keys as Latin-1 text, which sorts as the bytes do. */
+  readonly entries: Map<string, Buffer>;
+  /** By group, and then by file. */
+  readonly folders: Map<string, Map<string, FileOnDisk>>;
+  /** How many copies lie between this directory and the first. */
+  readonly generation: number;
+  isFull = false;
+  /** Counts the processes that have used the disk. Those before the last are dead, and write nothing. */
+  process = 0;
+  /** Kills the node ahead of a write, or between a write and its acknowledgement. */
+  crash: { writesLeft: number; readonly isWritten: boolean; kill(): void } | undefined;
+  /** Sees each value that goes to the database. */
+  onWrite: (value: Uint8Array) => void = () => undefined;
+
+  constructor(original?: Disk) {
+    this.entries = new Map(original?.entries);
+    this.folders = new Map([...(original?.folders ?? [])].map(([group, files]) => [group, new Map(files)]));
+    this.generation = original === undefined ? 0 : original.generation + 1;
+  }
+
+  /** Whether a value in the database contains this. */
+  has(part: Buffer | string): boolean {
+    return [...this.entries.values()].some((value) => value.includes(part));
+  }
+
+  /** @param needsRoom `false` for a change that only deletes */
+  write(process: number, change: () => void, needsRoom: boolean = true): Promise<void> {
+    if (process !== this.process) return never();
+    if (this.isFull && needsRoom)
+      return Promise.reject(Object.assign(new Error('No space left on device'), { code: 'ENOSPC' }));
+    const { crash } = this;
+    if (crash === undefined || (crash.writesLeft -= 1) > 0) return Promise.resolve(change());
+    if (crash.isWritten) change();
+    this.process += 1;
+    // Not from within the node's own call.
+    queueMicrotask(crash.kill);
+    return never();
+  }
+}

@@ -1,0 +1,19 @@
+/** Takes the place of `#platform`: Node's own, but for turns of the event loop and whatever differs between hosts. */
+import { machine } from './machine.ts';
+import type { Turn } from './machine.ts';
+
+export * from '../../../../../src/base/platform/node.ts';
+
+export function nextTurn(run: () => void): Turn {
+  const turn = { run };
+  machine.turns.push(turn);
+  return turn;
+}
+
+export function cancelTurn(turn: Turn | undefined): void {
+  if (turn !== undefined) turn.run = undefined;
+}
+
+export const deviceName = (): string => 'simulated';
+export const localHosts = (): readonly string[] => [];
+export const onWake = (): (() => void) => () => undefined;

@@ -1,0 +1,228 @@
+/** Faults that groups, devices and keepers once had, or that protocol v3 rules out, each as the changes that cause it. */
+import type { Change } from './pool.ts';
+
+export interface Mutant {
+  readonly fault: string;
+  readonly changes: readonly Change[];
+  /** The checker that has to find it. */
+  readonly checker: string;
+  /** Checkers that would end the history before that. */
+  readonly ignored?: readonly string[];
+  /** A seed whose history finds it. Any change of the sources or the steps may need another. */
+  readonly seed: number;
+}
+
+const change = (file: string, code: string, changed: string = ''): Change => ({ file: `src/${file}`, code, changed });
+
+const NO_NOTE_OF_LEAVE = change(
+  'groups/devices/my-devices.ts',
+  'if (group === undefined || !this.inside.includes(this.#port.our)) return;',
+  'if (group === undefined || this.inside.length <= 1) return;',
+);
+const REMOVES_ONLY_WHAT_SHOWS = [
+  change('groups/membership/departures.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
+  change('groups/membership/roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
+];
+const CACHES_HANDLES = change(
+  'groups/devices/my-groups.ts',
+  'const handle = await this.#port.running.openForFriends(name);\n    this.#wereOpen',
+  'const handle = await ((this.cached ??= {})[id] ??= this.#port.running.openForFriends(name));\n    this.#wereOpen',
+);
+const NO_ROTATION = [
+  change('groups/membership/v3/ranked-membership.ts', 'if (this.isIn(this.our)) yield* this.renew(newSecret);'),
+  change('groups/membership/roster-view.ts', 'return this.all.access.isStale;', 'return false;'),
+];
+const NO_ERASURE = change(
+  'groups/messages/erasure/eraser.ts',
+  'if (takeBack !== undefined) this.#erase(entry, takeBack);',
+);
+
+export const MUTANTS: Readonly<Record<string, Mutant>> = {
+  'key-before-removal': {
+    fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
+    changes: [
+      change('groups/keys/key-mail.ts', '...newestOf(members.removalPapers), '),
+      change(
+        'groups/membership/roster-view.ts',
+        'this.isIn(device) && this.all.access.mayRead(device)',
+        'this.isIn(device)',
+      ),
+    ],
+    checker: 'removed-read-nothing',
+    seed: 654,
+  },
+  'leaver-reads-on': {
+    fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
+    changes: [
+      NO_NOTE_OF_LEAVE,
+      change('groups/membership/roster-view.ts', 'return this.all.access.isStale;', 'return false;'),
+    ],
+    checker: 'new-key',
+    ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],
+    seed: 3,
+  },
+  'backup-returns': {
+    fault: 'A removal misses the key of a backup that was restored before',
+    changes: REMOVES_ONLY_WHAT_SHOWS,
+    checker: 'removed-stay-out',
+    seed: 243,
+  },
+  'sleeping-phone': {
+    fault: 'A device that was off counts as another person, and lets its removed sibling in again',
+    changes: [
+      change('groups/membership/people.ts', 'claimed.get(device) ?? own', 'own'),
+      change(
+        'groups/membership/grants.ts',
+        '!isUnanswered(grant) || !answered.has(grant.device)',
+        '!isUnanswered(grant)',
+      ),
+      change(
+        'groups/devices/own-members.ts',
+        '!group.members.has(device)',
+        '!group.isIn(device) && group.members.get(device)?.person !== group.members.get(our).person',
+      ),
+    ],
+    checker: 'removed-stay-out',
+    seed: 768,
+  },
+  'lost-device-stays': {
+    fault: '`me.remove` skips a group that the app has closed, and reports success',
+    changes: [
+      CACHES_HANDLES,
+      change(
+        'groups/devices/my-groups.ts',
+        'if (this.#port.directory.groups.has(name)) all.push',
+        'if (handle?.isClosed === false) all.push',
+      ),
+    ],
+    checker: 'removed-stay-out',
+    ignored: ['one-person'],
+    seed: 52,
+  },
+  'absence-splits': {
+    fault: 'Letters expire after 30 days, and nobody answers one that lacks a key',
+    changes: [
+      change(
+        'groups/keepers/server/letters.ts',
+        '  /** Only the receiver',
+        'tidy(nowMs) { return [...this.#letters.values()].filter(({ atMs }) => atMs + 30 * 864e5 < nowMs).map((one) => this.#drop(one)); }\n/** Only the receiver',
+      ),
+      change(
+        'groups/keepers/server/keeper-agent.ts',
+        '...this.#shelves.tidy(now)]',
+        '...this.#shelves.tidy(now), ...this.#letters.tidy(now)]',
+      ),
+      change('groups/keys/key-mail.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
+      change('groups/keys/key-mail.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
+    ],
+    checker: 'keepers-deliver',
+    seed: 15,
+  },
+  'notes-leak': {
+    fault: 'A private group merges into a friend’s group of the same name',
+    changes: [
+      change(
+        'groups/devices/my-groups.ts',
+        " || !this.#mine.members.members.has(other.creator)) return 'no';",
+        ") return 'no';",
+      ),
+      change('groups/devices/my-groups.ts', 'isSame && this.#isPrivate(shell) &&', 'isSame &&'),
+    ],
+    checker: 'only-members-read',
+    ignored: ['private-stays-private'],
+    seed: 768,
+  },
+  'stale-handle': {
+    fault: 'A device that is linked after a group was closed does not get into it',
+    changes: [CACHES_HANDLES],
+    checker: 'one-person',
+    seed: 422,
+  },
+  'left-group-returns': {
+    fault: 'A group returns to a device that has made a backup, and left it',
+    changes: [NO_NOTE_OF_LEAVE],
+    checker: 'left-stays-away',
+    ignored: ['calls-take-effect'],
+    seed: 63,
+  },
+  'keeper-drops-largest': {
+    fault: 'A full keeper drops the largest file, not the oldest',
+    changes: [
+      change('groups/keepers/server/shelves.ts', 'chains.get(FILE_CHAIN)!.wholeMs', '-bytesOf(chains.get(FILE_CHAIN))'),
+    ],
+    checker: 'files-arrive',
+    seed: 236,
+  },
+  'unread-by-position': {
+    fault: 'Unread is a position in the history, so a late message is never unread',
+    changes: [
+      change(
+        'groups/history/personal.ts',
+        'return this.#port.history.othersWhere((entry) => isAfter(this.#marks, entry) && isAfter(this.#baseline, entry));',
+        `const { history } = this.#port;
+        const isRead = ({ id }) => Object.entries({ ...this.#baseline, ...this.#marks }).some(([author, last]) => id.startsWith(author) && Number(/\\d+$/.exec(id)) <= last);
+        return history.messages.slice(history.messages.findLastIndex(isRead) + 1).filter(({ from }) => !from.me);`,
+      ),
+    ],
+    checker: 'unread',
+    seed: 97,
+  },
+  'admin-cannot-remove': {
+    fault: 'An admin can remove only those whom they let in, so the founder takes that right along',
+    changes: [change('groups/membership/v3/authority.ts', 'this.isOfficer(person) || grant.line', 'grant.line')],
+    checker: 'rights-hold',
+    seed: 100004,
+  },
+  'handover-demotes': {
+    fault: 'A handover drops the admins',
+    changes: [
+      change('groups/membership/v3/role-statements.ts', '[...others, this.#terms.owner.id]', '[this.#terms.owner.id]'),
+    ],
+    checker: 'roles-hold',
+    seed: 100004,
+  },
+  'reader-writes-on': {
+    fault: 'Members show what a reader wrote before hearing of that role',
+    changes: [change('groups/roles/voids.ts', 'return this.covers(entry.author, entry.number)', 'return false')],
+    checker: 'readers-write-nothing',
+    seed: 100004,
+  },
+  'removed-keep-key': {
+    fault: 'A removal under v3 leaves the key as it is',
+    changes: NO_ROTATION,
+    checker: 'removed-lack-key',
+    ignored: ['new-key', 'removed-read-nothing'],
+    seed: 100004,
+  },
+  'sealed-with-old-key': {
+    fault: 'After a removal under v3, messages are encrypted with the earlier key',
+    changes: NO_ROTATION,
+    checker: 'new-key',
+    ignored: ['removed-lack-key', 'removed-read-nothing'],
+    seed: 100004,
+  },
+  'backup-keeps-text': {
+    fault: 'A take-back only hides a message, which goes into the next backup',
+    changes: [NO_ERASURE],
+    checker: 'erased',
+    seed: 100004,
+  },
+  'journal-keeps-text': {
+    fault: 'An erased text stays in the journal',
+    changes: [change('groups/keepers/client/group-keepers.ts', 'outcome.isErasure = true;')],
+    checker: 'erased',
+    seed: 100004,
+  },
+  'keeper-keeps-text': {
+    fault: 'Nobody redacts an erased text at the keeper',
+    changes: [change('groups/keepers/client/group-keepers.ts', 'else this.#uploads.erased(author, number);')],
+    checker: 'erased',
+    seed: 100004,
+  },
+  'upgrade-stays-local': {
+    fault: 'Members do not follow an upgrade',
+    changes: [change('groups/membership/group-members.ts', "outcome().news.push({ type: 'moved' })", ';')],
+    checker: 'upgrade-spreads',
+    seed: 100001,
+  },
+};

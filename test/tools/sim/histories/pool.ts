@@ -1,0 +1,127 @@
+/**
+ * Bundles the simulator, and runs histories in processes of their own. The bundle has the sources as they are, with
+ * the files of `machine/` in the place of the platform, just as a bundle for browsers has those of browsers.
+ */
+import { fork } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { build } from 'esbuild';
+import type { Plugin } from 'esbuild';
+import type { Job, Result } from './worker.ts';
+
+/** Replaces a piece of code in a file, whose path begins with `src/`. */
+export interface Change {
+  readonly file: string;
+  readonly code: string;
+  readonly changed: string;
+}
+
+const MACHINE: Readonly<Record<string, string>> = {
+  '#control': 'database',
+  '#database': 'database',
+  '#file-store': 'file-store',
+  '#platform': 'platform',
+  '#primitives': 'primitives',
+};
+const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datachannel/*', '@multiformats/multiaddr'];
+/** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos. */
+const KEEPER_LIMITS = /^src\/(keep\/keeper-agent|groups\/kept-files)\.ts$/;
+
+/** A history takes a second, and a shrink a minute. */
+const PATIENCE_MS = 15 * 60_000;
+/** A process is replaced after this many jobs, so that a long run does not depend on what earlier histories retain. */
+const JOBS_PER_PROCESS = 2_500;
+
+function simulated(root: string, changes: readonly Change[]): Plugin {
+  const machine = (name: string) => ({ path: join(root, 'test/tools/sim/histories/machine', `${name}.ts`) });
+  return {
+    name: 'simulated',
+    setup(bundle) {
+      bundle.onResolve({ filter: /^#/ }, ({ path }) => (path in MACHINE ? machine(MACHINE[path]!) : undefined));
+      bundle.onLoad({ filter: /[\\/]src[\\/].*\.ts$/ }, ({ path }) => {
+        const file = relative(root, path).replaceAll('\\', '/');
+        let contents = readFileSync(path, 'utf8');
+        for (const { code, changed } of changes.filter((change) => change.file === file)) {
+          if (!contents.includes(code))
+            throw new Error(`${file} has no \`${code}\`. Give the mutant the line that keeps this promise now.`);
+          contents = contents.replace(code, () => changed);
+        }
+        return {
+          contents: KEEPER_LIMITS.test(file) ? contents.replaceAll('* 2 ** 20', '* 2 ** 14') : contents,
+          loader: 'ts',
+        };
+      });
+    },
+  };
+}
+
+export class Pool {
+  readonly #folder: string;
+  readonly #idle: ChildProcess[] = [];
+  readonly #jobs = new WeakMap<ChildProcess, number>();
+
+  /** @param root of the repository @param changes make a mutant */
+  static async open(root: string, changes: readonly Change[] = []): Promise<Pool> {
+    mkdirSync(join(root, 'build'), { recursive: true });
+    const pool = new Pool(mkdtempSync(join(root, 'build', 'histories-')));
+    await build({
+      entryPoints: [join(root, 'test/tools/sim/histories/worker.ts')],
+      outfile: join(pool.#folder, 'worker.js'),
+      tsconfig: join(root, 'tsconfig.json'),
+      bundle: true,
+      external: UNUSED,
+      platform: 'node',
+      target: 'node20',
+      format: 'esm',
+      banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
+      logLevel: 'silent',
+      plugins: [simulated(root, changes)],
+    }).catch((error: unknown) => {
+      pool.close();
+      throw error;
+    });
+    return pool;
+  }
+
+  private constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** Runs a job in a process that has none, or in a new one. */
+  run(job: Job): Promise<Result> {
+    const execArgv = [
+      '--max-semi-space-size=256',
+      '--initial-old-space-size=1024',
+      '--single-threaded-gc',
+      // No node outlives its history. V8 would drop the shapes of their objects, and the code that it compiled for them.
+      '--retain-maps-for-n-gc=1000',
+      '--no-flush-bytecode',
+      ...(process.env['HISTORIES_FLAGS']?.split(' ') ?? []),
+    ];
+    const child = this.#idle.pop() ?? fork(join(this.#folder, 'worker.js'), { execArgv });
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE_MS);
+      const died = (): void => {
+        clearTimeout(timer);
+        reject(new Error(`The process for seed ${job.seed} died, or hung. Does a node loop without waiting?`));
+      };
+      child.once('exit', died).once('message', (answer: Result | { error: string }) => {
+        clearTimeout(timer);
+        child.off('exit', died);
+        this.#jobs.set(child, (this.#jobs.get(child) ?? 0) + 1);
+        if (this.#jobs.get(child)! < JOBS_PER_PROCESS) this.#idle.push(child);
+        else child.disconnect();
+        if ('error' in answer) reject(new Error(`The simulator failed with seed ${job.seed}: ${answer.error}`));
+        else resolve(answer);
+      });
+      child.send(job);
+    });
+  }
+
+  /** Call it once no job runs. */
+  close(): void {
+    for (const child of this.#idle.splice(0)) child.disconnect();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+}
