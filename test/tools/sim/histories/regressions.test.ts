@@ -449,3 +449,28 @@ test('a revoked backup that can reach nobody breaks no promise', () =>
     ['restore', { device: 'Ann3', file: 3 }],
     ['settle', {}],
   ]));
+
+test('a handover is a proposal, also if the grant that it names does not count here', () =>
+  expectToHold(101608, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['keepApart', {}],
+    ['upgrade', { by: 'Ann', group: 'trip' }, 300],
+    ['leave', { by: 'Ann', group: 'trip', successor: 'Bob2' }, 300],
+    ['join', { by: 'Bob2', group: 'trip', who: 'Ann' }, 300],
+    ['open', { by: 'Bob', group: 'home' }, 300],
+    ['leave', { by: 'Ann', group: 'trip' }, 300],
+    ['join', { by: 'Bob2', group: 'trip', who: 'Ann' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['send', { by: 'Bob', group: 'trip', n: 18 }, 300],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Bob2', now: true }],
+    ['send', { by: 'Bob', group: 'home', n: 19 }, 300],
+    ['handOver', { by: 'Bob2', group: 'trip', whom: 'Ann2' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2' }],
+    ['settle', { n: 100000 }],
+  ]));
