@@ -38,7 +38,9 @@ async function invite(world: World, open: Open, options: NonNullable<Parameters<
     );
   if (made.is !== 'done') return undefined;
   const { people: places = 1 } = options;
-  expectEffect(world, by, 'invite', () => group.placesLeft(made.value) === places);
+  // A removal or a demotion may have arrived during the call.
+  const mayHaveEnded = !world.model.stands({ ...world.model.act(by, room), outcome: 'done' });
+  expectEffect(world, by, 'invite', () => [places, mayHaveEnded && 0].includes(group.placesLeft(made.value)));
   const invitation = { link: made.value, by, name, room, places, users: new Set<Device>(), isTakenBack: false };
   if (options.anyMember === true) sharedLinks.set(invitation, { endedEpoch: Infinity, uses: [] });
   return invitation;

@@ -157,7 +157,8 @@ export const ROLES = {
       if (!hasRoles) return false;
       roles.contest(room, device);
       const outcome = await world.try(device, () => group.takeOver());
-      expectRight(world, open, 'take over', outcome, true);
+      // A device that was removed may be in by a sibling's claim alone, from which it signs no succession.
+      if (!world.model.wasCut(device, room)) expectRight(world, open, 'take over', outcome, true);
       if (outcome.is !== 'done') return undefined;
       expectEffect(world, device, 'takeOver', () => roleAt(open) === 'owner');
       await world.pass(3_000);
