@@ -14,7 +14,7 @@ const ELSEWHERE = {
     ],
     ['One message', 'base/limits.ts HARD_MAX_PAYLOAD_BYTES'],
     [
-      'A message with `keep: false`, with its signature and encryption',
+      'A message with `ephemeral: true`, with its signature and encryption',
       'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
     ],
     ['How much smaller than that a status of `show` has to be', 'groups/presence/own-status.ts HEARTBEAT_BYTES'],
@@ -24,7 +24,7 @@ const ELSEWHERE = {
       'groups/membership/v1/roll.ts MAX_LET_IN',
     ],
     [
-      'Messages with `keep: false`: at once, and then a second',
+      'Messages with `ephemeral: true`: at once, and then a second',
       'groups/presence/fair-share.ts BURST',
       'groups/presence/fair-share.ts A_SECOND',
     ],
@@ -54,7 +54,7 @@ const ELSEWHERE = {
     ],
     ['Headers without content that wait in memory for their take-back', 'groups/messages/erasure/eraser.ts MAX_BLANKS'],
     [
-      'Live messages of a group whose ids a member holds in RAM, whatever `keep` says',
+      'Live messages of a group whose ids a member holds in RAM, whatever `retention` says',
       'runtime/broadcast/spread.ts MAX_MESSAGES',
     ],
     ['Taken-back attachments of a group that `send` still refuses', 'groups/attachments/taken-back-files.ts MAX_SPENT'],

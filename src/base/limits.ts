@@ -148,7 +148,7 @@ const FIXED_LIMITS = {
   directAfterMs: 1_000,
   /** Friends whose links the node carries. */
   maxCarried: 16,
-  /** The same with `carry: 'anybody'`. Friends come first. */
+  /** The same with `relay: 'anybody'`. Friends come first. */
   maxCarriedStrangers: 256,
   /** Links that it carries at once. Past it, the busiest address range gives one up. */
   maxCalls: 64,

@@ -14,6 +14,8 @@ export interface GroupOptions<T = unknown> {
    * How much this device stores. Past it, whoever wrote most loses the oldest messages.
    * @defaultValue 10,000 messages and 16 MiB
    */
+  readonly retention?: { readonly messages?: number; readonly bytes?: number };
+  /** @deprecated Use {@link retention}. */
   readonly keep?: { readonly messages?: number; readonly bytes?: number };
   /**
    * How many messages {@link Group.history} begins with, so that a long group opens fast. {@link Group.showOlder} adds
@@ -23,10 +25,22 @@ export interface GroupOptions<T = unknown> {
   readonly latest?: number;
   /**
    * Files in new messages load by themselves up to `load` bytes, but not over a mobile connection, if the browser says
-   * so. Past `keep` bytes, this device deletes files of others: the oldest of whoever sent most.
+   * so. Past `quota` bytes, this device deletes files of others: the oldest of whoever sent most.
    * @defaultValue 16 MiB and 1 GiB, or less in a browser that has less
    */
-  readonly files?: { readonly load?: number; readonly keep?: number };
+  readonly files?: {
+    readonly load?: number;
+    readonly quota?: number;
+    /** @deprecated Use `quota`. */
+    readonly keep?: number;
+  };
+}
+
+export interface SendOptions {
+  /** If true, only members who are online now get the message, and nobody stores it. @defaultValue false */
+  readonly ephemeral?: boolean;
+  /** @deprecated Use `ephemeral: true` in place of `keep: false`. */
+  readonly keep?: boolean;
 }
 
 /** A message in a group. */
@@ -39,7 +53,7 @@ export interface Message<T = unknown> {
   readonly at: number;
   /** It arrived while this process was running, and you were a member already. Use it for notifications. */
   readonly isNew: boolean;
-  /** `false` if it was sent with `keep: false`. */
+  /** `false` if it was sent with `ephemeral: true`. */
   readonly kept: boolean;
   /** The author has changed it since. */
   readonly edited?: true;
@@ -168,12 +182,12 @@ export interface Group<T = unknown> extends AsyncDisposable {
   /**
    * Sends a message to everyone in the group. Resolves once it is on your disk. Absent members get it later.
    * @param data up to 1 MiB
-   * @param options.keep With `false`, only members who are online now get it, and nobody stores it. At most 50 a
+   * @param options.ephemeral If true, only members who are online now get it, and nobody stores it. At most 50 a
    *   second, and 64 KiB each.
    * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`,
    *   `HEARSAY_CLOSED`, `HEARSAY_REFUSED` for a reader
    */
-  send(data: T, options?: { readonly keep?: boolean }): Promise<void>;
+  send(data: T, options?: SendOptions): Promise<void>;
   /**
    * Takes in a photo, a film or any other file. The result is plain data for a message or a document, and {@link file}
    * finds the content.

@@ -177,7 +177,7 @@ export class Groups {
   async #open<T>(name: string, create: boolean, options: GroupOptions<T>): Promise<AnyHandle> {
     const keep = this.#keep(options);
     if (!create && !(await this.running.has(name))) throw noGroupError(name);
-    return this.running.open(name, keep, options.keep !== undefined);
+    return this.running.open(name, keep, (options.retention ?? options.keep) !== undefined);
   }
 
   /**

@@ -1,6 +1,6 @@
 /** The options of `createNode`. They are checked once, and every error names its option. */
 import { Buffer, isLasting } from '#platform';
-import { expectMethods, expectObject } from '../base/arguments.ts';
+import { expectMethods, expectObject, nameInUse } from '../base/arguments.ts';
 import type { Carry } from '../network/relay/carrier.ts';
 import type { Clock } from '../base/clock.ts';
 import { primitives } from '../base/crypto/index.ts';
@@ -63,14 +63,18 @@ export interface NodeOptions {
    */
   readonly announce?: string | readonly string[];
   /**
-   * Who may be dialled at our address, besides ourselves: we carry the links of friends that nobody can dial. We see
-   * who calls whom, and nothing of what they say. Counts only if others can dial this node. @defaultValue pals
+   * The peers for which this node acts as a circuit relay, so that they can be dialled at its address. It sees who
+   * calls whom, but no content. Applies only if others can dial this node. @defaultValue pals
    */
+  readonly relay?: Carry;
+  /** @deprecated Use {@link relay}. */
   readonly carry?: Carry;
   /**
-   * Whether to keep sealed messages for groups of your pals that you are not in, so that their members get them also if
-   * they are never online together. Up to 32 MiB. @defaultValue true, but false in browsers
+   * Whether to be a keeper: to store and forward up to 32 MiB of encrypted messages for your pals' groups, whose
+   * members then need not be online together. @defaultValue true, but false in browsers
    */
+  readonly storeForFriends?: boolean;
+  /** @deprecated Use {@link storeForFriends}. */
   readonly keep?: boolean;
   /**
    * The protocol version of the groups that this node creates. Choose 2 for groups with friends or own devices on
@@ -172,8 +176,10 @@ const KNOWN = new Set([
   'showCode',
   'listen',
   'announce',
+  'relay',
   'carry',
   'direct',
+  'storeForFriends',
   'keep',
   'groupProtocol',
   'nearby',
@@ -214,15 +220,16 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   expect(typeof given === 'object' && given !== null, 'options', "to be an object such as { dir: './ann' }", given);
   for (const [field, value] of Object.entries(given))
     expect(KNOWN.has(field), field, `to be one of the known options: ${[...KNOWN].join(', ')}`, value);
+  const [relayField, storeField] = [nameInUse(given, 'relay', 'carry'), nameInUse(given, 'storeForFriends', 'keep')];
   const {
     dir,
     wait = false,
     network = 'hearsay',
     password,
     discover = true,
-    carry = 'pals',
+    [relayField]: carry = 'pals',
     direct = true,
-    keep = isLasting,
+    [storeField]: keep = isLasting,
     nearby = false,
     groupProtocol = 3,
   } = given;
@@ -233,7 +240,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     'to be the name of a directory (or omit it and give both `store` and `identity`)',
     dir,
   );
-  for (const [field, value] of Object.entries({ wait, discover, direct, keep }))
+  for (const [field, value] of Object.entries({ wait, discover, direct, [storeField]: keep }))
     expect(typeof value === 'boolean', field, 'to be true or false', value);
   expect(
     isText(network) && Buffer.byteLength(network) <= MAX_NETWORK_BYTES,
@@ -243,7 +250,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   );
   expect(password === undefined || isText(password), 'password', 'to be a string that is not empty', typeof password);
   expect(DURABILITIES.has(given.durability), 'durability', 'to be process or power', given.durability);
-  expect(CARRIES.has(carry), 'carry', 'to be pals, anybody or false', carry);
+  expect(CARRIES.has(carry), relayField, 'to be pals, anybody or false', carry);
   expect(NEARBIES.has(nearby), 'nearby', 'to be pals or false', nearby);
   expect([2, 3].includes(groupProtocol), 'groupProtocol', 'to be 2 or 3', groupProtocol);
   expectUser(given);

@@ -98,9 +98,9 @@ const main: Subject = async ({ node, bob, dir }) => {
   const topics = [required(await node.join({ name: 'one' })), required(await node.join({ name: 'two' }))];
   const transports = [new hearsay.MemoryNetwork().transport()];
   const start = {
-    ...Object.fromEntries(['wait', 'keep', 'direct', 'discover'].map((field) => [field, flag])),
+    ...Object.fromEntries(['wait', 'storeForFriends', 'keep', 'direct', 'discover'].map((field) => [field, flag])),
     ...Object.fromEntries(
-      'dir name link announce carry groupProtocol nearby overlay backup durability admins limits network password logger'
+      'dir name link announce relay carry groupProtocol nearby overlay backup durability admins limits network password logger'
         .split(' ')
         .map((field) => [field, optional()]),
     ),
@@ -141,7 +141,7 @@ const main: Subject = async ({ node, bob, dir }) => {
     watch: effect(path, peer, name, path),
     withGossip: [
       agent,
-      options({ marks: required(marks), ...config, keep: flag, maxHops: optional(), pinConfig: flag }),
+      options({ marks: required(marks), ...config, durable: flag, keep: flag, maxHops: optional(), pinConfig: flag }),
     ],
     wsTransport: [
       openOptions({
@@ -160,8 +160,9 @@ const main: Subject = async ({ node, bob, dir }) => {
 const groupOptions = {
   schema: optional('function'),
   latest: optional(),
+  retention: options({ messages: optional(), bytes: optional() }),
   keep: options({ messages: optional(), bytes: optional() }),
-  files: options({ load: optional(), keep: optional() }),
+  files: options({ load: optional(), quota: optional(), keep: optional() }),
 };
 
 const app = {
@@ -327,7 +328,8 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
       placesLeft: [name],
       remove: [required(bob), openOptions({ now: flag, unfriend: flag })],
       renew: [],
-      send: [payload, openOptions({ keep: truthy })],
+      upgrade: [],
+      send: [payload, openOptions({ ephemeral: flag, keep: truthy })],
       setInviters: [required('admins')],
       setRole: [required(bob), required('reader'), openOptions({ now: flag })],
       share: [key, required(replica)],

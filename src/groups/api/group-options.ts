@@ -1,5 +1,5 @@
 /** Checks what an app says about a group: its name, its schema, and how much to store. */
-import { expectObject, optionsOf } from '../../base/arguments.ts';
+import { expectObject, nameInUse, optionsOf } from '../../base/arguments.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { isName, MAX_NAME_BYTES } from '../../marks/names.ts';
 import { isSchema } from '../../marks/schema.ts';
@@ -34,18 +34,21 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
  * @returns how much it stores
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
-export function keepOf<T>({ schema, keep = {}, latest, files = {} }: GroupOptions<T>, maxBytes: number): Keep {
+export function keepOf<T>(options: GroupOptions<T>, maxBytes: number): Keep {
+  const name = nameInUse(options, 'retention', 'keep');
+  const { schema, [name]: keep = {}, latest, files = {} } = options;
   if (schema !== undefined && !isSchema(schema))
     throw bad('schema', 'to be a Standard Schema, such as one of zod', schema);
-  expectObject('keep', keep);
+  expectObject(name, keep);
   expectObject('files', files);
+  nameInUse(files, 'quota', 'keep');
   if (latest !== undefined) expectCount('latest', latest);
   for (const [field, value] of Object.entries(files))
     if (!Number.isSafeInteger(value) || value < 0) throw bad(`files.${field}`, 'to be a number of bytes', value);
   for (const [field, value] of Object.entries(keep)) {
     const max = field === 'bytes' ? maxBytes : Number.MAX_SAFE_INTEGER;
     if (!Number.isSafeInteger(value) || value < 1 || value > max)
-      throw bad(`keep.${field}`, `to be a whole number from 1 to ${max}`, value);
+      throw bad(`${name}.${field}`, `to be a whole number from 1 to ${max}`, value);
   }
   return { ...DEFAULT_KEEP, ...keep };
 }

@@ -23,7 +23,7 @@ const REFUSALS: Refusals = {
   ],
   'too-many': [
     'HEARSAY_OVERLOADED',
-    'Members who are online can get at most 50 messages a second from you. Send fewer, or without `keep: false`.',
+    'Members who are online can get at most 50 messages a second from you. Send fewer, or without `ephemeral: true`.',
   ],
   full: [
     'HEARSAY_OVERLOADED',

@@ -1,11 +1,12 @@
 /** The calls by which an app sends, edits and takes back messages: checks each one, and hands it to the core. */
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
-import { optionsOf } from '../../base/arguments.ts';
+import { flagsOf, nameInUse, optionsOf } from '../../base/arguments.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { changeCode, loadChangeCode } from './change-loader.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { MessageFiles } from '../attachments/group-files.ts';
+import type { SendOptions } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import type { Change, Said } from '../messages/log.ts';
@@ -33,14 +34,13 @@ export class Sending<T> {
   }
 
   /** @param schema that of the caller. By default, the one that the history reads with */
-  async send(schema: Schema | undefined, given: unknown, options?: { readonly keep?: boolean }): Promise<void> {
+  async send(schema: Schema | undefined, given: unknown, options?: SendOptions): Promise<void> {
     const [group, { our, clock }] = [this.#group, this.#port];
-    const { keep = true } = optionsOf(options);
-    expect(typeof keep !== 'string' && (keep as unknown) !== null, 'keep', 'to be true or false', keep);
+    const isStored = options === undefined || !isEphemeral(optionsOf(options));
     const data = this.#checked(schema, given);
     await group.files.secure(data, async () => {
       await group.admitted();
-      if (keep) return group.command((core) => core.say({ data }), true);
+      if (isStored) return group.command((core) => core.say({ data }), true);
       let number = 0;
       await group.command((core) => void (number = core.pass('message', data) ?? 0));
       this.#view.showEphemeral({ author: our, kind: 'message', number, data }, clock.now());
@@ -91,4 +91,13 @@ export class Sending<T> {
     files.expectSendable(checked.toSend);
     return copyData(checked.toSend);
   }
+}
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+function isEphemeral(options: SendOptions): boolean {
+  if (nameInUse(options, 'ephemeral', 'keep') === 'ephemeral') return flagsOf(options, { ephemeral: false }).ephemeral;
+  // Release 9ff840f took any falsy `keep` for `false`.
+  const { keep } = options;
+  expect(typeof keep !== 'string' && (keep as unknown) !== null, 'keep', 'to be true or false', keep);
+  return !keep;
 }

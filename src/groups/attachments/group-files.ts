@@ -26,7 +26,7 @@ import { TakenBackFiles } from './taken-back-files.ts';
 const COMPANION = '\0files';
 /** When to look for files that an earlier run failed to delete, in ms after the start (our choice: out of its way). */
 const LEFTOVERS_MS = 1_000;
-/** Files of our messages with `keep: false` that members can still get from other groups (our choice). */
+/** Files of our messages with `ephemeral: true` that members can still get from other groups (our choice). */
 const MAX_PASSING = 64;
 
 /** The open groups of each node. */

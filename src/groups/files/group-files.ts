@@ -41,6 +41,8 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
 /** In bytes. See `GroupOptions.files`. */
 export interface FilesLimits {
   readonly load?: number;
+  readonly quota?: number;
+  /** The former name of `quota`. */
   readonly keep?: number;
 }
 
@@ -71,8 +73,8 @@ export class GroupFiles {
     this.#port = port;
   }
 
-  use(limits: FilesLimits): void {
-    this.#limits = { ...this.#limits, ...limits };
+  use({ keep, ...limits }: FilesLimits): void {
+    this.#limits = { ...this.#limits, ...(keep !== undefined && { quota: keep }), ...limits };
     this.#mayGoOn = true;
     // The group has its messages a moment later.
     void Promise.resolve().then(() => this.look());
@@ -266,7 +268,7 @@ export class GroupFiles {
         new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'dir', message: 'Files need a node with a `dir`.' }),
       );
     const opening = loadCode().then(async ({ openFiles }) => {
-      const files = await openFiles(dir, group, { ...this.#port, keptBytes: () => this.#limits.keep });
+      const files = await openFiles(dir, group, { ...this.#port, keptBytes: () => this.#limits.quota });
       this.#erase(files);
       return files;
     });

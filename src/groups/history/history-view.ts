@@ -53,7 +53,7 @@ export class HistoryView<T> {
     for (const message of messages) this.#new.next(message);
   }
 
-  /** Emits a message with `keep: false`, which enters no list. */
+  /** Emits a message with `ephemeral: true`, which enters no list. */
   showEphemeral(passing: Passing, nowMs: number): void {
     const message = this.history.passing(passing, nowMs);
     if (message !== undefined) this.#new.next(message);

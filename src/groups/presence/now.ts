@@ -73,7 +73,7 @@ export class Now {
     if (sealed !== undefined && sealed.length > maxRumorBytes)
       throw new HearsayError('HEARSAY_TOO_LARGE', {
         field: 'data',
-        message: `Members who are online can get at most ${maxRumorBytes} bytes at once, with \`keep: false\` and \`show\`. This has ${sealed.length}.`,
+        message: `Members who are online can get at most ${maxRumorBytes} bytes at once, with \`ephemeral: true\` and \`show\`. This has ${sealed.length}.`,
       });
     if (kind === 'here') this.signs.keep({ author: our, kind, number, data, signed: bytes }, nowMs);
     const { toSave } = this.#numbers;

@@ -17,7 +17,7 @@ const utf16BigEndian = (text: string): Buffer => utf16(text).swap16();
 describe('a password file', () => {
   async function passwordIn(content: string | Buffer): Promise<string | undefined> {
     writeFileSync(file, content);
-    const given = { port: 0, connect: [], carry: 'pals', topic: 'any', admin: [], passwordFile: file } as const;
+    const given = { port: 0, connect: [], relay: 'pals', topic: 'any', admin: [], passwordFile: file } as const;
     return (await nodeOptions(given, dir)).password;
   }
 

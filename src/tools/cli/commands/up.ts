@@ -45,12 +45,13 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
     )
     .addOption(
       new Option(
-        '--carry <whom>',
-        'whose links to carry if others cannot dial them: pals, anybody (a public door) or nobody',
+        '--relay <whom>',
+        'for whom to be a circuit relay if others cannot dial them: pals, anybody (a public relay) or nobody',
       )
         .choices(CARRIED)
         .default('pals'),
     )
+    .addOption(new Option('--carry <whom>', 'the former name of --relay').choices(CARRIED).conflicts('relay'))
     .option('--nearby', 'find pals in your network, and others who talk about the same topic')
     .addOption(groupProtocolOption())
     .addOption(dirOption())

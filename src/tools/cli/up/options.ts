@@ -27,7 +27,9 @@ export interface UpOptions {
   readonly web?: true | number;
   /** What friends call its user. */
   readonly name?: string;
-  readonly carry: 'pals' | 'anybody' | 'nobody';
+  readonly relay: 'pals' | 'anybody' | 'nobody';
+  /** The former name of `relay`. */
+  readonly carry?: 'pals' | 'anybody' | 'nobody';
   readonly nearby?: true;
   readonly groupProtocol?: 2 | 3;
   readonly dir?: string;
@@ -56,7 +58,8 @@ const SAFE_PASSWORD_LENGTH = 12;
 
 /** Reads the files that the options name. @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
 export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOptions> {
-  const { port, hostAlias, tlsCert, passwordFile, admin, carry, groupProtocol } = given;
+  const { port, hostAlias, tlsCert, passwordFile, admin, groupProtocol } = given;
+  const relay = given.carry ?? given.relay;
   expectNumbers(given);
   expect(given.daemon !== true || given.dir !== undefined, '--dir', 'to be given with --daemon', given.dir);
   const scheme = tlsCert === undefined ? 'ws' : 'wss';
@@ -71,7 +74,7 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
     ...(called !== undefined && { name: called }),
     ...(await listenOptions(hostAlias ?? (isLocal(given) ? LOCAL : undefined), scheme, port)),
     bootstrap: await Promise.all(given.connect.map((address) => addressOf(address, scheme))),
-    carry: carry === 'nobody' ? false : carry,
+    relay: relay === 'nobody' ? false : relay,
     nearby: given.nearby === true && 'pals',
     discover: given.update === true || given.updateAll === true,
     admins: admin,
