@@ -12,12 +12,18 @@ export class TokenBucket {
     this.#atMs = nowMs;
   }
 
-  /** Takes tokens, also more than there are. @returns how long to wait before taking more, in ms */
-  take(tokens: number, nowMs: number): number {
+  /** Adds the tokens earned since the last call. @returns the balance, which is negative after an overdraft */
+  refill(nowMs: number): number {
     // A clock that was set back must not take tokens away.
     const earned = (Math.max(0, nowMs - this.#atMs) * this.#perSecond) / 1000;
     this.#atMs = nowMs;
-    this.#tokens = Math.min(this.#capacity, this.#tokens + earned) - tokens;
+    this.#tokens = Math.min(this.#capacity, this.#tokens + earned);
+    return this.#tokens;
+  }
+
+  /** Takes tokens, even if that overdraws the bucket. @returns how long to wait before taking more, in ms */
+  take(tokens: number, nowMs: number): number {
+    this.#tokens = this.refill(nowMs) - tokens;
     return this.#tokens >= 0 ? 0 : Math.ceil((-this.#tokens * 1000) / this.#perSecond);
   }
 }

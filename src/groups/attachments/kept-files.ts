@@ -4,6 +4,7 @@
  * nothing. Shell.
  */
 import type { Clock } from '../../base/clock.ts';
+import { backoff } from '../../base/util/backoff.ts';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import type { Attachment } from '../files/attachment.ts';
@@ -100,7 +101,7 @@ export class KeptFiles {
   #wanted: readonly Wanted[] | undefined;
   #listed = '[]';
   #isBringing = false;
-  #againMs = AGAIN_MS;
+  #retries = 0;
   #cancelAgain: (() => void) | undefined;
 
   constructor(port: KeptFilesPort) {
@@ -229,9 +230,12 @@ export class KeptFiles {
     }
     this.#isBringing = false;
     this.#cancelAgain?.();
-    if (!this.#keepers.some(({ id }) => failed.has(id))) return void (this.#againMs = AGAIN_MS);
-    this.#cancelAgain = this.#port.clock.after(this.#againMs, () => void this.#bring());
-    this.#againMs = Math.min(MAX_AGAIN_MS, 2 * this.#againMs);
+    if (!this.#keepers.some(({ id }) => failed.has(id))) return void (this.#retries = 0);
+    this.#cancelAgain = this.#port.clock.after(
+      backoff(AGAIN_MS, this.#retries, MAX_AGAIN_MS),
+      () => void this.#bring(),
+    );
+    this.#retries += 1;
   }
 
   /** @returns whether there is a verdict now */

@@ -6,6 +6,7 @@
 import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
+import { backoff } from '../../base/util/backoff.ts';
 import { after } from '../api/after.ts';
 import { credentialsOf, idOfGroup, isSpoken, NEWEST_RULES } from '../keys/credentials.ts';
 import type { Credentials } from '../keys/credentials.ts';
@@ -301,7 +302,7 @@ export class MyDevices implements OwnDevices {
 
   /** Each device gets its turn. After that the cause is a failure, such as a full disk, and the pause doubles. */
   get #pauseMs(): number {
-    return Math.min(MAX_PAUSE_MS, PATIENCE_MS * 2 ** Math.max(0, this.#patience - this.inside.length));
+    return backoff(PATIENCE_MS, Math.max(0, this.#patience - this.inside.length), MAX_PAUSE_MS);
   }
 
   #tryAgain(): void {

@@ -9,6 +9,7 @@
  * A letter is a list of secrets and signed statements. Its last statement is the writer's profile.
  */
 import type { PeerId } from '../../base/ids.ts';
+import { backoff } from '../../base/util/backoff.ts';
 import { MAX_LETTER_BYTES } from '../keepers/server/wire.ts';
 import type { Post } from '../keepers/server/wire.ts';
 import { encodePayload } from '../../marks/payload.ts';
@@ -168,7 +169,7 @@ export class KeyMail {
 
   #isResting(keeper: PeerId, nowMs: number): boolean {
     const { refusals = 0, sinceMs = 0 } = this.#resting.get(keeper) ?? {};
-    return refusals > 1 && nowMs >= sinceMs && nowMs < sinceMs + Math.min(DAY_MS, REST_MS * 2 ** (refusals - 2));
+    return refusals > 1 && nowMs >= sinceMs && nowMs < sinceMs + backoff(REST_MS, refusals - 2, DAY_MS);
   }
 
   #write(statements: readonly Uint8Array[], secrets: readonly Uint8Array[], to?: PeerId): void {

@@ -4,6 +4,7 @@
  * we know that they are members. Pure.
  */
 import type { PeerId } from '../../base/ids.ts';
+import { backoff } from '../../base/util/backoff.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { Membership } from './membership.ts';
@@ -18,6 +19,7 @@ const FAREWELL_TICKS = 2;
 /** Neighbours that may wait, and messages of each (our choice: more than come at one moment). */
 const MAX_WAITING = 16;
 
+const FIRST_PAUSE_TICKS = 2;
 /** The longest pause before we tell a removed neighbour again, in ticks (our choice: five minutes). */
 const MAX_PAUSE_TICKS = 64;
 
@@ -36,7 +38,7 @@ export class Outsiders {
   readonly #leaving = new Map<PeerId, number>();
 
   /** Removed neighbours who have not shown that they know it. With a full disk, one could not save the news. */
-  readonly #untold = new Map<PeerId, { pause: number; ticks: number }>();
+  readonly #untold = new Map<PeerId, { retries: number; ticks: number }>();
 
   constructor(port: OutsidersPort) {
     this.#port = port;
@@ -63,7 +65,8 @@ export class Outsiders {
     for (const [peer, wait] of this.#untold) {
       if (!this.#members.isOutside(peer)) this.#untold.delete(peer);
       else if ((wait.ticks -= 1) <= 0) {
-        wait.ticks = wait.pause = Math.min(MAX_PAUSE_TICKS, 2 * wait.pause);
+        wait.retries += 1;
+        wait.ticks = backoff(FIRST_PAUSE_TICKS, wait.retries, MAX_PAUSE_TICKS);
         this.#sayWhy(peer);
       }
     }
@@ -117,7 +120,8 @@ export class Outsiders {
 
   /** Says which statements it can ask for. */
   #sayWhy(peer: PeerId): void {
-    if (this.#members.isRemoved(peer) && !this.#untold.has(peer)) this.#untold.set(peer, { pause: 2, ticks: 2 });
+    if (this.#members.isRemoved(peer) && !this.#untold.has(peer))
+      this.#untold.set(peer, { retries: 0, ticks: FIRST_PAUSE_TICKS });
     keepNewest(this.#untold, MAX_WAITING);
     this.#port.tell(peer, { type: 'have', summaries: { [ROLL]: [...this.#members.papersFor(peer).keys()] } });
   }

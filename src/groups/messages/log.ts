@@ -5,6 +5,7 @@
 import { assert } from '../../base/errors.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
+import { maxBy } from '../../base/util/largest-owner.ts';
 import { AppLog, isOfApp } from './app-log.ts';
 import type { ClosedBlock } from './app-log.ts';
 import { BLOCK } from './blocks.ts';
@@ -329,7 +330,7 @@ export class MessageLog {
       const most = Math.max(...sizes);
       const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
       // Of all their devices: any one line may hold nothing but a message that has yet to leave.
-      const line = largestOf(lines, ({ entries }) => -(entries[0]?.order ?? Infinity));
+      const line = maxBy(lines, ({ entries }) => -(entries[0]?.order ?? Infinity))!;
       const oldest = line.entries.shift()!;
       raise(line, Math.max(line.floor, oldest.number));
       this.#resize(line, -1, -bytesOf(oldest));
@@ -459,10 +460,6 @@ function summaryOf({ floor, high }: Line, gaps: readonly Range[], count: number)
 
 function orderOf(entry: Entry | undefined): number {
   return entry?.order ?? 0;
-}
-
-function largestOf<T>(all: readonly T[], sizeOf: (one: T) => number): T {
-  return all.reduce((most, next) => (sizeOf(next) > sizeOf(most) ? next : most));
 }
 
 /** The key of the number up to which we dropped the messages of an author. */

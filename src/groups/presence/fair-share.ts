@@ -1,5 +1,6 @@
 /** Gives each member of a group a fair share of what only matters now: cursors, typing, signs of life. Pure. */
 import { keepNewest } from '../../base/util/keep-newest.ts';
+import { TokenBucket } from '../../base/util/token-bucket.ts';
 
 /** What each device may send at once, and then in a second (our choice). */
 export const BURST = 200;
@@ -14,8 +15,7 @@ const OLD_MS: number = 48 * 3_600_000;
 const MAX_DEVICES = 1_024;
 
 interface Share {
-  left: number;
-  atMs: number;
+  readonly budget: TokenBucket;
   /** The highest number so far. Numbers are times by the device's clock. */
   highest: number;
   /** The first and the highest one since that clock was last set back. */
@@ -28,18 +28,21 @@ export class FairShare {
 
   /** Whether to take another one of that device. Old ones are refused, since somebody may have recorded them. */
   admits(device: string, number: number, nowMs: number): boolean {
-    const share = this.#shares.get(device) ?? { left: BURST, atMs: nowMs, highest: 0, first: number, last: 0 };
+    const share = this.#shares.get(device) ?? {
+      budget: new TokenBucket(A_SECOND, BURST, nowMs),
+      highest: 0,
+      first: number,
+      last: 0,
+    };
     this.#shares.delete(device);
     this.#shares.set(device, share);
     keepNewest(this.#shares, MAX_DEVICES);
-    share.left = Math.min(BURST, share.left + (Math.max(0, nowMs - share.atMs) * A_SECOND) / 1_000);
-    share.atMs = nowMs;
-    if (share.left < 1 || number < nowMs - OLD_MS) return false;
+    if (share.budget.refill(nowMs) < 1 || number < nowMs - OLD_MS) return false;
     // Devices of the first version number by their clock alone, so their numbers fall when it is set right.
     const isSetBack = number < share.first - LATE_MS && isNow(number, nowMs);
     if (!isSetBack && !isInTurn(number, share, nowMs)) return false;
     if (isSetBack) Object.assign(share, { first: number, last: number });
-    share.left -= 1;
+    share.budget.take(1, nowMs);
     share.last = Math.max(share.last, number);
     share.highest = Math.max(share.highest, number);
     return true;

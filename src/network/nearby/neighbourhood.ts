@@ -5,7 +5,7 @@
  *   - Anybody in the network can send us what they like. So each host may bring a few new announcements a minute, and
  *     everything that we remember is bounded.
  */
-import { busiestRange } from '../../base/util/busiest-range.ts';
+import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
@@ -227,7 +227,7 @@ export class Neighbourhood {
     } else if (before === undefined) {
       this.#people.set(id, { id, name, host, port, seenMs: this.#nowMs });
       const [oldest] =
-        this.#people.size > MAX_PEOPLE ? busiestRange([...this.#people.values()], (person) => person.host) : [];
+        this.#people.size > MAX_PEOPLE ? ofLargestOwner([...this.#people.values()], (person) => person.host) : [];
       if (oldest !== undefined) this.#people.delete(oldest.id);
       this.#show();
     } else if (before.host === host) {

@@ -1,4 +1,5 @@
 /** Chooses the call that makes room when all places are taken. Pure. */
+import { maxBy } from '../../base/util/largest-owner.ts';
 
 /**
  * The call that ends for one more from this address range: the newest of the range that has the most, if that is more
@@ -15,7 +16,7 @@ export function callToEnd<Call extends { readonly hostPrefix: string }>(
   const shares = new Map<string, number>();
   for (const call of calls)
     shares.set(call.hostPrefix, (shares.get(call.hostPrefix) ?? endedSoon(call.hostPrefix)) + 1);
-  const [busiest, most] = [...shares].reduce((a, b) => (b[1] > a[1] ? b : a));
+  const [busiest, most] = maxBy([...shares], ([, share]) => share)!;
   return most > (shares.get(hostPrefix) ?? endedSoon(hostPrefix)) + 1
     ? calls.findLast((call) => call.hostPrefix === busiest)
     : undefined;

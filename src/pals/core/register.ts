@@ -2,6 +2,7 @@
  * Gestures: how two peers tell each other that one added or dropped the other. The latest gesture counts. Pure.
  * They are not signed, so nobody can prove a friendship to others: test/rules.md#gestures.
  */
+import { backoff } from '../../base/util/backoff.ts';
 
 /** `hey`: I added you. `bye`: I dropped you. */
 export interface Gesture {
@@ -63,11 +64,9 @@ export function compare(
   return given.seq === held.seq && given.kind === held.kind ? 'same' : 'stale';
 }
 
-/** Our choice, as are the next two. */
+/** Our choice, as is the next. */
 const RETRY_FIRST_MS = 2_000;
 const RETRY_MAX_MS = 60 * 60 * 1000;
-/** 2 s x 2^11 exceeds an hour, so more doublings change nothing. */
-const RETRY_DOUBLINGS = 11;
 /** How long a gesture is retried. Afterwards it is sent only if the two peers connect. */
 export const RETRY_FOR_MS: number = 30 * 24 * 60 * 60 * 1000;
 
@@ -78,6 +77,6 @@ export const RETRY_FOR_MS: number = 30 * 24 * 60 * 60 * 1000;
  * @param permille A random number from 0 to 400.
  */
 export function retryDelayMs(attempt: number, permille: number): number {
-  const baseMs = Math.min(RETRY_FIRST_MS * 2 ** Math.min(attempt, RETRY_DOUBLINGS), RETRY_MAX_MS);
+  const baseMs = backoff(RETRY_FIRST_MS, attempt, RETRY_MAX_MS);
   return Math.round((baseMs * (800 + permille)) / 1000);
 }

@@ -9,7 +9,7 @@
  *   - A peer that says goaway has sent everything, and keeps reading. Once both have said it the connection closes, so
  *     nothing is lost. After 2 s it is cut, or after 30 s if the link goes on over another one.
  */
-import { busiestRange } from '../../base/util/busiest-range.ts';
+import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
@@ -127,8 +127,8 @@ export class LinkCore {
     const halfOpen = connections.in('accepted');
     // A friend who carries may lie about who calls, so all that it brings gets the places of one range.
     const ofCarrier = carrier === undefined ? [] : halfOpen.filter((other) => other.carrier === carrier);
-    if (ofCarrier.length >= limits.maxHalfOpenPerPrefix) return busiestRange(ofCarrier, (other) => other.hostPrefix);
-    return halfOpen.length >= limits.maxHalfOpen ? busiestRange(halfOpen, rangeOf) : [];
+    if (ofCarrier.length >= limits.maxHalfOpenPerPrefix) return ofLargestOwner(ofCarrier, (other) => other.hostPrefix);
+    return halfOpen.length >= limits.maxHalfOpen ? ofLargestOwner(halfOpen, rangeOf) : [];
   }
 
   #onAuthenticated(id: ConnectionId, peer: PeerId, isCarried: boolean): void {
@@ -158,7 +158,7 @@ export class LinkCore {
       link.carrier === carrier && needOf(peer) === 'idle' ? [link] : [],
     );
     const [oldest] =
-      idle.length > limits.maxCallsPerCallee / 2 ? busiestRange(idle, ({ hostPrefix }) => hostPrefix) : [];
+      idle.length > limits.maxCallsPerCallee / 2 ? ofLargestOwner(idle, ({ hostPrefix }) => hostPrefix) : [];
     if (oldest?.peer !== undefined) this.#onDisconnectRequested(oldest.peer, CROWDED);
   }
 

@@ -1,5 +1,5 @@
 /** Which link gives way when all places are taken. Pure. */
-import { busiestRange } from '../../base/util/busiest-range.ts';
+import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkNeed } from './events.ts';
@@ -16,10 +16,10 @@ export function linkToEnd(
 ): ConnectionState | undefined {
   const all = Array.from(links, ([peer, link]) => ({ link, need: needOf(peer) }));
   const those = (need: LinkNeed): ConnectionState[] => all.filter((each) => each.need === need).map(({ link }) => link);
-  const [idle] = busiestRange(those('idle'), rangeOf);
+  const [idle] = ofLargestOwner(those('idle'), rangeOf);
   if (idle !== undefined) return idle;
   const used = those('used');
-  const busiest = busiestRange(used, rangeOf);
+  const busiest = ofLargestOwner(used, rangeOf);
   const own = used.filter((link) => rangeOf(link) === rangeOf(newcomer)).length;
   const isNeeded = newcomer.peer !== undefined && needOf(newcomer.peer) === 'needed';
   return isNeeded || busiest.length > own + 1 ? busiest[0] : undefined;

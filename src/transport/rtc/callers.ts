@@ -4,7 +4,7 @@
  * sees a byte of it.
  */
 import { randomBytes } from 'node:crypto';
-import { busiestRange } from '../../base/util/busiest-range.ts';
+import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { hostPrefix } from '../address/address.ts';
 import { ICE_TEXT } from './description.ts';
@@ -93,7 +93,7 @@ export function keyOf({ host, port }: Sender): string {
 export function makeRoom(opening: readonly { readonly caller: Caller; cancel(): void }[], host: string): boolean {
   const rangeOf = ({ caller }: { readonly caller: Caller }): string => hostPrefix(caller.host);
   if (opening.filter((other) => rangeOf(other) === hostPrefix(host)).length >= MAX_OPENING_PER_RANGE) return false;
-  if (opening.length >= MAX_OPENING) busiestRange(opening, rangeOf)[0]?.cancel();
+  if (opening.length >= MAX_OPENING) ofLargestOwner(opening, rangeOf)[0]?.cancel();
   return true;
 }
 

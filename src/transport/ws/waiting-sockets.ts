@@ -2,7 +2,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { busiestRange } from '../../base/util/busiest-range.ts';
+import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import { hostPrefix } from '../address/address.ts';
 
 interface Waiting {
@@ -24,7 +24,7 @@ export function boundWaiting(server: Server, max: number, ended: (host: string) 
     waiting.set(name, { socket, host, hostPrefix: hostPrefix(host) });
     socket.once('close', () => waiting.get(name)?.socket === socket && waiting.delete(name));
     if (waiting.size <= max) return;
-    const [oldest] = busiestRange([...waiting.values()], (each) => each.hostPrefix);
+    const [oldest] = ofLargestOwner([...waiting.values()], (each) => each.hostPrefix);
     if (oldest === undefined) return;
     waiting.delete(nameOf(oldest.socket));
     oldest.socket.destroy();

@@ -1,4 +1,5 @@
 /** Which files go when there are too many. Pure. */
+import { maxBy } from '../../../base/util/largest-owner.ts';
 import { sizeOf } from '../attachment.ts';
 
 /** What we know of a file on this device. */
@@ -32,7 +33,7 @@ export function surplus(files: ReadonlyMap<string, StoredFile>, maxBytes: number
   }
   const gone: string[] = [];
   while (bytes > maxBytes) {
-    const [fullest] = [...rooms.values()].sort((a, b) => b.bytes - a.bytes);
+    const fullest = maxBy([...rooms.values()], (room) => room.bytes);
     const oldest = fullest?.files.shift();
     if (fullest === undefined || oldest === undefined) break;
     fullest.bytes -= sizeOf(oldest);

@@ -12,6 +12,7 @@
  * With a new secret, the group gets a new shelf. Members first read the old one to its end, and the new chains begin
  * where the old ones end.
  */
+import { backoff } from '../../../base/util/backoff.ts';
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_SUMMARY_BYTES, PART_BYTES } from '../server/wire.ts';
@@ -659,7 +660,7 @@ export class Keeping {
   #restMs(chain: Chain, nowMs: number): number {
     chain.faults = nowMs > chain.faultMs + WELL_MS ? 1 : chain.faults + 1;
     chain.faultMs = nowMs;
-    return Math.min(MAX_REST_MS, REST_MS * 2 ** chain.faults);
+    return backoff(REST_MS, chain.faults, MAX_REST_MS);
   }
 }
 

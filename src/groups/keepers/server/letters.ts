@@ -6,6 +6,7 @@
  * writer's, so each device keeps its newest.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { ofLargestOwner } from '../../../base/util/largest-owner.ts';
 import type { Change } from './shelves.ts';
 
 export interface LetterLimits {
@@ -78,14 +79,6 @@ export class Letters {
 
 /** The letter that goes first, of these. */
 function surplus(letters: readonly WaitingLetter[]): WaitingLetter {
-  return ofMost(ofMost(letters, 'by'), 'to')[0]!;
-}
-
-/** The letters of the writer, or the receiver, who has most of these. */
-function ofMost(letters: readonly WaitingLetter[], role: 'by' | 'to'): readonly WaitingLetter[] {
-  const counts = new Map<PeerId, number>();
-  for (const letter of letters) counts.set(letter[role], (counts.get(letter[role]) ?? 0) + 1);
-  const most = Math.max(...counts.values());
-  const first = letters.find((letter) => counts.get(letter[role]) === most)!;
-  return letters.filter((letter) => letter[role] === first[role]);
+  const ofWriter = ofLargestOwner(letters, ({ by }) => by);
+  return ofLargestOwner(ofWriter, ({ to }) => to)[0]!;
 }

@@ -5,6 +5,7 @@
  * it counts against their share of the room.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { maxBy, ofLargestOwner } from '../../../base/util/largest-owner.ts';
 import { FILE_CHAIN } from './wire.ts';
 import type { ChainState, Put, ShelfState } from './wire.ts';
 
@@ -288,11 +289,11 @@ export class Shelves {
    * the oldest item of the largest chain. Shelves that a new secret has closed come first, since their items are older.
    */
   #makeRoom(): void {
-    const [most] = [...this.#sharesOfPeople()].reduce((a, b) => (b[1] > a[1] ? b : a));
+    const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
     const shelves = [...this.#shelves.values()].filter(({ by }) => this.#personOf(by) === most);
     const all = shelves.flatMap((shelf) => [...shelf.chains.values()].map((chain) => ({ shelf, chain })));
     if (all.length === 0) return this.#remove(shelves[0]!);
-    const chains = heaviest(
+    const chains = ofLargestOwner(
       all,
       ({ chain }) => this.#personOf(chain.by),
       ({ chain }) => bytesOf(chain),
@@ -300,9 +301,7 @@ export class Shelves {
     const file = oldestFile(chains.map(({ shelf }) => shelf));
     if (file !== undefined) return this.#dropFile(file);
     const closed = chains.filter(({ shelf }) => shelf.isClosed);
-    const { shelf, chain } = (closed.length > 0 ? closed : chains).reduce((a, b) =>
-      bytesOf(b.chain) > bytesOf(a.chain) ? b : a,
-    );
+    const { shelf, chain } = maxBy(closed.length > 0 ? closed : chains, (one) => bytesOf(one.chain))!;
     const [oldest] = chain.items.keys();
     if (oldest === undefined) this.#end(shelf, chain);
     else this.#drop(shelf, chain, oldest);
@@ -318,11 +317,7 @@ export class Shelves {
   /** Many small files must not keep groups from beginning shelves. @returns whether a shelf went */
   #freeShelf(): boolean {
     const all = [...this.#shelves.values()];
-    const most = heaviest(
-      all,
-      ({ by }) => this.#personOf(by),
-      () => 1,
-    );
+    const most = ofLargestOwner(all, ({ by }) => this.#personOf(by));
     const shelf = all.find(({ chains }) => chains.size === 0) ?? oldestFile(most);
     if (shelf !== undefined) this.#remove(shelf);
     return shelf !== undefined;
@@ -426,16 +421,6 @@ export class Shelves {
 function saved({ id, by, usedMs, isClosed }: Shelf): Change {
   const value: SavedShelf = [by, usedMs, isClosed];
   return { key: `shelf/${id}`, value };
-}
-
-/** The items of the person whose items weigh most. */
-function heaviest<T>(items: readonly T[], personOf: (item: T) => string, weightOf: (item: T) => number): readonly T[] {
-  const weights = new Map<string, number>();
-  const people = items.map(personOf);
-  for (const [i, person] of people.entries()) weights.set(person, (weights.get(person) ?? 0) + weightOf(items[i]!));
-  const most = Math.max(...weights.values());
-  const person = people.find((one) => weights.get(one) === most);
-  return items.filter((_, i) => people[i] === person);
 }
 
 /** Files that release 9ff840f saved have no time of their own. Among them, the last use counts. */

@@ -4,6 +4,7 @@
  * (test/rules.md#h4).
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { backoff } from '../../../base/util/backoff.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import type { Random } from '../../../base/random.ts';
 import { MAX_CONTACTS } from '../config.ts';
@@ -151,7 +152,7 @@ export class Seeking {
     // Three neighbours are enough, unless they pass nothing on. So the search goes on, but slowly.
     const delayMs = this.#isContent ? this.#config.repairMaxMs : this.#repairDelayMs;
     this.#setTimer('repair', around(delayMs, REPAIR_JITTER_PERCENT, this.#random));
-    this.#repairDelayMs = Math.min(this.#repairDelayMs * 2, this.#config.repairMaxMs);
+    this.#repairDelayMs = backoff(this.#repairDelayMs, 1, this.#config.repairMaxMs);
   }
 
   onRepairTimer(): void {

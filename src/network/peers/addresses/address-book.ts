@@ -3,7 +3,7 @@
  * members we know. In RAM only; addresses.ts keeps its bytes on disk.
  */
 import * as z from 'zod/mini';
-import { busiestRange } from '../../../base/util/busiest-range.ts';
+import { ofLargestOwner } from '../../../base/util/largest-owner.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
@@ -248,7 +248,7 @@ export class AddressBook {
     );
     for (; excess > 0; excess -= 1) {
       const unreached = isDead(order[0]!) ? [] : order.filter(([, entry]) => entry.workedMs === 0);
-      const [next = order[0]!] = busiestRange(unreached, ([, entry]) => entry.from);
+      const [next = order[0]!] = ofLargestOwner(unreached, ([, entry]) => entry.from);
       this.#entries.delete(next[0]);
       order.splice(order.indexOf(next), 1);
     }

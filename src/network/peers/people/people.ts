@@ -15,6 +15,7 @@
 import { assertNever } from '../../../base/errors.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import { backoff } from '../../../base/util/backoff.ts';
 import { around, sample } from '../../hyparview/dice.ts';
 import type { PalsEvent } from '../../../pals/core/types.ts';
 import type { Random } from '../../../base/random.ts';
@@ -442,9 +443,9 @@ export class People {
   #capMs(aim: Aim, how: Next['how'], failures: number): number {
     const { redialFirstMs, redialMaxMs, directAfterMs, maxMissingPals } = this.#options.limits;
     const crowd = Math.max(1, this.#crowds[isStranger(aim) ? 'strangers' : 'pals'] / maxMissingPals);
-    if (how === 'dial') return Math.min(redialMaxMs * crowd, redialFirstMs * 2 ** failures);
+    if (how === 'dial') return backoff(redialFirstMs, failures, redialMaxMs * crowd);
     if (how === 'end') return LINGER_MS;
-    if (how === 'door') return Math.min(DOOR_MS.max, DOOR_MS.first * 2 ** failures);
+    if (how === 'door') return backoff(DOOR_MS.first, failures, DOOR_MS.max);
     // Seven of ten pairs of homes find a direct way, and nearly all of these at the first try (arXiv 2510.27500). The
     // second try comes soon, for those that had bad luck, and later ones are rare.
     return Math.min(MAX_DIRECT_MS, directAfterMs * Math.max(1, 4 ** failures / 2));

@@ -1,4 +1,5 @@
 /** The page's connection to a node on this machine. */
+import { backoff } from '../../../base/util/backoff.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
 import type { Line } from '../lines.ts';
 import { obeyedBy, status, take } from './state.ts';
@@ -38,18 +39,18 @@ export async function connect(): Promise<never> {
     takeKey();
     goOn();
   });
-  for (let waitMs = RETRY_MS; ; waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
+  for (let retries = 0; ; retries += 1) {
     // No browser says why a WebSocket fails, and Firefox waits up to a minute before it tries again.
     const response = await fetch('/lines', { method: 'HEAD', headers: credentials() }).catch(() => undefined);
     if (response?.ok === true) {
-      waitMs = RETRY_MS;
+      retries = 0;
       desk = response.headers.get('hearsay-files') ?? '';
       await read();
     }
     status.value = REFUSED[response?.status ?? 0] ?? 'lost';
     await new Promise<void>((resolve) => {
       goOn = resolve;
-      setTimeout(resolve, waitMs);
+      setTimeout(resolve, backoff(RETRY_MS, retries, MAX_RETRY_MS));
     });
   }
 }
