@@ -14,7 +14,7 @@ export const LAYERS = [
     'groups/keepers/server/keeper-disk.js',
     'network/peers/addresses/listening-code.js',
     'network/peers/overlays/topic-overlay.js',
-    'runtime/broadcast/topic-code.js',
+    'runtime/broadcast/broadcast-chunk.js',
   ],
   [
     'groups/group-code.js',

@@ -34,7 +34,10 @@ const ELSEWHERE = {
       'groups/messages/app-entries.ts STORE_SHARE',
     ],
     ['Share of the first of these at which apps get `nearly-full`', 'node/in-group/log-status.ts NEARLY_FULL_SHARE'],
-    ['How much smaller than one message the data of an app have to be', 'node/in-group/message.ts AROUND_BYTES'],
+    [
+      'How much smaller than one message the data of an app have to be',
+      'node/in-group/message.ts ENTRY_OVERHEAD_BYTES',
+    ],
     [
       'Revoked messages of apps whose content a device keeps for agents',
       'groups/messages/app-entries.ts MAX_REVOKED_BYTES',
@@ -55,7 +58,7 @@ const ELSEWHERE = {
     ['Headers without content that wait in memory for their take-back', 'groups/messages/erasure/eraser.ts MAX_BLANKS'],
     [
       'Live messages of a group whose ids a member holds in RAM, whatever `retention` says',
-      'runtime/broadcast/spread.ts MAX_MESSAGES',
+      'runtime/broadcast/flooder.ts MAX_MESSAGES',
     ],
     ['Taken-back attachments of a group that `send` still refuses', 'groups/attachments/taken-back-files.ts MAX_SPENT'],
     ['Schemas that look alike and share one object of a group', 'groups/api/schema-faces.ts MAX_SCHEMAS'],
@@ -176,14 +179,14 @@ const ELSEWHERE = {
     ['Messages of one app that its node can still pass on', 'runtime/host/rumors/agent-rumors.ts MAX_RUMORS'],
     [
       'Old ones among them, for friends who are away',
-      'runtime/exchange/log.ts KEPT_SHARE',
-      'runtime/exchange/peers.ts OWED_SECONDS',
+      'runtime/exchange/log.ts RETAINED_SHARE',
+      'runtime/exchange/peers.ts RETENTION_SECONDS',
     ],
     [
       'The latest ones, for newcomers where anybody may listen',
-      'runtime/exchange/telling.ts RECENT_SECONDS',
-      'runtime/exchange/telling.ts MAX_RECENT',
-      'runtime/exchange/telling.ts MAX_RECENT_BYTES',
+      'runtime/exchange/rumor-sender.ts RECENT_SECONDS',
+      'runtime/exchange/rumor-sender.ts MAX_RECENT',
+      'runtime/exchange/rumor-sender.ts MAX_RECENT_BYTES',
     ],
     [
       'Messages of one app in RAM, and waiting for the disk. A peer that sends more loses its link.',
@@ -193,11 +196,11 @@ const ELSEWHERE = {
     [
       'Messages that a subscriber may leave unacknowledged, and with those that it asked for',
       'runtime/exchange/peer.ts WINDOW',
-      'runtime/exchange/peer.ts MAX_PLACES',
+      'runtime/exchange/peer.ts MAX_IN_FLIGHT',
     ],
     [
       'Offered messages that an app lacks. Past it, the peer that offered most loses its link.',
-      'runtime/exchange/wanted.ts MAX_WANTED',
+      'runtime/exchange/wanted-rumors.ts MAX_WANTED',
     ],
   ],
   'Friends who keep': [
@@ -279,7 +282,7 @@ const ELSEWHERE = {
     [
       'Programs that control the node at once, and one request',
       'node/control/server.ts MAX_CONNECTIONS',
-      'node/control/place.ts MAX_REQUEST_BYTES',
+      'node/control/socket-path.ts MAX_REQUEST_BYTES',
     ],
     [
       'Browsers that show its page, and what each may leave unread',

@@ -37,7 +37,7 @@ const PAGES = {
     awaits: [
       'src/node/node.ts',
       'src/groups/group-code.ts',
-      'src/runtime/broadcast/topic-code.ts',
+      'src/runtime/broadcast/broadcast-chunk.ts',
       'src/network/peers/overlays/topic-overlay.ts',
     ],
     maxKb: 210,

@@ -2,13 +2,13 @@
 import type { Explanation, PeerExplanation, WhyNot } from '../base/explanation.ts';
 import type { AgentRumors } from '../runtime/host/rumors/agent-rumors.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { HeldWay } from '../wrapper/core/held.ts';
+import type { HeldRoute } from '../wrapper/core/held-rumors.ts';
 
 export interface ExplainPort {
   readonly our: PeerId;
-  readonly rumors: Pick<AgentRumors, 'wayOf' | 'waitingFor'>;
+  readonly rumors: Pick<AgentRumors, 'routeOf' | 'waitingFor'>;
   /** The way of a rumor that waits for a proxy. */
-  readonly held: (id: string) => HeldWay | undefined;
+  readonly held: (id: string) => HeldRoute | undefined;
   /** Why our `tell` does not allow the peer. */
   readonly refusal: (peer: PeerId) => WhyNot | undefined;
   /** Our pals and the peers with a link, and whether each has a link. */
@@ -17,7 +17,7 @@ export interface ExplainPort {
 
 export function explain(id: string, port: ExplainPort): Explanation | undefined {
   const { our, rumors, held, peers, refusal } = port;
-  const way = rumors.wayOf(id);
+  const way = rumors.routeOf(id);
   const waits = way === undefined ? held(id) : undefined;
   if (way === undefined && waits === undefined) return undefined;
   const refused = (peer: PeerId, reason: WhyNot): PeerExplanation => ({ peer, state: 'refused', reason });

@@ -1,10 +1,10 @@
 /** Lets the node give a wrapped app another audience than friends: a group. */
 import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base/agent.ts';
-import type { Code } from './effects/orders.ts';
-import type { Target } from './object/options.ts';
+import type { StaticSettings } from './effects/route-effects.ts';
+import type { CheckedObject } from './object/options.ts';
 
 /** One run of a wrapped app: the handlers that every audience has. */
-export interface Run {
+export interface WrappedRun {
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects;
   poke(command: MarkedData, bowl: Bowl): Effects;
   watch(path: Path, bowl: Bowl): Effects;
@@ -18,10 +18,10 @@ export interface Run {
 /** What `withGossip` was given. */
 export interface Wrapped {
   readonly inner: Agent;
-  readonly code: Code;
+  readonly code: StaticSettings;
   /** Set if `inner` stands for an object. */
-  readonly target: Target | undefined;
+  readonly target: CheckedObject | undefined;
 }
 
 /** By `bowl.run`, which other wrappers leave alone: makes the run, in place of one among friends. */
-export const audiences: WeakMap<object, (wrapped: Wrapped) => Run> = new WeakMap();
+export const audiences: WeakMap<object, (wrapped: Wrapped) => WrappedRun> = new WeakMap();

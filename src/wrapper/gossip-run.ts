@@ -18,18 +18,18 @@ import type { GossipConfig } from './config.ts';
 import { FORBIDDEN } from './core/audience.ts';
 import { GossipCore } from './core/core.ts';
 import type { Input, NeighborChange, PalChange, PalsList } from './core/messages.ts';
-import { REJECTED } from './core/rumors.ts';
+import { REJECTED } from './core/rumor-policy.ts';
 import { COUNTED, hostEffect } from './effects/host-effects.ts';
 import { innerBowl } from './effects/inner-bowl.ts';
 import { mapEffects } from './effects/map-effects.ts';
 import type { Transform } from './effects/map-effects.ts';
-import { isPublication, ordersFor, publication } from './effects/orders.ts';
-import type { Code } from './effects/orders.ts';
+import { isPublication, routeEffects, publication } from './effects/route-effects.ts';
+import type { StaticSettings } from './effects/route-effects.ts';
 import type { Body, ShownData } from './rumor/body.ts';
 import { Intake } from './rumor/intake.ts';
-import type { HeardRumor } from './rumor/intake.ts';
+import type { ReceivedRumor } from './rumor/intake.ts';
 import { GOSSIP_RUMOR } from '../marks/rumor-bytes.ts';
-import { Choices } from './saved/choices.ts';
+import { Choices } from './saved/config-choices.ts';
 import { readHeld } from './saved/held-entries.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
 import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/peeks.ts';
@@ -54,11 +54,11 @@ const MAX_PUBLISHED = 16;
 
 export class GossipRun {
   readonly #inner: Agent;
-  readonly #code: Code;
+  readonly #code: StaticSettings;
   readonly #core: GossipCore<Body>;
   readonly #intake: Intake;
   readonly #unreadableHeld: readonly string[];
-  /** The same as long as the agent gets rumors in {@link hear} alone, or publishes these. */
+  /** The same as long as the agent gets rumors in {@link receive} alone, or publishes these. */
   #since: object = {};
   #published: RumorId[] = [];
   readonly #choices: Choices;
@@ -69,7 +69,7 @@ export class GossipRun {
   /** The last warnings of `bowl.trust` that the app got, by name and peer. */
   #warned: readonly string[] = [];
 
-  constructor(inner: Agent, code: Code, bowl: Bowl) {
+  constructor(inner: Agent, code: StaticSettings, bowl: Bowl) {
     this.#inner = inner;
     this.#code = code;
     const quarantined = readQuarantine(bowl).entries.map(({ id, order, rumor }) => ({
@@ -113,7 +113,7 @@ export class GossipRun {
         ...(arm === 'onLoad' ? this.#readAgain(now) : []),
       ];
     };
-    return this.#pass(this.#inner[arm]?.(innerBowl(bowl)), bowl, own);
+    return this.#forward(this.#inner[arm]?.(innerBowl(bowl)), bowl, own);
   }
 
   poke(command: MarkedData, bowl: Bowl): Effects {
@@ -125,12 +125,12 @@ export class GossipRun {
     if (command.mark === GOSSIP_PUBLISH_MARK) return this.#publish(command.data as Effect, bowl);
     return this.#inner.onPoke === undefined
       ? refuse('not-open')
-      : this.#pass(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
+      : this.#forward(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
   }
 
   /** test/rules.md#subscribers */
   watch(path: Path, bowl: Bowl): Effects {
-    if (!isReserved(path)) return this.#pass(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
+    if (!isReserved(path)) return this.#forward(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
     const peer = bowl.src;
     if (path !== RUMORS_PATH) return refuse(FORBIDDEN);
     if (!this.#core.mayTell(peer)) return this.#step({ type: 'WatchAsked', peer }, bowl);
@@ -140,20 +140,20 @@ export class GossipRun {
       ...this.#step({ type: 'WatchAsked', peer }, now),
       ...(this.#inner.onWatch === undefined ? [] : noteSubscriber(now, peer, (one) => this.#core.isTarget(one))),
     ];
-    return this.#pass(answers, bowl, admit, peer);
+    return this.#forward(answers, bowl, admit, peer);
   }
 
   leave(path: Path, bowl: Bowl): Effects {
     const left = (now: Bowl): readonly Effect[] => this.#step({ type: 'SubscriberLeft', peer: bowl.src }, now);
-    if (path === RUMORS_PATH) return this.#pass(this.#inner.onLeave?.(SOURCE_PATH, innerBowl(bowl)), bowl, left);
-    return isReserved(path) ? undefined : this.#pass(this.#inner.onLeave?.(path, innerBowl(bowl)), bowl);
+    if (path === RUMORS_PATH) return this.#forward(this.#inner.onLeave?.(SOURCE_PATH, innerBowl(bowl)), bowl, left);
+    return isReserved(path) ? undefined : this.#forward(this.#inner.onLeave?.(path, innerBowl(bowl)), bowl);
   }
 
   agent(wire: Wire, sign: Sign, bowl: Bowl): Effects {
     if (wire === RUMORS_PATH && sign.type === 'fact') return this.#deliverLate(sign, bowl);
     const quarantined = QUARANTINE_KEYS.subjectOf(wire);
     if (quarantined !== undefined) return this.#deliverQuarantined(quarantined, bowl);
-    if (HEAR_WIRES.subjectOf(wire) !== undefined) return this.#peerSaid(sign, bowl);
+    if (HEAR_WIRES.subjectOf(wire) !== undefined) return this.#onPeerSign(sign, bowl);
     const passed = PASS_WIRES.subjectOf(wire);
     if (passed !== undefined && sign.type === 'poke-ack')
       return this.#step(
@@ -161,10 +161,10 @@ export class GossipRun {
         bowl,
       );
     const list = PALS_WIRES.subjectOf(wire);
-    if (list !== undefined) return this.#palsSaid(list, sign, bowl);
+    if (list !== undefined) return this.#onPalsSign(list, sign, bowl);
     if (wire === TRUST_WIRE) return this.#trustChanged(bowl);
-    if (wire === OVERLAY_WIRE) return this.#overlaySaid(sign, bowl);
-    return isOurs(wire) ? undefined : this.#pass(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
+    if (wire === OVERLAY_WIRE) return this.#onOverlaySign(sign, bowl);
+    return isOurs(wire) ? undefined : this.#forward(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
   }
 
   wake(wire: Wire, bowl: Bowl): Effects {
@@ -174,7 +174,7 @@ export class GossipRun {
         { type: 'TimerFired', timer, ...(timer.of === 'embargo' && { tellers: bowl.tellers(timer.id) }) },
         bowl,
       );
-    return isOurs(wire) ? undefined : this.#pass(this.#inner.onWake?.(wire, innerBowl(bowl)), bowl);
+    return isOurs(wire) ? undefined : this.#forward(this.#inner.onWake?.(wire, innerBowl(bowl)), bowl);
   }
 
   peek(path: Path, bowl: Bowl): unknown {
@@ -182,11 +182,11 @@ export class GossipRun {
     const peer = REFUSAL_PEEKS.subjectOf(path);
     if (peer !== undefined) return this.#core.refusal(peer);
     const held = HELD_PEEKS.subjectOf(path);
-    return held === undefined ? this.#inner.onPeek?.(path, innerBowl(bowl)) : this.#core.heldWay(held);
+    return held === undefined ? this.#inner.onPeek?.(path, innerBowl(bowl)) : this.#core.heldRoute(held);
   }
 
   fail(error: Error, bowl: Bowl): Effects {
-    return this.#pass(this.#inner.onFail?.(error, innerBowl(bowl)), bowl);
+    return this.#forward(this.#inner.onFail?.(error, innerBowl(bowl)), bowl);
   }
 
   read(rumor: RawRumor, bowl: Bowl): ReadRumor | string {
@@ -194,7 +194,7 @@ export class GossipRun {
   }
 
   /** Handles a rumor that came over a link. */
-  hear({ id, hops, had, newSince, verdict, body, size, isBlocked }: HeardRumor, bowl: Bowl): Effects {
+  receive({ id, hops, had, newSince, verdict, body, size, isBlocked }: ReceivedRumor, bowl: Bowl): Effects {
     if (isBlocked) return undefined;
     const from = bowl.src;
     // The exchange also hands over rumors that the agent got as a proxy, or published itself.
@@ -220,7 +220,7 @@ export class GossipRun {
    * Passes on the inner agent's effects, after our own.
    * @param serving the new subscriber that the effects answer
    */
-  #pass(effects: Effects, bowl: Bowl, own?: (bowl: Bowl) => readonly Effect[], serving?: PeerId): Effects {
+  #forward(effects: Effects, bowl: Bowl, own?: (bowl: Bowl) => readonly Effect[], serving?: PeerId): Effects {
     if (effects === undefined) return own?.(bowl) ?? NO_EFFECTS;
     if (own === undefined && isPublication(effects, this.#code))
       return this.#step(publication(effects, this.#code, this.config, bowl), bowl);
@@ -238,7 +238,7 @@ export class GossipRun {
     if (given.length === 0) return own?.(bowl) ?? NO_EFFECTS;
     // An event that fails is dropped whole, so it has to fail before the core takes a step.
     const effects = bowl.check(given);
-    const orders = ordersFor(effects, this.#code, this.config, bowl, serving);
+    const orders = routeEffects(effects, this.#code, this.config, bowl, serving);
     const refusal = effects.find(isRefusal);
     if (refusal !== undefined) return [refusal]; // A refusal drops all other effects, so the core must not see them.
     const ahead = own?.(bowl) ?? [];
@@ -262,7 +262,7 @@ export class GossipRun {
   /** Unlike a handler, `app.publish` has no other work to finish, so it fails if the message would go nowhere. */
   #publish(message: Effect, bowl: Bowl): Effects {
     if (bowl.src !== bowl.our) return refuse('forbidden');
-    return this.config.hops === 0 ? refuse('silent, since `hops` is 0') : this.#pass(message, bowl);
+    return this.config.hops === 0 ? refuse('silent, since `hops` is 0') : this.#forward(message, bowl);
   }
 
   #configure(given: unknown, bowl: Bowl): Effects {
@@ -326,7 +326,7 @@ export class GossipRun {
     // Spreads take longer than most handlers, even if they add nothing.
     const plain: Fact = { type: 'fact', mark, data, id };
     const fact = replayed || proof !== undefined ? { ...plain, ...(replayed && { replayed }), ...proof } : plain;
-    return this.#pass(this.#inner.onAgent?.(RUMORS_PATH, fact, innerBowl(bowl)), bowl, (now) => {
+    return this.#forward(this.#inner.onAgent?.(RUMORS_PATH, fact, innerBowl(bowl)), bowl, (now) => {
       const effects = own(now);
       return effects.length === 0 ? [received] : [...effects, received];
     });
@@ -336,7 +336,7 @@ export class GossipRun {
   #deliverLate(fact: Fact, bowl: Bowl): Effects {
     const { id } = fact;
     if (id === undefined) return undefined;
-    const hops = this.#core.heldWay(id)?.hops ?? bowl.seen(id)?.hops ?? 0;
+    const hops = this.#core.heldRoute(id)?.hops ?? bowl.seen(id)?.hops ?? 0;
     return this.#deliver(id, fact, hops, bowl, (now) => this.#step({ type: 'HeldDelivered', id }, now));
   }
 
@@ -356,14 +356,14 @@ export class GossipRun {
     );
   }
 
-  #peerSaid(sign: Sign, bowl: Bowl): Effects {
+  #onPeerSign(sign: Sign, bowl: Bowl): Effects {
     const peer = bowl.src;
     if (sign.type === 'kick') return this.#step({ type: 'Kicked', peer, reason: sign.reason }, bowl);
     if (sign.type !== 'watch-ack' || sign.refused === undefined) return undefined;
     return this.#step({ type: 'WatchRefused', peer, reason: sign.refused }, bowl);
   }
 
-  #palsSaid(list: PalsList, sign: Sign, bowl: Bowl): Effects {
+  #onPalsSign(list: PalsList, sign: Sign, bowl: Bowl): Effects {
     if (sign.type === 'kick') return this.#step({ type: 'PalsKicked', list }, bowl);
     if (sign.type === 'watch-ack' && sign.refused !== undefined)
       return this.#step({ type: 'PalsRefused', list, reason: sign.refused }, bowl);
@@ -371,7 +371,7 @@ export class GossipRun {
     return said && this.#step({ type: 'PalChanged', ...said }, bowl);
   }
 
-  #overlaySaid(sign: Sign, bowl: Bowl): Effects {
+  #onOverlaySign(sign: Sign, bowl: Bowl): Effects {
     if (sign.type === 'kick') return this.#step({ type: 'OverlayKicked' }, bowl);
     if (sign.type === 'watch-ack' && sign.refused !== undefined)
       return this.#step({ type: 'OverlayRefused', reason: sign.refused }, bowl);

@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { BehaviorSubject, NEVER, startWith, Subject, takeUntil } from 'rxjs';
 import type { HearsayNode, Me, NearbyPerson } from '../../src/index.ts';
-import { Linking } from '../../src/node/control/linking.ts';
-import type { LinkNews } from '../../src/node/control/linking.ts';
+import { DeviceLinkPrompts } from '../../src/node/control/device-link-prompts.ts';
+import type { DeviceLinkUpdate } from '../../src/node/control/device-link-prompts.ts';
 import { PeopleSearch } from '../../src/node/control/people-search.ts';
 
 type Devices = Me['devices'];
@@ -18,7 +18,7 @@ test('a yes to a new device is answered once the device is here, or nobody waits
   const [laptop, phone] = ['laptop', 'phone'].map((name) => ({ id: name, name, isThis: false, online: true }));
   const devices$ = new BehaviorSubject([laptop] as unknown as Devices);
   let asked = 0;
-  const linking = new Linking({
+  const linking = new DeviceLinkPrompts({
     link: ({ confirm }) => {
       asked += 1;
       void confirm({ name: 'phone', code: String(asked) });
@@ -29,7 +29,7 @@ test('a yes to a new device is answered once the device is here, or nobody waits
       return devices$.value;
     },
   });
-  const news: LinkNews[] = [];
+  const news: DeviceLinkUpdate[] = [];
   const [first, second] = [linking.open(), linking.open()].map((news$) => news$.subscribe((one) => news.push(one)));
   expect(news.map(({ type }) => type)).toEqual(['newcomer', 'newcomer']);
 

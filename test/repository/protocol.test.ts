@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from '@jest/globals';
-import { ACK, FrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
+import { ACK, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from '../../src/network/peers/wire/messages.ts';
 import type { Message } from '../../src/network/peers/wire/messages.ts';
@@ -86,7 +86,7 @@ describe('node messages', () => {
 
   test('the example of a rumor and its receipt is what nodes send', () => {
     const { bytes, payload } = encodeRumor('text', encodePayload('hi'));
-    const writer = new FrameWriter();
+    const writer = new RumorFrameWriter();
     writer.rumor(recordOf(Buffer.from(rumorId('notes', 'text', payload), 'hex'), bytes), 2);
     const rumors = hex({ type: 'Rumors', sub: 7, records: writer.take() });
     writer.count(ACK, 1);

@@ -1,5 +1,5 @@
 /** A peer that authenticates itself correctly, and then sends whatever a test wants. */
-import { topicOf } from '../../src/runtime/host/open-topics.ts';
+import { topicOf } from '../../src/runtime/host/open-broadcasts.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { encodePayload } from '../../src/marks/payload.ts';

@@ -3,7 +3,7 @@ import { afterEach } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import type { AgentEvent, Report } from '../../src/base/agent.ts';
 import { Host } from '../../src/runtime/host/host.ts';
-import { topicOf } from '../../src/runtime/host/open-topics.ts';
+import { topicOf } from '../../src/runtime/host/open-broadcasts.ts';
 import { Subscriber } from '../../src/runtime/host/subscriptions/subscriber.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';

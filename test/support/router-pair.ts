@@ -1,6 +1,6 @@
 /** Two connected routers without hosts. A test answers for the agents, and can cut the link. */
 import type { Subscriber } from '../../src/runtime/host/subscriptions/subscriber.ts';
-import type { Watcher } from '../../src/runtime/broadcast/port.ts';
+import type { Watcher } from '../../src/runtime/broadcast/remote-agents.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { Router } from '../../src/network/peers/wire/router.ts';

@@ -1,5 +1,5 @@
 /** Frames of rumors as peers send them, for an agent called `lines`. */
-import { FrameReader, FrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
+import { RumorFrameReader, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-bytes.ts';
 
@@ -11,7 +11,7 @@ export function recordFor(payload: Uint8Array, mark = 'line'): Uint8Array {
 
 /** @param hops how much further the receiver may pass them on */
 export function frameOf(hops: number, ...records: readonly Uint8Array[]): Uint8Array {
-  const writer = new FrameWriter();
+  const writer = new RumorFrameWriter();
   for (const record of records) writer.rumor(record, hops);
   return writer.take().slice();
 }
@@ -23,7 +23,7 @@ export function linesFrame(hops: number, ...lines: readonly string[]): Uint8Arra
 /** Kind and id of each record in a frame. */
 export function recordsIn(frame: Uint8Array): readonly { readonly kind: number; readonly id: Uint8Array }[] {
   const records: { kind: number; id: Uint8Array }[] = [];
-  const reader = new FrameReader();
+  const reader = new RumorFrameReader();
   for (reader.open(frame); reader.next();) records.push({ kind: reader.kind, id: reader.id });
   return records;
 }

@@ -2,7 +2,7 @@
  * What messages say, in a form that JSON can hold: bytes are text that begins with `0x`. Each `read…` has a `write…`
  * that makes the same bytes again.
  */
-import { FrameReader, FrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../src/runtime/exchange/wire.ts';
+import { RumorFrameReader, RumorFrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../src/runtime/exchange/wire.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { GESTURE, HELLO, readGesture, readHello, readRedeem, REDEEM } from '../../src/pals/messages.ts';
 import { makeAddressRecord, readAddressRecord } from '../../src/network/peers/addresses/address-record.ts';
@@ -111,7 +111,7 @@ function writeField(type: Message['type'], value: unknown, sender: Identity): Ui
 }
 
 function readRecords(bytes: Uint8Array): readonly ExchangeRecord[] {
-  const reader = new FrameReader();
+  const reader = new RumorFrameReader();
   const records: ExchangeRecord[] = [];
   reader.open(bytes);
   while (reader.next()) {
@@ -131,7 +131,7 @@ function readRecords(bytes: Uint8Array): readonly ExchangeRecord[] {
 }
 
 function writeRecords(records: readonly ExchangeRecord[]): Uint8Array {
-  const writer = new FrameWriter();
+  const writer = new RumorFrameWriter();
   for (const { kind, hops, length, id, mark, payload } of records) {
     if (mark !== undefined) writer.rumor(recordOf(id, encodeRumor(mark, encodePayload(payload)).bytes), hops);
     else if (id.length > 0) writer.head(kind, hops, length, id);

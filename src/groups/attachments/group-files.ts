@@ -82,7 +82,7 @@ export class MessageFiles extends GroupFiles {
       online: () => this.#online,
       isMember: (device) => personOf(device) !== undefined,
       tell: (to, question, answer) =>
-        group.shell === undefined ? answer('unreachable') : group.shell.topic.tell(to, FILE, question, answer),
+        group.shell === undefined ? answer('unreachable') : group.shell.topic.unicast(to, FILE, question, answer),
       ownerOf: (file) => {
         const [use] = this.#index.usesOf(file);
         return use && this.#index.personOf(use.entry.author);

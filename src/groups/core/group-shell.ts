@@ -11,8 +11,8 @@ import type { MemberShelves } from '../keepers/server/member-shelves.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { dataIn, encodePayload, viewBytes } from '../../marks/payload.ts';
 import type { Saved } from '../../store/store.ts';
-import type { Heard, Topic, TopicEvents } from '../../runtime/broadcast/topic.ts';
-import type { Values, ValuesEvents } from '../../runtime/broadcast/values.ts';
+import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime/broadcast/broadcast.ts';
+import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
 import type { AppEntries } from '../messages/app-entries.ts';
 import { BatchedCommands } from './batched-commands.ts';
 import type { Answer } from './batched-commands.ts';
@@ -52,7 +52,7 @@ export interface GroupShellPort {
   /** Signs with the key of the device. */
   readonly sign: (message: Uint8Array) => Uint8Array;
   /** Opens a topic, with what is saved under its name. */
-  open(name: string, begin: (values: Values) => TopicEvents & ValuesEvents): Promise<Topic>;
+  open(name: string, begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents): Promise<Broadcast>;
   close(name: string): Promise<void>;
   /** Deletes the saved values and timers of an agent that does not run. */
   erase(agent: string): Promise<void>;
@@ -85,8 +85,8 @@ export async function runGroup(
   return group;
 }
 
-export class GroupShell implements TopicEvents, ValuesEvents {
-  topic!: Topic;
+export class GroupShell implements BroadcastEvents, DurableValuesEvents {
+  topic!: Broadcast;
   /** Of the topic. */
   readonly name: string;
   /** Gets each new neighbour, once the group has moved to another topic. */
@@ -99,7 +99,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   readonly #credentials: Credentials;
   readonly #profile: Profile;
   readonly #keep: Keep;
-  #values!: Values;
+  #values!: DurableValues;
   #core!: GroupCore;
   readonly #news = new Subject<News>();
   readonly #keepers: KeeperTalk;
@@ -137,7 +137,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     });
   }
 
-  begin(values: Values): this {
+  begin(values: DurableValues): this {
     this.#values = values;
     this.#core = this.#makeCore(this.#keep);
     // Members may have left shared data with this device.
@@ -326,17 +326,17 @@ export class GroupShell implements TopicEvents, ValuesEvents {
 
   // For the topic.
 
-  met(peer: PeerId): void {
+  neighbourUp(peer: PeerId): void {
     this.#do((core) => core.met(peer));
     this.onMet?.(peer);
   }
 
-  left(peer: PeerId): void {
+  neighbourDown(peer: PeerId): void {
     this.#do((core) => core.left(peer));
     this.#receipts.left(peer);
   }
 
-  heard(mark: string, payload: Uint8Array, from: PeerId): boolean {
+  received(mark: string, payload: Uint8Array, from: PeerId): boolean {
     // Later versions may have others. They travel on.
     if (mark !== 'said' && mark !== 'now') return true;
     const sealed = viewBytes(payload);
@@ -347,7 +347,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   }
 
   /** Pre-verifies every ephemeral message, and the last stored message of each run: it proves the hash chain. */
-  preverify(all: readonly Heard[], from: PeerId): Promise<unknown> {
+  preverify(all: readonly BroadcastMessage[], from: PeerId): Promise<unknown> {
     const checks = all.flatMap(({ mark, payload }, i) => {
       const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
       const sealed = isNeeded ? viewBytes(payload) : undefined;
@@ -357,14 +357,14 @@ export class GroupShell implements TopicEvents, ValuesEvents {
   }
 
   /** Consecutive stored messages of a frame are one event and one commit. */
-  heardAll(all: readonly Heard[], peer: PeerId): readonly boolean[] {
+  receivedAll(all: readonly BroadcastMessage[], peer: PeerId): readonly boolean[] {
     const verdicts: boolean[] = [];
     while (verdicts.length < all.length) {
       const from = verdicts.length;
       let to = from;
       while (all[to]?.mark === 'said') to += 1;
       if (to - from < 2) {
-        verdicts.push(this.heard(all[from]!.mark, all[from]!.payload, peer));
+        verdicts.push(this.received(all[from]!.mark, all[from]!.payload, peer));
         continue;
       }
       const run = all.slice(from, to).map(({ payload }) => viewBytes(payload));
@@ -375,13 +375,13 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     return verdicts;
   }
 
-  heardReceipt(from: PeerId, content: Uint8Array): void {
+  receivedReceipt(from: PeerId, content: Uint8Array): void {
     // The neighbour does not learn of a failure. A new greeting brings its version vector, which is a receipt, too.
     const answer: Answer = (refused) => refused !== undefined && this.#core.refused(from);
     this.#do((core) => core.heardReceipt(from, dataIn(content)), answer);
   }
 
-  told(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
+  receivedUnicast(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
     if (mark === FILE && this.files !== undefined && this.#core.isMember(from))
       return this.files.asked(from, payload, answer);
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
@@ -417,7 +417,7 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     this.#keepers.end();
     this.#befriend();
     if (isFull) this.#do((core) => core.makeRoom());
-    for (const peer of this.topic.neighbours) this.met(peer);
+    for (const peer of this.topic.neighbours) this.neighbourUp(peer);
     this.#news.next(this.#core.all);
   }
 
@@ -486,8 +486,8 @@ export class GroupShell implements TopicEvents, ValuesEvents {
     for (const [mark, sealed, isRoutine = false] of published)
       this.topic.publish(mark, encodePayload(sealed), isRoutine && this.#reachesAll ? 0 : undefined);
     for (const { to, sealed, isGift } of told)
-      this.topic.tell(to, SYNC, encodePayload(sealed), (refused) => {
-        if (refused === 'unreachable') return this.left(to);
+      this.topic.unicast(to, SYNC, encodePayload(sealed), (refused) => {
+        if (refused === 'unreachable') return this.neighbourDown(to);
         if (refused !== undefined) this.#core.refused(to);
         if (isGift) this.#do((core) => core.delivered(to));
       });

@@ -9,7 +9,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPersonName } from '../../marks/names.ts';
 import { dataIn } from '../../marks/payload.ts';
 import { parseInvite } from '../../pals/invite.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/port.ts';
+import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
 import type { Credentials } from '../keys/credentials.ts';
 import { LINK_MS, linkPath } from './me-agent.ts';
 import type { Answer } from './me-agent.ts';

@@ -5,7 +5,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/port.ts';
+import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
 import { takeCause } from './inherited-friends.ts';
 import type { Cause } from './inherited-friends.ts';
 import { groupTag } from './lost-by-friends.ts';

@@ -14,7 +14,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/port.ts';
+import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
 import { noteCause } from './inherited-friends.ts';
 import type { Loss } from './lost-by-friends.ts';
 import { FRIEND, YOUR_DEVICES } from './me-agent.ts';

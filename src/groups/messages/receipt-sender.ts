@@ -5,8 +5,8 @@
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
-import { RECEIPT_MS } from '../../runtime/broadcast/spread.ts';
-import type { Topic } from '../../runtime/broadcast/topic.ts';
+import { RECEIPT_MS } from '../../runtime/broadcast/flooder.ts';
+import type { Broadcast } from '../../runtime/broadcast/broadcast.ts';
 import type { News } from '../core/news.ts';
 
 /** Authors whose messages come within this time, in ms, share one `got` (our choice). */
@@ -15,7 +15,7 @@ const GATHER_MS = 300;
 export interface ReceiptSenderPort {
   readonly our: PeerId;
   readonly clock: Clock;
-  topic(): Pick<Topic, 'sendReceipt' | 'hurryReceipts'>;
+  topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
   /** See `directReceipt`. */
   lineFor(author: PeerId): readonly number[] | undefined;
   /** Has the core send its receipts to these authors. */

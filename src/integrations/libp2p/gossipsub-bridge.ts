@@ -8,9 +8,9 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { madeRumorId } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
-import { endOf, expectOptions, StandingBridge } from '../../node/topics/bridge.ts';
+import { endOf, expectOptions, TopicBridge } from '../../node/topics/bridge.ts';
 import type { Bridge, BridgeEnd } from '../../node/topics/bridge.ts';
-import type { Backlog } from '../../node/topics/shared-topic.ts';
+import type { TopicBacklog } from '../../node/topics/shared-topic.ts';
 import type { Published, Topic } from '../../node/topics/topic.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import type { Libp2pWithGossipsub } from './port.ts';
@@ -54,7 +54,7 @@ export function bridgeGossipsub(
   expect(typeof name === 'string', 'name', 'to be a string', name);
   expect(Number.isFinite(waitMs) && waitMs >= 0, 'waitMs', 'to be a number of milliseconds, 0 or more', waitMs);
   const there = new KnownEnd(gossipsubEnd(libp2p, name));
-  return new StandingBridge([
+  return new TopicBridge([
     [here, there, { filter }, waitMs],
     [there, here, { filter }, waitMs],
   ]);
@@ -64,7 +64,7 @@ export function bridgeGossipsub(
 class KnownEnd implements BridgeEnd {
   readonly name: string;
   readonly maxMessageBytes: number;
-  readonly passing$: BridgeEnd['passing$'];
+  readonly allMessages$: BridgeEnd['allMessages$'];
   readonly ended$: BridgeEnd['ended$'];
   readonly #end: BridgeEnd;
   readonly #known = new Set<RumorId>();
@@ -74,10 +74,10 @@ class KnownEnd implements BridgeEnd {
     this.maxMessageBytes = end.maxMessageBytes;
     this.ended$ = end.ended$;
     this.#end = end;
-    this.passing$ = end.passing$.pipe(tap(({ bytes }) => this.#note(bytes)));
+    this.allMessages$ = end.allMessages$.pipe(tap(({ bytes }) => this.#note(bytes)));
   }
 
-  backlog(): Backlog | undefined {
+  backlog(): TopicBacklog | undefined {
     return this.#end.backlog?.();
   }
 
@@ -86,11 +86,11 @@ class KnownEnd implements BridgeEnd {
   }
 
   /** Notes the bytes first, so that a copy does not cross meanwhile. Unless they arrive, a later copy may try again. */
-  async bring(message: Parameters<BridgeEnd['bring']>[0]): Promise<Published> {
+  async publishCopy(message: Parameters<BridgeEnd['publishCopy']>[0]): Promise<Published> {
     this.#note(message.bytes);
     let isThere = false;
     try {
-      const published = await this.#end.bring(message);
+      const published = await this.#end.publishCopy(message);
       isThere = published.accepted || published.reason === 'known';
       return published;
     } finally {
@@ -111,11 +111,11 @@ function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
     name,
     maxMessageBytes: MAX_MESSAGE_BYTES,
     ended$: NEVER,
-    passing$: messagesOf(libp2p, name).pipe(
+    allMessages$: messagesOf(libp2p, name).pipe(
       map((bytes) => ({ bytes, nonce: undefined, hops: MAX_HOPS, ours: false })),
       share(),
     ),
-    bring: async ({ bytes }) => {
+    publishCopy: async ({ bytes }) => {
       // Gossipsub only validates what comes from others.
       const validator = pubsub.topicValidators.get(name);
       const message = {

@@ -8,9 +8,9 @@ import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { attachmentOf } from '../../groups/files/attachment.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
-import type { LinkAnswer } from './linking.ts';
+import type { LinkAnswer } from './device-link-prompts.ts';
 import { roleChange } from './role-schema.ts';
-import type { RoomChange } from './room.ts';
+import type { ChatChange } from './chat-group.ts';
 
 /** A peer id, a topic or a label. The node checks the rest. */
 const text = z.string().max(512);
@@ -56,7 +56,7 @@ export type ControlRequest =
   /** Answers once the message is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
   /** After `remove`: the names of the members who are away, if that prevented it. Otherwise an empty list. */
-  | { readonly do: 'change-group'; readonly group: string; readonly change: RoomChange }
+  | { readonly do: 'change-group'; readonly group: string; readonly change: ChatChange }
   /** Without `revoke`: all `SavedBackup`s. With it: each `StillThere`. */
   | { readonly do: 'backups'; readonly revoke?: string | undefined }
   /** Sends a file of this computer, by its whole path. */

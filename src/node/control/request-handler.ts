@@ -14,16 +14,16 @@ import { CONFIG_PEEK } from '../../wrapper/saved/peeks.ts';
 import type { App } from '../app.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { friendName } from './friend-name.ts';
-import { Linking } from './linking.ts';
-import type { LinkAnswer } from './linking.ts';
+import { DeviceLinkPrompts } from './device-link-prompts.ts';
+import type { LinkAnswer } from './device-link-prompts.ts';
 import { PeopleSearch } from './people-search.ts';
-import { MAX_REQUEST_BYTES } from './place.ts';
+import { MAX_REQUEST_BYTES } from './socket-path.ts';
 import { UP } from './port.ts';
 import type { ControlPort, PalOutlook } from './port.ts';
 import { controlRequest, toControlError } from './protocol.ts';
 import type { ConfigTarget, ControlReply, ControlRequest } from './protocol.ts';
 import { remoteConfig } from './remote-config.ts';
-import { changeGroup, enter, isHere, newsOf, sendFile } from './room.ts';
+import { changeGroup, enter, isHere, updatesOf, sendFile } from './chat-group.ts';
 
 export interface NodeStatus {
   readonly id: PeerId;
@@ -48,11 +48,11 @@ export interface NodeStatus {
   readonly topics: readonly { readonly name: string; readonly config: GossipConfig; readonly group?: string }[];
 }
 
-export type Relation = 'mutual' | 'target' | 'leeche' | 'stranger';
+export type PalRelation = 'mutual' | 'target' | 'leeche' | 'stranger';
 
 export interface PeerRow {
   readonly id: PeerId;
-  readonly relation: Relation;
+  readonly relation: PalRelation;
   readonly name?: string;
 }
 
@@ -73,14 +73,14 @@ export class RequestHandler {
   readonly #node: HearsayNode;
   readonly #startedMs: number;
   readonly #search: PeopleSearch;
-  readonly #linking: Linking;
+  readonly #linking: DeviceLinkPrompts;
 
   /** @param startedMs as `performance.now()` had it */
   constructor(port: ControlPort, startedMs: number) {
     this.#port = port;
     this.#node = port.node;
     this.#search = new PeopleSearch(port.node);
-    this.#linking = new Linking(port.node.me);
+    this.#linking = new DeviceLinkPrompts(port.node.me);
     this.#startedMs = startedMs;
   }
 
@@ -170,7 +170,7 @@ export class RequestHandler {
     const group = await this.#node.group(request.group, { create: false });
     switch (request.do) {
       case 'listen':
-        return newsOf(group);
+        return updatesOf(group);
       case 'send-file':
         return sendFile(group, request.path);
       case 'change-group':
@@ -277,7 +277,7 @@ export class RequestHandler {
     return names.length === 0 ? '' : ` Use --topic ${names.join(' or ')}.`;
   }
 
-  #relations(): (peer: PeerId) => Relation {
+  #relations(): (peer: PeerId) => PalRelation {
     const [targets, leeches] = [new Set(this.#node.pals.targets()), new Set(this.#node.pals.leeches())];
     return (peer) =>
       targets.has(peer) ? (leeches.has(peer) ? 'mutual' : 'target') : leeches.has(peer) ? 'leeche' : 'stranger';

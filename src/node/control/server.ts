@@ -8,7 +8,7 @@ import type { Server, Socket } from 'node:net';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazily.ts';
-import { controlPath, MAX_REQUEST_BYTES } from './place.ts';
+import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
 import type { ControlPort, ControlServer } from './port.ts';
 import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';
@@ -89,7 +89,7 @@ function serve(socket: Socket, answer: (line: string) => Promise<string | Observ
     socket.off('data', onData).setTimeout(0);
     const line = end === -1 || end > MAX_REQUEST_BYTES ? '' : received.toString('utf8', 0, end);
     answer(line).then(
-      (reply) => (typeof reply === 'string' ? socket.end(`${reply}\n`) : tell(socket, reply)),
+      (reply) => (typeof reply === 'string' ? socket.end(`${reply}\n`) : streamReplies(socket, reply)),
       () => socket.destroy(),
     );
   };
@@ -97,7 +97,7 @@ function serve(socket: Socket, answer: (line: string) => Promise<string | Observ
 }
 
 /** Writes until the client leaves, or reads too slowly. */
-function tell(socket: Socket, replies: Observable<() => string>): void {
+function streamReplies(socket: Socket, replies: Observable<() => string>): void {
   const waiting: (() => string)[] = [];
   let isOver = false;
   const write = (): void => {

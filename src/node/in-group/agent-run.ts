@@ -17,15 +17,15 @@ import { validate } from '../../marks/schema.ts';
 import { innerBowl } from '../../wrapper/effects/inner-bowl.ts';
 import { mapEffects } from '../../wrapper/effects/map-effects.ts';
 import type { Transform } from '../../wrapper/effects/map-effects.ts';
-import { ordersFor } from '../../wrapper/effects/orders.ts';
-import type { Code } from '../../wrapper/effects/orders.ts';
-import { noConfig } from './channel.ts';
-import type { Channel, GroupRun, LoggedMessage, Task } from './channel.ts';
-import { Handled } from './handled.ts';
-import type { MessageName } from './handled.ts';
-import { AROUND_BYTES, nameOf, newSession, payloadOf } from './message.ts';
+import { routeEffects } from '../../wrapper/effects/route-effects.ts';
+import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
+import { noConfig } from './app-channel.ts';
+import type { AppChannel, GroupRun, LoggedMessage, Task } from './app-channel.ts';
+import { HandledMessages } from './handled-messages.ts';
+import type { MessageName } from './handled-messages.ts';
+import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf } from './message.ts';
 import type { AppMessage } from './message.ts';
-import { Outbox } from './outbox.ts';
+import { TransactionalOutbox } from './outbox.ts';
 
 /** Counts revocations. It salts the seen-set, so that the data of a revoked message can be published again. */
 const REVOCATIONS = '/~/group/revocations';
@@ -35,49 +35,49 @@ export type RuleOf = (mark: string) => RuledMark | undefined;
 export class AgentRun implements GroupRun {
   isInside = false;
   readonly #inner: Agent;
-  readonly #code: Code;
+  readonly #code: StaticSettings;
   readonly #ruleOf: RuleOf;
-  readonly #channel: Channel;
+  readonly #channel: AppChannel;
   readonly #session: string;
   /** The number of our last message in this session. */
   #number = 0;
   /** Queued revocations. Their messages still count as handled, and may come back behind them. */
   #revoking = 0;
-  readonly #handled: Handled;
-  readonly outbox: Outbox;
+  readonly #handled: HandledMessages;
+  readonly outbox: TransactionalOutbox;
 
-  constructor(inner: Agent, code: Code, ruleOf: RuleOf, channel: Channel, { random, saved }: Bowl) {
+  constructor(inner: Agent, code: StaticSettings, ruleOf: RuleOf, channel: AppChannel, { random, saved }: Bowl) {
     [this.#inner, this.#code, this.#ruleOf, this.#channel] = [inner, code, ruleOf, channel];
     this.#session = newSession(random);
-    this.#handled = new Handled(saved, () => channel.me);
-    this.outbox = new Outbox(saved, channel);
+    this.#handled = new HandledMessages(saved, () => channel.me);
+    this.outbox = new TransactionalOutbox(saved, channel);
   }
 
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
-    return this.#pass(this.#inner[arm]?.(innerBowl(bowl)), bowl);
+    return this.#forward(this.#inner[arm]?.(innerBowl(bowl)), bowl);
   }
 
   poke(command: MarkedData, bowl: Bowl): Effects {
     if (command.mark === GOSSIP_CONFIG_MARK) throw noConfig();
-    if (command.mark === GOSSIP_PUBLISH_MARK) return this.#pass(command.data as Effect, bowl);
+    if (command.mark === GOSSIP_PUBLISH_MARK) return this.#forward(command.data as Effect, bowl);
     if (this.#inner.onPoke === undefined) return refuse('not-open');
-    return this.#pass(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
+    return this.#forward(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
   }
 
   watch(path: Path, bowl: Bowl): Effects {
-    return isReserved(path) ? refuse('forbidden') : this.#pass(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
+    return isReserved(path) ? refuse('forbidden') : this.#forward(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
   }
 
   leave(path: Path, bowl: Bowl): Effects {
-    return this.#pass(this.#inner.onLeave?.(path, innerBowl(bowl)), bowl);
+    return this.#forward(this.#inner.onLeave?.(path, innerBowl(bowl)), bowl);
   }
 
   agent(wire: Wire, sign: Sign, bowl: Bowl): Effects {
-    return this.#pass(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
+    return this.#forward(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
   }
 
   wake(wire: Wire, bowl: Bowl): Effects {
-    return this.#pass(this.#inner.onWake?.(wire, innerBowl(bowl)), bowl);
+    return this.#forward(this.#inner.onWake?.(wire, innerBowl(bowl)), bowl);
   }
 
   peek(path: Path, bowl: Bowl): unknown {
@@ -86,14 +86,14 @@ export class AgentRun implements GroupRun {
 
   fail(error: Error, bowl: Bowl): Effects {
     this.outbox.failed();
-    return this.#pass(this.#inner.onFail?.(error, innerBowl(bowl)), bowl);
+    return this.#forward(this.#inner.onFail?.(error, innerBowl(bowl)), bowl);
   }
 
   added(entries: readonly Entry[]): readonly Task[] {
     return entries.toSorted(inOrder).flatMap<Task>((entry) => {
       const message = this.#channel.read(entry);
       if (message === undefined || (this.#revoking === 0 && this.#handled.has(message))) return [];
-      return (bowl) => (this.#channel.counts(entry) ? this.#hear(message, bowl) : undefined);
+      return (bowl) => (this.#channel.counts(entry) ? this.#deliver(message, bowl) : undefined);
     });
   }
 
@@ -115,7 +115,7 @@ export class AgentRun implements GroupRun {
     return [
       ...gone.map<Task>((name) => (bowl) => this.#revoke(name, contentOf(name), bowl)),
       ...this.added(entries),
-      ...waiting.map<Task>((message) => (bowl) => this.#hear(message, bowl)),
+      ...waiting.map<Task>((message) => (bowl) => this.#deliver(message, bowl)),
     ];
   }
 
@@ -128,7 +128,7 @@ export class AgentRun implements GroupRun {
   }
 
   /** A message that this code cannot read stays unhandled, and comes again at the next start. */
-  #hear(message: LoggedMessage, bowl: Bowl): Effects {
+  #deliver(message: LoggedMessage, bowl: Bowl): Effects {
     if (this.#handled.has(message)) return undefined;
     const { mark, by, device: src } = message;
     const rule = this.#ruleOf(mark);
@@ -137,7 +137,7 @@ export class AgentRun implements GroupRun {
       return event({ name: 'invalid-data', peer: by, reason: checked?.reason ?? 'unknown-mark' });
     const rumor = { id: this.#channel.idOf(message), mark, data: checked.value, by, person: by };
     const effects = this.#inner.onAgent?.(RUMORS_PATH, { type: 'fact', ...rumor }, { ...innerBowl(bowl), src });
-    return this.#pass(effects, bowl, [
+    return this.#forward(effects, bowl, [
       this.#handled.add([message]),
       ...(rule!.repeat === true ? [] : [remember(this.#seenId(mark, message.data, by, bowl))]),
       report({ type: 'received', rumor: { ...rumor, hops: 0, src } }),
@@ -153,7 +153,7 @@ export class AgentRun implements GroupRun {
     const checked = rule && validate(rule.schema, message.data);
     const data = { id, by, ...(checked?.ok === true && { mark: message!.mark, data: checked.value }) };
     const sign: Sign = { type: 'fact', mark: GOSSIP_REVOKED, data };
-    return this.#pass(this.#inner.onAgent?.(RUMORS_PATH, sign, innerBowl(bowl)), bowl, [
+    return this.#forward(this.#inner.onAgent?.(RUMORS_PATH, sign, innerBowl(bowl)), bowl, [
       this.#handled.delete(name),
       save(REVOCATIONS, Number(bowl.saved.get(REVOCATIONS) ?? 0) + 1),
       event({ name: 'revoked', peer: by, count: 1, detail: data }),
@@ -161,7 +161,7 @@ export class AgentRun implements GroupRun {
   }
 
   /** @param own our effects, which count even if the handler refuses */
-  #pass(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
+  #forward(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
     const each: Transform = (given, now) => this.#transform(given, now, own);
     const whole: Transform = (given, now) => [...own, ...each(given.some(isRefusal) ? [] : given, now)];
     return mapEffects(effects, bowl, each, own.length === 0 ? each : whole);
@@ -174,7 +174,7 @@ export class AgentRun implements GroupRun {
       const paths = effect.paths.filter((path) => path !== SOURCE_PATH);
       return paths.length === 0 ? [] : { ...effect, paths };
     });
-    const plain = ordersFor(others, this.#code, this.#code.given, bowl, undefined).map((order) => {
+    const plain = routeEffects(others, this.#code, this.#code.given, bowl, undefined).map((order) => {
       if ('input' in order) throw noConfig();
       return order.effect;
     });
@@ -197,7 +197,7 @@ export class AgentRun implements GroupRun {
       if (seenId !== undefined && (seen.has(seenId) || bowl.seen(seenId) !== undefined))
         return report({ type: 'published', rumor: { ...rumor, id: seenId, known: true } });
       channel.expectWritable(data, bytes + payload.length);
-      bytes += payload.length + AROUND_BYTES;
+      bytes += payload.length + ENTRY_OVERHEAD_BYTES;
       const message: AppMessage = { session, number: (this.#number += 1), mark, data, count: 0 };
       names.push({ by, session, number: message.number });
       const id = channel.idOf(names.at(-1)!);

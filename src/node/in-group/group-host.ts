@@ -9,13 +9,13 @@ import { audiences } from '../../wrapper/audiences.ts';
 import type { Wrapped } from '../../wrapper/audiences.ts';
 import { claim } from '../../wrapper/object/owners.ts';
 import { AgentRun } from './agent-run.ts';
-import { Channel, notInGroups, TASK_WIRE } from './channel.ts';
-import type { GroupRun, Receipt, Task } from './channel.ts';
+import { AppChannel, notInGroups, TASK_WIRE } from './app-channel.ts';
+import type { GroupRun, Receipt, Task } from './app-channel.ts';
 import { ObjectRun } from './object-run.ts';
 import { unloggedRun } from './unlogged-object.ts';
 
 /** Tasks in the agent's queue at once, so that pokes get their turn (our choice: the events of one turn). */
-const AT_ONCE = 256;
+const MAX_QUEUED_TASKS = 256;
 
 /** The data of a poke on its way through the agent's queue. */
 export class Poke implements Receipt {
@@ -29,7 +29,7 @@ export class Poke implements Receipt {
 
 export class GroupHost {
   readonly #host: Pick<Host, 'after' | 'deliver'>;
-  readonly #channel: Channel;
+  readonly #channel: AppChannel;
   run: GroupRun | undefined;
   /** At most one for each entry of the log, and one for each message in the outbox. */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
@@ -40,7 +40,7 @@ export class GroupHost {
   /** @param agent the name under which the agent of `app` runs */
   constructor(host: Pick<Host, 'after' | 'deliver'>, group: GroupHandle, our: PeerId, app: string, agent: string) {
     this.#host = host;
-    this.#channel = new Channel(app, agent, group, our, (tasks) => this.#queue(tasks));
+    this.#channel = new AppChannel(app, agent, group, our, (tasks) => this.#queue(tasks));
   }
 
   /** The agent to run. It has no rumors, and nothing of it is open to peers. */
@@ -79,7 +79,7 @@ export class GroupHost {
     };
   }
 
-  hear(news: News): void {
+  onUpdate(news: News): void {
     const { run } = this;
     if (run === undefined) return;
     if (news.type === 'apps' && news.revoked.length === 0) {
@@ -142,7 +142,7 @@ export class GroupHost {
   async #pump(): Promise<void> {
     this.#isPumping = true;
     while (this.#tasks.length > 0) {
-      for (const { run, task, done = () => undefined } of this.#tasks.splice(0, AT_ONCE)) {
+      for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
         // The agent's queue outlives a run.
         const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
         this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);

@@ -9,11 +9,11 @@ const NEARLY_FULL_SHARE = 0.8;
 export class LogStatus implements InGroup {
   readonly #group: GroupHandle;
   /** The names of the warnings at the last call of {@link changes}. */
-  #told: readonly string[];
+  #reported: readonly string[];
 
   constructor(group: GroupHandle) {
     this.#group = group;
-    this.#told = this.warnings.map(({ name }) => name);
+    this.#reported = this.warnings.map(({ name }) => name);
   }
 
   get isComplete(): boolean {
@@ -40,8 +40,8 @@ export class LogStatus implements InGroup {
 
   /** The events since the last call. */
   changes(): readonly AgentEvent[] {
-    const [before, { warnings }] = [this.#told, this];
-    this.#told = warnings.map(({ name }) => name);
+    const [before, { warnings }] = [this.#reported, this];
+    this.#reported = warnings.map(({ name }) => name);
     const isRepaired = before.includes('incomplete') && this.isComplete;
     return [...warnings.filter(({ name }) => !before.includes(name)), ...(isRepaired ? [{ name: 'complete' }] : [])];
   }

@@ -9,13 +9,13 @@ import type { Voids } from '../../groups/roles/voids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from '../../wrapper/object/call.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
-import type { Calls, Ordered } from '../../wrapper/object/replica.ts';
-import type { Channel, LoggedMessage } from './channel.ts';
+import type { ReplicaLog, OrderedCall } from '../../wrapper/object/replica.ts';
+import type { AppChannel, LoggedMessage } from './app-channel.ts';
 import { nameOf } from './message.ts';
 
 const SNAPSHOT = '/~/group/snapshot';
 
-export interface GroupCall extends Ordered {
+export interface GroupCall extends OrderedCall {
   readonly message: LoggedMessage;
 }
 
@@ -40,16 +40,16 @@ interface Tail {
   readonly calls: readonly (GroupCall | undefined)[];
 }
 
-export class LoggedCalls implements Calls<GroupCall> {
+export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
-  readonly #channel: Channel;
+  readonly #channel: AppChannel;
   /** The last reading. The log may grow while a replay waits for a method. `undefined`: it fits no snapshot. */
   #reading: { readonly log: string; readonly tails: readonly Tail[]; readonly voids: Voids | undefined } | undefined;
   /** The calls of the last reading by id, and those that the object has had since. */
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 
   /** @param saved the live view of one run */
-  constructor(saved: Bowl['saved'], channel: Channel) {
+  constructor(saved: Bowl['saved'], channel: AppChannel) {
     this.#saved = saved;
     this.#channel = channel;
   }

@@ -28,9 +28,9 @@ export interface AppMessage {
 }
 
 /** The largest overhead of an entry, in bytes: author, signature, link, numbers, mark and id. */
-export const AROUND_BYTES = 384;
+export const ENTRY_OVERHEAD_BYTES = 384;
 /** The containers around the data: the body of the entry, and the array with the mark. */
-const AROUND_DEPTH = 2;
+const ENTRY_DEPTH = 2;
 const ID = /^~([0-9a-f]{12})\/([1-9]\d{0,14})\/(.+)$/s;
 
 export function newSession(random: Random): string {
@@ -47,7 +47,7 @@ export function nameOf({ session, number }: Pick<AppMessage, 'session' | 'number
   return `${session}/${number}`;
 }
 
-export function saidOf(app: string, { session, number, mark, data, count }: AppMessage): Said {
+export function entryContentOf(app: string, { session, number, mark, data, count }: AppMessage): Said {
   const body = data === undefined ? [mark, count] : [mark, count, data];
   return { data: body, changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
 }
@@ -71,7 +71,7 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   const checked = checkToSend(schema, data);
   // A method may take no argument.
   if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
-  if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - AROUND_BYTES, AROUND_DEPTH);
+  if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
   const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule, value: kindOf(data) });
 }

@@ -5,23 +5,23 @@ import type { Entry } from '../../groups/messages/log.ts';
 import { GOSSIP_CONFIG_MARK } from '../../marks/paths.ts';
 import { copyData, dataIn } from '../../marks/payload.ts';
 import { checked } from '../../wrapper/object/call.ts';
-import type { Target } from '../../wrapper/object/options.ts';
-import { failure, Replica } from '../../wrapper/object/replica.ts';
-import { andThen, attempt, inTurn } from '../../wrapper/object/steps.ts';
-import type { Step } from '../../wrapper/object/steps.ts';
-import { noConfig } from './channel.ts';
-import type { Channel, GroupRun, Task } from './channel.ts';
+import type { CheckedObject } from '../../wrapper/object/options.ts';
+import { failure, ObjectReplica } from '../../wrapper/object/replica.ts';
+import { andThen, attempt, inSequence } from '../../wrapper/object/maybe-promise.ts';
+import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
+import { noConfig } from './app-channel.ts';
+import type { AppChannel, GroupRun, Task } from './app-channel.ts';
 import { LoggedCalls } from './logged-calls.ts';
 import type { GroupCall } from './logged-calls.ts';
 import { newSession, payloadOf } from './message.ts';
 
-type Result = Step<readonly Effect[]>;
+type Result = MaybePromise<readonly Effect[]>;
 
 export class ObjectRun implements GroupRun {
-  readonly #target: Target;
-  readonly #channel: Channel;
+  readonly #target: CheckedObject;
+  readonly #channel: AppChannel;
   readonly #calls: LoggedCalls;
-  readonly #replica: Replica<GroupCall>;
+  readonly #replica: ObjectReplica<GroupCall>;
   readonly #session: string;
   /** The number of our last call in this session. */
   #number = 0;
@@ -30,12 +30,12 @@ export class ObjectRun implements GroupRun {
   /** The event that changes the object has not finished. */
   #isBusy = false;
 
-  constructor(target: Target, channel: Channel, { saved, random }: Bowl) {
+  constructor(target: CheckedObject, channel: AppChannel, { saved, random }: Bowl) {
     this.#target = target;
     this.#channel = channel;
     this.#session = newSession(random);
     this.#calls = new LoggedCalls(saved, channel);
-    this.#replica = new Replica(target, { argumentOf: (call) => this.#argumentOf(call) }, this.#calls);
+    this.#replica = new ObjectReplica(target, { argumentOf: (call) => this.#argumentOf(call) }, this.#calls);
   }
 
   get isInside(): boolean {
@@ -62,7 +62,7 @@ export class ObjectRun implements GroupRun {
         if (this.#pending !== call) return [];
         this.#pending = undefined;
         this.#calls.known.set(call.id, call);
-        receipt.stored = channel.sayBatched(call.message, payload.length).catch(async (error: unknown) => {
+        receipt.stored = channel.appendBatched(call.message, payload.length).catch(async (error: unknown) => {
           await channel.queue([(now) => replica.replay(now)]);
           throw error;
         });
@@ -76,7 +76,7 @@ export class ObjectRun implements GroupRun {
   added(entries: readonly Entry[]): readonly Task[] {
     const { our } = this.#channel;
     const isOnlyOurs = entries.every(({ author }) => author === our) && this.#calls.newIn(entries).length === 0;
-    return isOnlyOurs ? [] : [(bowl) => this.#hear(this.#calls.newIn(entries), bowl)];
+    return isOnlyOurs ? [] : [(bowl) => this.#deliver(this.#calls.newIn(entries), bowl)];
   }
 
   reset(revoked: readonly Entry[]): readonly Task[] {
@@ -113,13 +113,13 @@ export class ObjectRun implements GroupRun {
     this.#replica.stop();
   }
 
-  #hear(calls: readonly GroupCall[], bowl: Bowl): Result {
+  #deliver(calls: readonly GroupCall[], bowl: Bowl): Result {
     const replica = this.#replica;
     const effects = calls.flatMap((call) => this.#received(call, bowl));
     if (calls.some((call) => replica.needsReplayFor(call)))
       return andThen(replica.replay(bowl), (replayed) => [...effects, ...replayed]);
     const epoch = replica.epoch;
-    const apply = (call: GroupCall): Step => {
+    const apply = (call: GroupCall): MaybePromise => {
       if (replica.epoch !== epoch) return undefined;
       this.#calls.known.set(call.id, call);
       return attempt(
@@ -128,7 +128,7 @@ export class ObjectRun implements GroupRun {
       );
     };
     this.#isBusy = true;
-    return andThen(inTurn(calls, apply), () => {
+    return andThen(inSequence(calls, apply), () => {
       if (replica.epoch !== epoch) return [];
       this.#isBusy = false;
       return this.#settle(effects, bowl);
@@ -136,7 +136,7 @@ export class ObjectRun implements GroupRun {
   }
 
   /** Rolls back here, and not in `onFail`, so that the caller who gets the error sees no half of the call. */
-  #applyOwn(call: GroupCall, bowl: Bowl): Step {
+  #applyOwn(call: GroupCall, bowl: Bowl): MaybePromise {
     this.#pending = call;
     return attempt(
       () => this.#replica.apply(call),

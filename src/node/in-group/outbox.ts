@@ -4,32 +4,32 @@
  */
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
-import { TASK_WIRE } from './channel.ts';
-import type { Channel, LoggedMessage, Task } from './channel.ts';
-import { AROUND_BYTES, nameOf } from './message.ts';
+import { TASK_WIRE } from './app-channel.ts';
+import type { AppChannel, LoggedMessage, Task } from './app-channel.ts';
+import { ENTRY_OVERHEAD_BYTES, nameOf } from './message.ts';
 import type { AppMessage } from './message.ts';
 
 /** Followed by the session and the number of a message. */
 const OUTBOX = '/~/group/outbox/';
 
-interface Unsaid extends AppMessage {
+interface UnsentMessage extends AppMessage {
   /** Of its data. */
   readonly bytes: number;
 }
 
-export class Outbox {
+export class TransactionalOutbox {
   readonly #saved: Bowl['saved'];
-  readonly #channel: Channel;
+  readonly #channel: AppChannel;
   /** The size of each message that the group lacks, by key. Also of those whose event may have failed since. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
   /** The keys of the committed messages that are not on their way to the group. */
   readonly #due = new Set<string>();
-  #saying: Promise<unknown> = Promise.resolve();
+  #appending: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
   /** @param saved the live view of one run */
-  constructor(saved: Bowl['saved'], channel: Channel) {
+  constructor(saved: Bowl['saved'], channel: AppChannel) {
     this.#saved = saved;
     this.#channel = channel;
     for (const key of this.#keys.sort((a, b) => this.#at(a)!.number - this.#at(b)!.number)) {
@@ -54,7 +54,7 @@ export class Outbox {
     // The host performs `deliver` once the event is on disk.
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
-      save(key, { ...message, bytes } satisfies Unsaid),
+      save(key, { ...message, bytes } satisfies UnsentMessage),
       { type: 'deliver', wire: TASK_WIRE, sign, src: this.#channel.our, bytes: 0 },
     ];
   }
@@ -80,17 +80,18 @@ export class Outbox {
   async flush(): Promise<void> {
     const keys = this.#isStopped ? [] : [...this.#due];
     this.#due.clear();
-    if (keys.length > 0) this.#saying = Promise.all([this.#saying, ...keys.map((key) => this.#say(key))]).then(() => 0);
-    await this.#saying;
+    if (keys.length > 0)
+      this.#appending = Promise.all([this.#appending, ...keys.map((key) => this.#append(key))]).then(() => 0);
+    await this.#appending;
   }
 
   stop(): void {
     this.#isStopped = true;
   }
 
-  async #say(key: string): Promise<void> {
+  async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
-    const saying = this.#channel.say(message);
+    const saying = this.#channel.append(message);
     // The log counts it now.
     this.#uncount(key);
     try {
@@ -112,8 +113,8 @@ export class Outbox {
   }
 
   #count(key: string, bytes: number): void {
-    this.#sizes.set(key, bytes + AROUND_BYTES);
-    this.#bytes += bytes + AROUND_BYTES;
+    this.#sizes.set(key, bytes + ENTRY_OVERHEAD_BYTES);
+    this.#bytes += bytes + ENTRY_OVERHEAD_BYTES;
   }
 
   #uncount(key: string): void {
@@ -125,7 +126,7 @@ export class Outbox {
     return [...this.#saved.keys()].filter((key) => key.startsWith(OUTBOX));
   }
 
-  #at(key: string): Unsaid | undefined {
-    return this.#saved.get(key) as Unsaid | undefined;
+  #at(key: string): UnsentMessage | undefined {
+    return this.#saved.get(key) as UnsentMessage | undefined;
   }
 }

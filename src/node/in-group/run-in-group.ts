@@ -15,8 +15,8 @@ import type { Random } from '../../base/random.ts';
 import { MAX_START_EVENTS } from '../app.ts';
 import type { App, RunningApp } from '../app.ts';
 import type { InGroup } from '../run-options.ts';
-import { notInGroups } from './channel.ts';
-import { faceInGroup } from './face.ts';
+import { notInGroups } from './app-channel.ts';
+import { facadeInGroup } from './facade.ts';
 import { GroupHost } from './group-host.ts';
 import { LogStatus } from './log-status.ts';
 import { newSession } from './message.ts';
@@ -76,7 +76,7 @@ async function start(
   const here = await agentName(port, name, group);
   const host = new GroupHost(port.host, group, port.our, name, here);
   const news$ = group.news$.pipe(filter(({ type }) => type === 'all' || type === 'people' || type === 'apps'));
-  const news = news$.subscribe((one) => host.hear(one));
+  const news = news$.subscribe((one) => host.onUpdate(one));
   const running = await port.run(here, host.around(agent)).catch((error: unknown) => {
     news.unsubscribe();
     throw error;
@@ -106,7 +106,7 @@ async function start(
   // By then the user has had a chance to subscribe.
   nextTurn(() => (isEarly = false));
   const events$ = defer(() => concat(from([...early, ...status.warnings]), events));
-  return faceInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });
+  return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });
 }
 
 /** Each group has its own agent for an app, and notes the name so that `leave()` can delete what the agent saved. */

@@ -4,20 +4,20 @@ import type { Agent, Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
 import { dataIn } from '../../marks/payload.ts';
-import type { Code } from '../../wrapper/effects/orders.ts';
+import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
 import { checked } from '../../wrapper/object/call.ts';
-import type { Target } from '../../wrapper/object/options.ts';
+import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { failure } from '../../wrapper/object/replica.ts';
-import { andThen, attempt } from '../../wrapper/object/steps.ts';
-import type { Step } from '../../wrapper/object/steps.ts';
+import { andThen, attempt } from '../../wrapper/object/maybe-promise.ts';
+import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
 import { AgentRun } from './agent-run.ts';
 import type { RuleOf } from './agent-run.ts';
-import type { Channel } from './channel.ts';
+import type { AppChannel } from './app-channel.ts';
 import { payloadOf } from './message.ts';
 
-export function unloggedRun(target: Target, code: Code, channel: Channel, bowl: Bowl): AgentRun {
+export function unloggedRun(target: CheckedObject, code: StaticSettings, channel: AppChannel, bowl: Bowl): AgentRun {
   const { schemas, methods } = target;
-  const invoke = (method: string, data: unknown, by: PeerId): Step<unknown> => {
+  const invoke = (method: string, data: unknown, by: PeerId): MaybePromise<unknown> => {
     run.isInside = true;
     try {
       return methods.get(method)!(...(target.by ? [data, by] : [data]));

@@ -9,7 +9,7 @@ import { expectObject } from '../../base/arguments.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { TopicMessage } from './message.ts';
-import type { Backlog } from './shared-topic.ts';
+import type { TopicBacklog } from './shared-topic.ts';
 import type { Published, Topic } from './topic.ts';
 import { TopicHandle } from './topic-handle.ts';
 
@@ -77,24 +77,24 @@ export interface BridgeEnd {
   readonly name: string;
   readonly maxMessageBytes: number;
   /** All messages, also those that a bridge brought. */
-  readonly passing$: Observable<TopicMessage>;
+  readonly allMessages$: Observable<TopicMessage>;
   /** Emits when the end is gone for good. */
   readonly ended$: Observable<unknown>;
   /** The messages that the end has taken, and that `passing$` has yet to emit. */
-  backlog?(): Backlog | undefined;
+  backlog?(): TopicBacklog | undefined;
   /** Whether the end has had these bytes, so that they need not cross. */
   knows?(bytes: Uint8Array): boolean;
   /** Publishes a message of the other end, unless it is known here. */
-  bring(message: TopicMessage): Promise<Published>;
+  publishCopy(message: TopicMessage): Promise<Published>;
 }
 
 /** A message may wait for `waitMs`, so that another bridge can bring it first. */
-type Way = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
+type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
 
 /** Our choice: 64 MB with the longest messages. */
 const MAX_WAITING = 1_000;
 
-export class StandingBridge implements Bridge {
+export class TopicBridge implements Bridge {
   crossed = 0;
   dropped = 0;
   readonly #events = new Subject<BridgeEvent>();
@@ -104,17 +104,17 @@ export class StandingBridge implements Bridge {
   readonly #closing = new ReplaySubject<void>(1);
   readonly #sources: readonly BridgeEnd[];
   /** The messages that have yet to cross, by source. Set when the bridge begins to close. */
-  #backlogs: ReadonlyMap<BridgeEnd, Backlog | undefined> | undefined;
+  #backlogs: ReadonlyMap<BridgeEnd, TopicBacklog | undefined> | undefined;
   #closed: Promise<void> | undefined;
 
-  constructor(ways: readonly Way[]) {
+  constructor(ways: readonly Direction[]) {
     this.#sources = ways.map(([from]) => from);
     for (const [from, to, options, waitMs = 0] of ways) {
       this.#subscription.add(
-        from.passing$.subscribe({
+        from.allMessages$.subscribe({
           next: (message) => {
             if (this.#backlogs === undefined || this.#backlogs.get(from)?.has(message) === true)
-              this.#carry(message, to, options, waitMs);
+              this.#forward(message, to, options, waitMs);
           },
           complete: () => void this.close(),
         }),
@@ -142,7 +142,7 @@ export class StandingBridge implements Bridge {
     this.#events.complete();
   }
 
-  #carry(message: TopicMessage, to: BridgeEnd, options: BridgeOptions, waitMs: number): void {
+  #forward(message: TopicMessage, to: BridgeEnd, options: BridgeOptions, waitMs: number): void {
     if (waitMs > 0 && this.#pending.size >= MAX_WAITING)
       return this.#emit({ type: 'Dropped', to: to.name, reason: 'overloaded' });
     const crossing = this.#cross(message, to, options, waitMs)
@@ -172,7 +172,7 @@ export class StandingBridge implements Bridge {
     if (hops < 1) return drop('no-hops');
     const bytes = map === undefined ? message.bytes : copyOf(map(message.bytes));
     if (bytes.length > to.maxMessageBytes) return drop('too-large');
-    const published = await to.bring({ ...message, bytes, hops });
+    const published = await to.publishCopy({ ...message, bytes, hops });
     if (published.accepted) return { type: 'Crossed', to: to.name, published };
     return published.reason === undefined || published.reason === 'known' ? undefined : drop(published.reason);
   }
@@ -192,7 +192,7 @@ export class StandingBridge implements Bridge {
  * bridge.both(news, archive); // or both ways
  */
 export const bridge: BridgeMaker = Object.assign(
-  (from: Topic, to: Topic, options: BridgeOptions = {}): Bridge => new StandingBridge([wayOf(from, to, options)]),
+  (from: Topic, to: Topic, options: BridgeOptions = {}): Bridge => new TopicBridge([directionOf(from, to, options)]),
   {
     both: (
       one: Topic,
@@ -202,12 +202,12 @@ export const bridge: BridgeMaker = Object.assign(
       // A `filter` here would be ignored, and everything would cross.
       expectOptions(options, ['there', 'back']);
       const { there = {}, back = {} } = options;
-      return new StandingBridge([wayOf(one, other, there), wayOf(other, one, back)]);
+      return new TopicBridge([directionOf(one, other, there), directionOf(other, one, back)]);
     },
   },
 );
 
-function wayOf(from: Topic, to: Topic, options: BridgeOptions): Way {
+function directionOf(from: Topic, to: Topic, options: BridgeOptions): Direction {
   const ends = [endOf('from', from), endOf('to', to)] as const;
   if (ends[0].sharesWith(ends[1])) throw notBridgeable('to', to);
   expectOptions(options, ['filter', 'map']);

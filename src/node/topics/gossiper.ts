@@ -7,9 +7,9 @@ import { refuse } from '../../base/agent.ts';
 import type { Agent } from '../../base/agent.ts';
 import type { Heard } from '../../marks/define-marks.ts';
 import { SOURCE_PATH } from '../../marks/paths.ts';
-import { again, contentOf, invent, topicMarks } from './message.ts';
+import { withNonce, contentOf, invent, topicMarks } from './message.ts';
 import type { TopicMarks } from './message.ts';
-import { CONFIG_PATH, shownConfig } from './shown-config.ts';
+import { CONFIG_PATH, shownConfig } from './admin-config.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';
@@ -23,7 +23,7 @@ export function gossiper(config: Partial<GossipConfig>, onListener: () => void):
   const inner: Agent = {
     open: { paths: [CONFIG_PATH] },
     // Sent twice, the same line is two messages.
-    onPoke: ({ mark, data }) => (mark === 'say' ? invent(again(Buffer.from(data as string))) : refuse('not-open')),
+    onPoke: ({ mark, data }) => (mark === 'say' ? invent(withNonce(Buffer.from(data as string))) : refuse('not-open')),
     onWatch: (path, bowl) => {
       if (path !== SOURCE_PATH) return shownConfig(path, bowl);
       onListener();

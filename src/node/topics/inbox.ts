@@ -1,12 +1,12 @@
 /** The messages of a topic on their way to its readers. Those that come while there is none wait for the next one. */
 import { Observable, Subject } from 'rxjs';
 import type { TopicMessage } from './message.ts';
-import { Unread } from './unread.ts';
-import type { UnreadLimits } from './unread.ts';
+import { UnreadQueue } from './unread-queue.ts';
+import type { UnreadLimits } from './unread-queue.ts';
 
 export class Inbox {
   readonly #messages = new Subject<TopicMessage>();
-  readonly #held: Unread<TopicMessage>;
+  readonly #held: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;
   #readers = 0;
   /** For each message that was handed out, the readers that have not given it back. */
@@ -22,7 +22,7 @@ export class Inbox {
 
   /** @param missed called with the number of held messages that made room for newer ones */
   constructor(limits: UnreadLimits, missed: (count: number) => void) {
-    this.#held = new Unread(limits, ({ bytes }) => bytes.length);
+    this.#held = new UnreadQueue(limits, ({ bytes }) => bytes.length);
     this.#missed = missed;
   }
 

@@ -12,14 +12,14 @@ import { defineMarks } from '../../marks/define-marks.ts';
 import type { Heard, Marks } from '../../marks/define-marks.ts';
 import { rumorId } from '../../marks/rumor-bytes.ts';
 
-export interface Content {
+export interface TopicContent {
   readonly bytes: Uint8Array;
   /** 16 random bytes. Without a nonce, equal bytes are one message. */
   readonly nonce: Uint8Array | undefined;
 }
 
 /** A message on a node. */
-export interface TopicMessage extends Content {
+export interface TopicMessage extends TopicContent {
   /** How many more times it may be passed on, 0 to 15. */
   readonly hops: number;
   /** Sent by this node, so its own readers do not get it. */
@@ -38,25 +38,25 @@ const schemas: TopicMarks = { bytes: checkBytes, 'bytes-again': checkAgain };
 export const topicMarks: Marks<TopicMarks> = defineMarks(schemas);
 
 /** Adds a nonce, so that the message differs from all earlier ones. */
-export function again(bytes: Uint8Array): Content {
+export function withNonce(bytes: Uint8Array): TopicContent {
   return { bytes, nonce: primitives().randomBytes(NONCE_BYTES) };
 }
 
 /** The id of a message in a topic. @throws HearsayError `HEARSAY_TOO_LARGE` */
-export function idOf(topic: string, { bytes, nonce }: Content, maxPayloadBytes: number): RumorId {
+export function idOf(topic: string, { bytes, nonce }: TopicContent, maxPayloadBytes: number): RumorId {
   const [mark, data] = nonce === undefined ? (['bytes', bytes] as const) : (['bytes-again', [nonce, bytes]] as const);
   return rumorId(topic, mark, topicMarks.encode(mark, data, maxPayloadBytes));
 }
 
 /** Publishes a message. @param hops how far it may travel, if that is less than the config's */
-export function invent({ bytes, nonce }: Content, hops?: number): Effect {
+export function invent({ bytes, nonce }: TopicContent, hops?: number): Effect {
   return nonce === undefined
     ? topicMarks.invent('bytes', bytes, hops)
     : topicMarks.invent('bytes-again', [nonce, bytes], hops);
 }
 
 /** Returns `undefined` for messages that are not of a topic. */
-export function contentOf(heard: Heard<TopicMarks> | undefined): Content | undefined {
+export function contentOf(heard: Heard<TopicMarks> | undefined): TopicContent | undefined {
   if (heard?.mark === 'bytes') return { bytes: heard.data, nonce: undefined };
   return heard?.mark === 'bytes-again' ? { nonce: heard.data[0], bytes: heard.data[1] } : undefined;
 }

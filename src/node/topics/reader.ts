@@ -2,8 +2,8 @@
  * One reader of a topic, with a queue of unread messages. A slow reader loses messages, and does not delay the others.
  */
 import type { TopicMessage } from './message.ts';
-import { Unread } from './unread.ts';
-import type { UnreadLimits } from './unread.ts';
+import { UnreadQueue } from './unread-queue.ts';
+import type { UnreadLimits } from './unread-queue.ts';
 
 /**
  * A reader of a topic, from `topic.subscribe()`. It keeps messages until you read them. If more than `limits.maxUnread`
@@ -28,13 +28,13 @@ export interface ReaderPort {
 
 export class TopicReader implements TopicSubscription {
   readonly #port: ReaderPort;
-  readonly #unread: Unread<TopicMessage>;
+  readonly #unread: UnreadQueue<TopicMessage>;
   /** Calls of `next` that wait for a message. */
   readonly #waiting: ((result: IteratorResult<Uint8Array, undefined>) => void)[] = [];
   #state: 'open' | 'ended' | 'closed' = 'open';
 
   constructor(limits: UnreadLimits, port: ReaderPort) {
-    this.#unread = new Unread(limits, ({ bytes }) => bytes.length);
+    this.#unread = new UnreadQueue(limits, ({ bytes }) => bytes.length);
     this.#port = port;
   }
 

@@ -11,7 +11,7 @@ import { idOf } from './message.ts';
 import type { TopicMessage } from './message.ts';
 import type { Published, TopicEvent } from './topic.ts';
 import { HOLD, KNOWN, MESSAGES, SAY, topicAgent } from './topic-agent.ts';
-import type { Saying } from './topic-agent.ts';
+import type { PublishRequest } from './topic-agent.ts';
 
 /** The running agent of a topic. An `App` fits. */
 export interface TopicApp {
@@ -56,7 +56,7 @@ export interface TopicsPort {
 export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
 /** The messages that a topic has taken and not yet emitted, at the moment when a bridge begins to close. */
-export interface Backlog {
+export interface TopicBacklog {
   /** False for a message that this node sent after that moment. */
   has(message: TopicMessage): boolean;
   /** Resolves once all are emitted. */
@@ -81,7 +81,7 @@ export class SharedTopic {
   readonly #onClose: (closed: Promise<void>) => void;
   #app: TopicApp | undefined;
   #closing: Promise<void> | undefined;
-  #meeting: Promise<readonly PeerId[]> | undefined;
+  #awaitingNeighbor: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
   /** False once the topic closes and its bridges have brought their last messages. */
   #isPublishing = true;
@@ -152,7 +152,7 @@ export class SharedTopic {
   }
 
   /** `undefined` if there is none. */
-  backlog(): Backlog | undefined {
+  backlog(): TopicBacklog | undefined {
     if (this.#closing !== undefined) return { has: () => true, done: this.#closing };
     if (this.#publishing.size === 0) return undefined;
     const ids = new Set(this.#publishing.keys());
@@ -187,23 +187,23 @@ export class SharedTopic {
    * Resolves with our neighbours once there is one. Without any, it gives up after `limits.neighborTimeoutMs`, or when
    * we leave.
    */
-  meet(): Promise<readonly PeerId[]> {
+  firstNeighbors(): Promise<readonly PeerId[]> {
     if (this.neighbors.length > 0 || this.#closing !== undefined) return Promise.resolve(this.neighbors);
-    this.#meeting ??= new Promise((resolve) => {
+    this.#awaitingNeighbor ??= new Promise((resolve) => {
       const done = (): void => {
         cancel();
         events.unsubscribe();
-        this.#meeting = undefined;
+        this.#awaitingNeighbor = undefined;
         void this.#port.settled(this.name).then(() => resolve(this.neighbors));
       };
       const cancel = this.#port.after(this.#port.limits.neighborTimeoutMs, done);
       const events = this.#events.subscribe({ next: ({ type }) => type === 'NeighborUp' && done(), complete: done });
     });
-    return this.#meeting;
+    return this.#awaitingNeighbor;
   }
 
   /** @param isCopy from a bridge, which may deliver its backlog while this topic or its node closes */
-  async publish(saying: Saying, isCopy: boolean): Promise<Published> {
+  async publish(saying: PublishRequest, isCopy: boolean): Promise<Published> {
     if (isCopy ? !this.#isPublishing : this.isClosed) return refused(saying, 'left');
     const { id } = saying;
     const app = this.#app ?? (await this.#ready);
@@ -302,7 +302,7 @@ export class SharedTopic {
   }
 }
 
-function refused({ id }: Saying, reason: NonNullable<Published['reason']>): Published {
+function refused({ id }: PublishRequest, reason: NonNullable<Published['reason']>): Published {
   return { id, accepted: false, reason, sent: [], refused: [], passed: false };
 }
 

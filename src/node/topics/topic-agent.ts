@@ -10,9 +10,9 @@ import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';
 import { contentOf, invent, topicMarks } from './message.ts';
 import type { TopicMessage, TopicMarks } from './message.ts';
-import { CONFIG_PATH, shownConfig } from './shown-config.ts';
+import { CONFIG_PATH, shownConfig } from './admin-config.ts';
 
-/** The mark of a poke that publishes a {@link Saying}. */
+/** The mark of a poke that publishes a {@link PublishRequest}. */
 export const SAY = 'say';
 /**
  * The path that emits each message once, as a {@link TopicMessage}: our own, those of others, and those from bridges.
@@ -24,7 +24,7 @@ export const HOLD = 'hold';
 export const KNOWN = 'known';
 
 /** A message to publish. */
-export interface Saying {
+export interface PublishRequest {
   readonly message: TopicMessage;
   /** The id of the message in this topic. */
   readonly id: RumorId;
@@ -46,7 +46,7 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
       // Negative numbers, since these came before the late ones.
       if (mark === HOLD)
         return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
-      return mark === SAY ? say(data as Saying, bowl) : refuse('not-open');
+      return mark === SAY ? publishOnce(data as PublishRequest, bowl) : refuse('not-open');
     },
     onAgent: (wire, sign, bowl) => {
       const heard = topicMarks.heard(wire, sign);
@@ -73,7 +73,7 @@ function takeHeld({ saved }: Bowl): readonly Effect[] {
 }
 
 /** Publishes each message only once, so that loops of bridges end. */
-function say({ id, message }: Saying, bowl: Bowl): Effect | readonly Effect[] {
+function publishOnce({ id, message }: PublishRequest, bowl: Bowl): Effect | readonly Effect[] {
   if (bowl.seen(id) !== undefined) return refuse(KNOWN);
   return [invent(message, message.hops), messageFact(message)];
 }

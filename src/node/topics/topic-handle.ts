@@ -5,12 +5,12 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { again, idOf } from './message.ts';
-import type { Content, TopicMessage } from './message.ts';
+import { withNonce, idOf } from './message.ts';
+import type { TopicContent, TopicMessage } from './message.ts';
 import type { CheckedJoin } from './options.ts';
 import { TopicReader } from './reader.ts';
 import type { TopicSubscription } from './reader.ts';
-import type { Backlog, SharedEvent, SharedTopic } from './shared-topic.ts';
+import type { TopicBacklog, SharedEvent, SharedTopic } from './shared-topic.ts';
 import type { Published, Topic, TopicEvent } from './topic.ts';
 
 export class TopicHandle implements Topic {
@@ -66,7 +66,7 @@ export class TopicHandle implements Topic {
     // The caller may change its array afterwards. `slice` of a Buffer would not copy.
     const copy = new Uint8Array(bytes);
     const published = await this.#publish(
-      this.#options.repeat ? again(copy) : { bytes: copy, nonce: undefined },
+      this.#options.repeat ? withNonce(copy) : { bytes: copy, nonce: undefined },
       this.#options.hops,
       true,
       false,
@@ -74,7 +74,7 @@ export class TopicHandle implements Topic {
     const { accepted, sent, refused, passed } = published;
     // Nobody was there. The first neighbour gets the message as well.
     return accepted && !passed && sent.length + refused.length === 0
-      ? { ...published, sent: await this.#shared.meet() }
+      ? { ...published, sent: await this.#shared.firstNeighbors() }
       : published;
   }
 
@@ -87,7 +87,7 @@ export class TopicHandle implements Topic {
 
   /** Ends when we leave. Earlier messages can still be read. */
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
-    return this.#read(this.passing$.pipe(takeUntil(this.#ended)), () => undefined);
+    return this.#read(this.allMessages$.pipe(takeUntil(this.#ended)), () => undefined);
   }
 
   leave(): Promise<void> {
@@ -100,12 +100,12 @@ export class TopicHandle implements Topic {
   }
 
   /** For bridges: all messages, also those of this node. Ends when the topic has closed. */
-  get passing$(): Observable<TopicMessage> {
+  get allMessages$(): Observable<TopicMessage> {
     return this.#shared.messages$;
   }
 
   /** For bridges. */
-  backlog(): Backlog | undefined {
+  backlog(): TopicBacklog | undefined {
     return this.#shared.backlog();
   }
 
@@ -125,7 +125,7 @@ export class TopicHandle implements Topic {
   }
 
   /** Publishes a message of another topic, for bridges. @throws HearsayError `HEARSAY_TOO_LARGE` */
-  bring(message: TopicMessage): Promise<Published> {
+  publishCopy(message: TopicMessage): Promise<Published> {
     return this.#publish(message, Math.min(message.hops, this.#options.hops), message.ours, true);
   }
 
@@ -144,7 +144,7 @@ export class TopicHandle implements Topic {
     return reader;
   }
 
-  #publish(content: Content, hops: number, ours: boolean, isCopy: boolean): Promise<Published> {
+  #publish(content: TopicContent, hops: number, ours: boolean, isCopy: boolean): Promise<Published> {
     const { bytes, nonce } = content;
     const id = idOf(this.name, content, this.#limits.maxPayloadBytes);
     return this.#shared.publish({ id, message: { bytes, nonce, hops, ours } }, isCopy);

@@ -6,7 +6,7 @@ import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic.ts';
 
 /** An app without topics never loads it. */
-const load = /* @__PURE__ */ lazily(() => import('./topic-code.ts'));
+const load = /* @__PURE__ */ lazily(() => import('./topic-chunk.ts'));
 
 export class Topics {
   readonly #port: TopicsPort;

@@ -11,7 +11,7 @@
  * Numbers have the byte order of the machine. Another machine finds no capacity that fits, and skips the checkpoint.
  */
 import { concat } from '../../base/util/concat.ts';
-import type { TableImage } from './rumors.ts';
+import type { TableImage } from './rumor-table.ts';
 
 export interface Checkpoint {
   readonly table: TableImage;

@@ -16,24 +16,35 @@
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { checkpointBytes } from './checkpoint.ts';
 import type { Span } from './checkpoint.ts';
-import { readEntries } from './entries.ts';
-import { Judge } from './judge.ts';
+import { readEntries } from './journal-entries.ts';
+import { SpamDetector } from './spam-detector.ts';
 import { RumorLog } from './log.ts';
 import type { LogConfig } from './log.ts';
 import type { Peer } from './peer.ts';
 import { FRIEND, TopicPeers } from './peers.ts';
-import { Hold } from './rumors.ts';
-import type { HashKey, RumorTable } from './rumors.ts';
-import { Silence } from './silence.ts';
-import { Telling } from './telling.ts';
-import type { TellingConfig, TellingPort, Tracer } from './telling.ts';
-import { WantedRumors } from './wanted.ts';
-import { wayOf } from './way.ts';
-import type { RumorWay } from './way.ts';
-import { ACK, ACK_DELAY_MS, FrameReader, FrameWriter, HEAD_BYTES, ID_AT, LOST, OFFER, RUMOR, WANT } from './wire.ts';
+import { Hold } from './rumor-table.ts';
+import type { RumorHashKey, RumorTable } from './rumor-table.ts';
+import { FreeRiderDetector } from './free-riders.ts';
+import { RumorSender } from './rumor-sender.ts';
+import type { SenderConfig, SenderPort, Tracer } from './rumor-sender.ts';
+import { WantedRumors } from './wanted-rumors.ts';
+import { routeOf } from './rumor-route.ts';
+import type { RumorRoute } from './rumor-route.ts';
+import {
+  ACK,
+  ACK_DELAY_MS,
+  RumorFrameReader,
+  RumorFrameWriter,
+  HEAD_BYTES,
+  ID_AT,
+  LOST,
+  OFFER,
+  RUMOR,
+  WANT,
+} from './wire.ts';
 
 /** A rumor as the node read it. */
-export interface Readable {
+export interface RelayTerms {
   /** When it may leave this node: 0 at once, `Infinity` never. */
   readonly delayMs: number;
   /** The shortest reach it has here, whatever hops it came with. Mostly 0. */
@@ -41,7 +52,7 @@ export interface Readable {
 }
 
 /** The node's side of the exchange. All calls are synchronous, and frames are valid until they return. */
-export interface Port<Rumor extends Readable> extends TellingPort {
+export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
   /** Whether we had a rumor that the log has forgotten. @param idAt where its id lies */
   remembers(bytes: Uint8Array, idAt: number): boolean;
   /**
@@ -60,7 +71,7 @@ export interface Port<Rumor extends Readable> extends TellingPort {
     isNew: boolean,
   ): Rumor | undefined;
   /** Sends an answer to a peer that we subscribe to. */
-  answer(to: Peer, frame: Uint8Array): void;
+  reply(to: Peer, frame: Uint8Array): void;
   /**
    * Hands a rumor to the app.
    * @param reach how far it may still go from here
@@ -74,10 +85,10 @@ export interface Port<Rumor extends Readable> extends TellingPort {
   /** The app is so far behind that the log lost a rumor for it. */
   lagged(): void;
   /** That peer has too many open offers. Close its link. */
-  tooMuch(from: Peer): void;
+  tooManyOffers(from: Peer): void;
 }
 
-export interface ExchangeConfig extends LogConfig, TellingConfig {
+export interface ExchangeConfig extends LogConfig, SenderConfig {
   /**
    * Backpressure: while more rumors than this wait for the app, we acknowledge none, so each peer stops after its
    * window. Without it relays never wait, and an app that falls behind by `maxRumors` loses the oldest.
@@ -100,34 +111,34 @@ const DISCREET_MS = 120_000;
 const MAX_PEERS = 1_024;
 
 // One of each serves all topics: no frame waits half read or half written.
-const reader = new FrameReader();
-const writer = new FrameWriter();
+const reader = new RumorFrameReader();
+const writer = new RumorFrameWriter();
 
-export class Exchange<Rumor extends Readable> {
+export class Exchange<Rumor extends RelayTerms> {
   /** How far others' rumors may go from here, 0 to 14. */
   maxRelayHops = 14;
   /** Whether all rumors stay here. */
   isSilent = false;
   /** Whether the disk may not name the peers that told us of a rumor. They are also forgotten soon. */
   isDiscreet = false;
-  readonly #port: Port<Rumor>;
+  readonly #port: ExchangeIo<Rumor>;
   readonly #offerFromBytes: number;
   readonly #maxUnhanded: number;
   readonly #log: RumorLog<Rumor>;
   readonly #rumors: RumorTable<Rumor>;
-  readonly #telling: Telling;
+  readonly #sender: RumorSender;
   readonly #wanted = new WantedRumors();
   readonly #peers: TopicPeers;
-  readonly #judge: Judge;
-  readonly #silence = new Silence<Peer>();
+  readonly #spam: SpamDetector;
+  readonly #freeRiders = new FreeRiderDetector<Peer>();
   /** Rumors that peers brought. */
-  #heardCount = 0;
+  #receivedCount = 0;
   /** Time of the current call, ms since 1970. */
   #nowMs = 0;
   /** The app is done with everything up to this number. */
   #handed = 0;
   /** The rumor that the app is working on; 0: none. */
-  #handing = 0;
+  #delivering = 0;
   /** The oldest rumor whose longer reach has yet to be sent, and when to send it. */
   #extendedFrom = Infinity;
   #extendedDueMs = Infinity;
@@ -141,10 +152,10 @@ export class Exchange<Rumor extends Readable> {
   #nextForgotten = 0;
   #forgetAtMs = 0;
 
-  constructor(config: ExchangeConfig, key: HashKey, port: Port<Rumor>) {
+  constructor(config: ExchangeConfig, key: RumorHashKey, port: ExchangeIo<Rumor>) {
     this.#port = port;
     this.#log = new RumorLog(config, key, {
-      isOwed: (slot) => this.#peers.isOwed(slot, this.#nowMs),
+      isPending: (slot) => this.#peers.isPending(slot, this.#nowMs),
       dropped: (slot) => this.#dropped(slot),
       load: (number, position, bytes) => port.load(number, position, bytes),
       isDiscreet: () => this.isDiscreet,
@@ -154,13 +165,13 @@ export class Exchange<Rumor extends Readable> {
     this.#offerFromBytes = config.offerFromBytes;
     this.#maxUnhanded = config.maxUnhanded ?? Infinity;
     this.#peers = new TopicPeers(this.#rumors);
-    this.#telling = new Telling(this.#log, config, port);
-    this.#judge = new Judge(this.#rumors, this.#peers);
+    this.#sender = new RumorSender(this.#log, config, port);
+    this.#spam = new SpamDetector(this.#rumors, this.#peers);
   }
 
   /** Follows each step of each rumor. `undefined`: nobody wants to know, and it costs nothing. */
   set trace(trace: Tracer | undefined) {
-    this.#telling.trace = trace;
+    this.#sender.trace = trace;
   }
 
   /**
@@ -208,7 +219,7 @@ export class Exchange<Rumor extends Readable> {
   restored(handed: number): void {
     this.#log.restored(handed);
     this.#peers.restored(this.#log.restoredColumns);
-    this.#telling.restored();
+    this.#sender.restored();
     this.#handed = handed;
   }
 
@@ -225,7 +236,7 @@ export class Exchange<Rumor extends Readable> {
   /** The app failed, and starts again from its saved state. */
   rewind(handed: number): void {
     this.#handed = handed;
-    this.#handing = 0;
+    this.#delivering = 0;
   }
 
   /** Finds or adds a peer. A new one gets the rumors from now on. */
@@ -245,7 +256,7 @@ export class Exchange<Rumor extends Readable> {
     const peer = this.#peers.get(id);
     if (peer === undefined || peer.isPal === isPal) return;
     this.#setPal(peer, isPal);
-    this.#tidy(peer);
+    this.#forgetIfUnused(peer);
   }
 
   /** Whether anybody may hear us from now on. */
@@ -262,46 +273,46 @@ export class Exchange<Rumor extends Readable> {
   }
 
   /** The peer subscribes to us. @param greetedTo its first answers know of no rumor behind this number */
-  startTelling(to: Peer, nowMs: number, greetedTo: number = this.last): void {
-    this.#telling.start(to, nowMs, greetedTo);
+  startSending(to: Peer, nowMs: number, greetedTo: number = this.last): void {
+    this.#sender.start(to, nowMs, greetedTo);
   }
 
   /** The peer may not hear us any more: it is owed nothing. */
-  disown(to: Peer): void {
-    if (to.isOwed) this.#log.entries.cursor(to.id, to.column, -1);
-    to.isOwed = false;
+  endDurableSubscription(to: Peer): void {
+    if (to.isDurable) this.#log.entries.cursor(to.id, to.column, -1);
+    to.isDurable = false;
   }
 
   /** The peer's subscription ended. */
-  stopTelling(to: Peer, nowMs: number): void {
+  stopSending(to: Peer, nowMs: number): void {
     to.awaySinceMs = nowMs;
-    this.#telling.stop(to);
-    this.#tidy(to);
+    this.#sender.stop(to);
+    this.#forgetIfUnused(to);
   }
 
   /** We subscribe to the peer. */
-  startHearing(from: Peer, nowMs: number): void {
+  startReceiving(from: Peer, nowMs: number): void {
     this.#wanted.left(from, nowMs);
-    from.startHearing();
+    from.startReceiving();
   }
 
   /** Our subscription to the peer ended. */
-  stopHearing(from: Peer, nowMs: number): void {
-    from.isHeard = false;
+  stopReceiving(from: Peer, nowMs: number): void {
+    from.isSubscribedTo = false;
     this.#wanted.left(from, nowMs);
-    this.#tidy(from);
+    this.#forgetIfUnused(from);
   }
 
   /** The subscribers that have yet to acknowledge rumors up to number `last`, each with the count of those. */
   unacknowledged(last: number): ReadonlyMap<Peer, number> {
-    const told = this.isSilent ? [] : [...this.#peers.all()].filter(({ isTold }) => isTold);
+    const told = this.isSilent ? [] : [...this.#peers.all()].filter(({ isSubscriber: isTold }) => isTold);
     const counts = told.map((peer) => [peer, this.#peers.unacknowledged(peer, last)] as const);
     return new Map(counts.filter(([, count]) => count > 0));
   }
 
   /** Sends delayed acknowledgements with the next turn, since a peer waits. @returns whether there are any */
-  hurry(): boolean {
-    return [...this.#peers.all()].filter((peer) => peer.isHeard && peer.hurry()).length > 0;
+  expediteAcks(): boolean {
+    return [...this.#peers.all()].filter((peer) => peer.isSubscribedTo && peer.expediteAck()).length > 0;
   }
 
   /** The peer's socket has room again. */
@@ -344,7 +355,7 @@ export class Exchange<Rumor extends Readable> {
 
   /** Sends a rumor of any age to one new subscriber. @returns `false` if too much waits for it */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
-    return this.#telling.firstAnswer(to, id, body, hops);
+    return this.#sender.firstAnswer(to, id, body, hops);
   }
 
   /** How far a rumor may still go from here; -1: it is not among the newest. */
@@ -354,9 +365,9 @@ export class Exchange<Rumor extends Readable> {
   }
 
   /** The way of a rumor through this node; `undefined`: it is not among the newest. */
-  wayOf(id: Uint8Array): RumorWay | undefined {
+  routeOf(id: Uint8Array): RumorRoute | undefined {
     const slot = this.#rumors.find(id, 0);
-    return slot < 0 ? undefined : wayOf(slot, this.#rumors, this.#peers, this.isSilent);
+    return slot < 0 ? undefined : routeOf(slot, this.#rumors, this.#peers, this.isSilent);
   }
 
   /** For `way.ts`. */
@@ -368,34 +379,34 @@ export class Exchange<Rumor extends Readable> {
    * Reads a frame from a peer that we subscribe to, in place.
    * @throws RangeError when no honest peer sends it, or there is no room for its rumors
    */
-  heard(from: Peer, frame: Uint8Array, nowMs: number): void {
+  receive(from: Peer, frame: Uint8Array, nowMs: number): void {
     this.#nowMs = nowMs;
-    if (!from.isHeard) return;
+    if (!from.isSubscribedTo) return;
     for (reader.open(frame); reader.next();) {
       if (reader.kind === LOST) this.#port.missed(from, reader.length);
-      else if (reader.kind === RUMOR || reader.kind === OFFER) this.#onNews(from, reader);
+      else if (reader.kind === RUMOR || reader.kind === OFFER) this.#onRumorOrOffer(from, reader);
       else throw new RangeError('an answer among news');
     }
   }
 
-  /** Whether most of what a peer sent lately is of no use. Call it after {@link heard}. */
+  /** Whether most of what a peer sent lately is of no use. Call it after {@link receive}. */
   isUseless(peer: Peer): boolean {
-    return this.#judge.isUseless(peer);
+    return this.#spam.isUseless(peer);
   }
 
-  /** Strangers that pass hardly anything on, while others do not do enough either. Call it after {@link heard}. */
+  /** Strangers that pass hardly anything on, while others do not do enough either. Call it after {@link receive}. */
   silentPeers(): readonly Peer[] {
-    return this.#silence.find(this.#nowMs, this.#heardCount, () =>
+    return this.#freeRiders.find(this.#nowMs, this.#receivedCount, () =>
       [...this.#peers.all()].flatMap((neighbour) => {
-        const { heard, copies, isHeard, isPal } = neighbour;
+        const { heard, copies, isSubscribedTo: isHeard, isPal } = neighbour;
         return isHeard ? { neighbour, brought: heard + copies, isPal } : [];
       }),
     );
   }
 
   /** Reads a subscriber's frame, in place. @throws RangeError when no honest peer sends it */
-  answered(from: Peer, frame: Uint8Array): void {
-    if (from.isTold) this.#telling.answered(from, frame);
+  receiveReply(from: Peer, frame: Uint8Array): void {
+    if (from.isSubscriber) this.#sender.receiveReply(from, frame);
   }
 
   /** @returns the turn's part of the journal. Write it, then call {@link wrote} or {@link failed}, and {@link serve} */
@@ -427,11 +438,12 @@ export class Exchange<Rumor extends Readable> {
    */
   checkpoint(leastRumors: number, maxBytes: number): boolean {
     const log = this.#log;
-    if (log.sinceCheckpoint < leastRumors || this.hasNews || checkpointBytes(this.#rumors.capacity) > maxBytes)
+    if (log.sinceCheckpoint < leastRumors || this.hasUnwritten || checkpointBytes(this.#rumors.capacity) > maxBytes)
       return false;
     log.checkpoint(this.#peers.columns);
     // A start takes the first cursor of a pal for the place where it began to listen.
-    for (const { id, column, since, isOwed } of this.#peers.all()) if (isOwed) log.entries.cursor(id, column, since);
+    for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
+      if (isOwed) log.entries.cursor(id, column, since);
     this.newFile();
     this.#saveCursors();
     return true;
@@ -444,7 +456,7 @@ export class Exchange<Rumor extends Readable> {
 
   /**
    * The newest rumors, up to `maxBytes`, that pals or the app still need from a part of the journal that is about to be
-   * deleted. Call {@link restate} for each.
+   * deleted. Call {@link rewrite} for each.
    * @param position where the rest of the journal begins
    */
   neededBefore(position: number, maxBytes: number): readonly number[] {
@@ -455,7 +467,7 @@ export class Exchange<Rumor extends Readable> {
         number > 0 &&
         positions[slot]! < position &&
         number <= this.#log.written &&
-        (number > this.#handed || this.#peers.isOwed(slot, this.#nowMs))
+        (number > this.#handed || this.#peers.isPending(slot, this.#nowMs))
       )
         found.push(number);
     });
@@ -467,15 +479,15 @@ export class Exchange<Rumor extends Readable> {
   }
 
   /** Whether {@link record} has something to write, or a write is under way. */
-  get hasNews(): boolean {
+  get hasUnwritten(): boolean {
     return !this.#log.entries.isEmpty || this.#log.isWriting;
   }
 
   /** Writes a rumor into the journal again. @returns `false` while it is being read: call this again */
-  restate(number: number): boolean {
+  rewrite(number: number): boolean {
     const slot = this.#rumors.slotOf(number);
     const record = slot < 0 ? null : this.#log.read(slot);
-    if (isBytes(record)) this.#log.restate(slot, record);
+    if (isBytes(record)) this.#log.rewrite(slot, record);
     return record !== undefined;
   }
 
@@ -486,8 +498,8 @@ export class Exchange<Rumor extends Readable> {
 
   /** The app is done with the rumor that `deliver` left open. */
   handled(): void {
-    this.#handed = this.#handing;
-    this.#handing = 0;
+    this.#handed = this.#delivering;
+    this.#delivering = 0;
   }
 
   /**
@@ -497,20 +509,20 @@ export class Exchange<Rumor extends Readable> {
   serve(nowMs: number): number {
     this.#nowMs = nowMs;
     const releaseMs = this.#release();
-    if (this.isDiscreet && nowMs >= this.#forgetAtMs) this.#forgetBringers();
+    if (this.isDiscreet && nowMs >= this.#forgetAtMs) this.#forgetSenders();
     if (nowMs >= this.#extendedDueMs) this.#sendExtended();
-    let dueMs = Math.min(releaseMs, this.#extendedDueMs, this.#wanted.look(nowMs));
+    let dueMs = Math.min(releaseMs, this.#extendedDueMs, this.#wanted.retryOverdue(nowMs));
     const mayAck = this.#rumors.last - this.#handed <= this.#maxUnhanded;
     for (const peer of this.#peers.all()) {
       const { sent } = peer;
-      if (peer.isTold && !this.isSilent) this.#telling.tell(peer);
-      if (!peer.isHeard) continue;
+      if (peer.isSubscriber && !this.isSilent) this.#sender.sendTo(peer);
+      if (!peer.isSubscribedTo) continue;
       // News and an Ack share a frame of the link. An Ack with every frame would cost more than it saves.
-      this.#answer(peer, mayAck, peer.sent > sent && peer.ackDueMs - nowMs <= ACK_DELAY_MS / 2);
+      this.#reply(peer, mayAck, peer.sent > sent && peer.ackDueMs - nowMs <= ACK_DELAY_MS / 2);
       if (mayAck) dueMs = Math.min(dueMs, peer.ackDueMs);
     }
-    this.#telling.end();
-    this.#handOver();
+    this.#sender.endTurn();
+    this.#deliverToApp();
     return Math.max(0, dueMs - nowMs);
   }
 
@@ -527,16 +539,16 @@ export class Exchange<Rumor extends Readable> {
   #setPal(peer: Peer, isPal: boolean): void {
     peer.isPal = isPal;
     peer.savedCursor = -Infinity;
-    if (isPal) peer.isOwed = peer.isTold;
-    else this.disown(peer);
+    if (isPal) peer.isDurable = peer.isSubscriber;
+    else this.endDurableSubscription(peer);
   }
 
   /** Forgets a stranger without a subscription. */
-  #tidy(peer: Peer): void {
-    if (!peer.isPal && !peer.isTold && !peer.isHeard) this.#peers.forget(peer);
+  #forgetIfUnused(peer: Peer): void {
+    if (!peer.isPal && !peer.isSubscriber && !peer.isSubscribedTo) this.#peers.forget(peer);
   }
 
-  #forgetBringers(): void {
+  #forgetSenders(): void {
     const rumors = this.#rumors;
     for (
       let number = rumors.from(this.#forgotten + 1);
@@ -545,7 +557,7 @@ export class Exchange<Rumor extends Readable> {
     ) {
       const slot = rumors.slotOf(number);
       rumors.source[slot] = this.#peers.kindOf(rumors.source[slot]!);
-      rumors.forgetBringers(slot);
+      rumors.forgetSenders(slot);
     }
     this.#forgotten = this.#nextForgotten;
     this.#nextForgotten = rumors.last;
@@ -559,7 +571,7 @@ export class Exchange<Rumor extends Readable> {
   }
 
   /** A Rumor or an Offer. */
-  #onNews(from: Peer, record: FrameReader): void {
+  #onRumorOrOffer(from: Peer, record: RumorFrameReader): void {
     from.received += 1;
     const slot = this.#rumors.find(record.bytes, record.idAt);
     const hops = Math.min(record.hops, this.maxRelayHops);
@@ -576,23 +588,23 @@ export class Exchange<Rumor extends Readable> {
     for (const peer of this.#peers.all()) if (peer.openCount > most.openCount) most = peer;
     if (most === from) throw new RangeError('more offers than we can remember');
     this.#wanted.left(most, this.#nowMs);
-    this.#port.tooMuch(most);
+    this.#port.tooManyOffers(most);
   }
 
   /** The peer has a rumor that we have, too. */
   #onCopy(from: Peer, slot: number, hops: number): void {
     this.#peers.countCopy(from, slot);
-    this.#onBrought(from, slot, hops, true);
+    this.#noteSender(from, slot, hops, true);
   }
 
-  #onBrought(from: Peer, slot: number, hops: number, isCopy: boolean): void {
+  #noteSender(from: Peer, slot: number, hops: number, isCopy: boolean): void {
     this.#rumors.settle(slot, from.column, hops + 2);
-    this.#rumors.bring(slot, from.column);
+    this.#rumors.markReceivedFrom(slot, from.column);
     this.#extend(slot, hops);
-    this.#telling.trace?.('came', this.#rumors.idOf(slot), from, hops, isCopy);
+    this.#sender.trace?.('came', this.#rumors.idOf(slot), from, hops, isCopy);
   }
 
-  #onRumor(from: Peer, record: FrameReader, hops: number): void {
+  #onRumor(from: Peer, record: RumorFrameReader, hops: number): void {
     const { bytes, idAt, bodyAt, end } = record;
     const wanted = this.#wanted.find(record);
     const rumor =
@@ -618,8 +630,8 @@ export class Exchange<Rumor extends Readable> {
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;
-    this.#heardCount += 1;
-    this.#onBrought(from, slot, hops, false);
+    this.#receivedCount += 1;
+    this.#noteSender(from, slot, hops, false);
     if (wanted === undefined) return;
     // Other peers offered it, perhaps with more hops left.
     for (const offer of wanted.offers) if (offer.from !== from) this.#onCopy(offer.from, slot, offer.hops);
@@ -656,7 +668,7 @@ export class Exchange<Rumor extends Readable> {
   #release(): number {
     let dueMs = Infinity;
     for (const [number, untilMs] of this.#delayed) {
-      if (untilMs > this.#nowMs || number > this.#telling.served) {
+      if (untilMs > this.#nowMs || number > this.#sender.served) {
         if (number <= this.#log.written) dueMs = Math.min(dueMs, untilMs);
         continue;
       }
@@ -670,20 +682,20 @@ export class Exchange<Rumor extends Readable> {
   }
 
   /** Acknowledges rumors that are on our disk, and asks for offered ones. @param isFree a frame leaves anyway */
-  #answer(to: Peer, mayAck: boolean, isFree: boolean): void {
+  #reply(to: Peer, mayAck: boolean, isFree: boolean): void {
     const ack = mayAck ? to.ack(this.#log.written, this.#nowMs, isFree || to.asks.length > 0) : undefined;
     if (ack !== undefined) writer.count(ACK, ack);
     else if (to.asks.length === 0) return;
     for (const { id } of to.asks.splice(0)) {
-      if (!writer.hasRoom(HEAD_BYTES)) this.#port.answer(to, writer.take());
+      if (!writer.hasRoom(HEAD_BYTES)) this.#port.reply(to, writer.take());
       writer.head(WANT, 0, 0, id);
     }
-    this.#port.answer(to, writer.take());
+    this.#port.reply(to, writer.take());
   }
 
-  #handOver(): void {
+  #deliverToApp(): void {
     const rumors = this.#rumors;
-    while (this.#handing === 0) {
+    while (this.#delivering === 0) {
       const number = rumors.from(this.#handed + 1);
       if (number > this.#log.written) break;
       const slot = rumors.slotOf(number);
@@ -691,8 +703,8 @@ export class Exchange<Rumor extends Readable> {
       const rumor = source === 0 ? null : (rumors.unread[slot] ?? this.#readAgain(slot));
       if (rumor === undefined) return;
       rumors.unread[slot] = undefined;
-      this.#handing = number;
-      if (rumor === null || this.#port.deliver(rumor, number, rumors.reach[slot]!, this.#peers.bringer(source)))
+      this.#delivering = number;
+      if (rumor === null || this.#port.deliver(rumor, number, rumors.reach[slot]!, this.#peers.senderOf(source)))
         this.handled();
     }
   }
@@ -709,7 +721,7 @@ export class Exchange<Rumor extends Readable> {
         ID_AT,
         HEAD_BYTES,
         record.length,
-        this.#peers.bringer(this.#rumors.source[slot]!),
+        this.#peers.senderOf(this.#rumors.source[slot]!),
         this.#rumors.reach[slot]!,
         false,
       ) ?? null

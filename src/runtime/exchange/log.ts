@@ -6,10 +6,10 @@ import { keepNewest } from '../../base/util/keep-newest.ts';
 import { giveBack } from '../../base/util/buffer-pool.ts';
 import { decodeCheckpoint, encodeCheckpoint, isWithin } from './checkpoint.ts';
 import type { Span } from './checkpoint.ts';
-import { checkpointIn, Entries, STAYS, withdraw } from './entries.ts';
+import { checkpointIn, Entries, STAYS, withdraw } from './journal-entries.ts';
 import { FRIEND } from './peers.ts';
-import { Hold, RumorTable } from './rumors.ts';
-import type { HashKey } from './rumors.ts';
+import { Hold, RumorTable } from './rumor-table.ts';
+import type { RumorHashKey } from './rumor-table.ts';
 import { HEAD_BYTES, ID_AT } from './wire.ts';
 
 export interface LogConfig {
@@ -22,7 +22,7 @@ export interface LogConfig {
 /** The exchange's side of the log. */
 export interface LogPort {
   /** Whether a pal still lacks the rumor in that slot. */
-  isOwed(slot: number): boolean;
+  isPending(slot: number): boolean;
   /** The rumor in that slot goes, to make room. */
   dropped(slot: number): void;
   /** Reads a record from the journal. Answer with {@link RumorLog.loaded}, at once or later. */
@@ -44,7 +44,7 @@ interface Write {
 }
 
 /** Old rumors that are kept for pals take at most this share of the log. */
-const KEPT_SHARE = 1 / 4;
+const RETAINED_SHARE = 1 / 4;
 const HOUR_SECONDS = 3_600;
 /** Records from the journal that stay in RAM, since several peers may ask for the same one. */
 const MAX_LOADED = 16;
@@ -80,14 +80,14 @@ export class RumorLog<Rumor> {
   #isNumberDue = true;
   #second = 0;
   /** A pal still lacked each rumor in the slots of the next numbers before this one. */
-  #owedTo = 0;
+  #pendingTo = 0;
   /** The oldest rumor whose bytes may be in RAM, and how many bytes there are. */
   #oldestInRam = 1;
   #bytesInRam = 0;
   /** By number. `undefined`: it is being read. */
   readonly #loaded = new Map<number, Uint8Array | undefined>();
 
-  constructor(config: LogConfig, key: HashKey, port: LogPort) {
+  constructor(config: LogConfig, key: RumorHashKey, port: LogPort) {
     this.#config = config;
     this.#port = port;
     this.rumors = new RumorTable(config.maxRumors, key);
@@ -132,7 +132,7 @@ export class RumorLog<Rumor> {
   }
 
   /** Writes a rumor again, because its part of the journal is about to be deleted. @param record from {@link read} */
-  restate(slot: number, record: Uint8Array): void {
+  rewrite(slot: number, record: Uint8Array): void {
     const { numbers, seconds } = this.rumors;
     this.entries.number(numbers[slot]!, this.#secondOnDisk(seconds[slot]!), numbers[slot]! > this.privateTo);
     this.#isNumberDue = true;
@@ -300,25 +300,25 @@ export class RumorLog<Rumor> {
   #nextNumber(): number {
     const { rumors } = this;
     const first = rumors.next();
-    const most = rumors.capacity * KEPT_SHARE;
+    const most = rumors.capacity * RETAINED_SHARE;
     let number = first;
-    if (this.#isOwed(first)) {
-      number = Math.max(first, this.#owedTo);
-      while (number < first + most && this.#isOwed(number)) number += 1;
-      this.#owedTo = number;
+    if (this.#isPending(first)) {
+      number = Math.max(first, this.#pendingTo);
+      while (number < first + most && this.#isPending(number)) number += 1;
+      this.#pendingTo = number;
       if (number === first + most) number = first;
     }
-    for (let skipped = first; skipped < number; skipped += 1) rumors.keep(skipped);
+    for (let skipped = first; skipped < number; skipped += 1) rumors.retain(skipped);
     if (number > first) this.#isNumberDue = true;
     const slot = number & (rumors.capacity - 1);
     if (rumors.numbers[slot] !== 0) this.#drop(slot);
-    while (rumors.keptCount > most) this.#drop(rumors.slotOf(rumors.oldestKept!));
+    while (rumors.retainedCount > most) this.#drop(rumors.slotOf(rumors.oldestRetained!));
     return number;
   }
 
-  #isOwed(number: number): boolean {
+  #isPending(number: number): boolean {
     const slot = number & (this.rumors.capacity - 1);
-    return this.rumors.numbers[slot] !== 0 && this.#port.isOwed(slot);
+    return this.rumors.numbers[slot] !== 0 && this.#port.isPending(slot);
   }
 
   #record(slot: number, id: Uint8Array, idAt: number, body: Uint8Array): void {

@@ -14,9 +14,9 @@ const WINDOW = 2_048;
  * Places for everything sent and not acknowledged. A rumor that the peer asks for needs one, even when offers fill the
  * window.
  */
-export const MAX_PLACES: number = 2 * WINDOW;
+export const MAX_IN_FLIGHT: number = 2 * WINDOW;
 /** Memory for the places of a quiet subscription. Doubles as needed. */
-const FIRST_PLACES = 64;
+const INITIAL_RING_SIZE = 64;
 /** A pal's cursor is saved when it has moved this far. After a crash, up to this many rumors are offered again. */
 const SAVE_CURSOR_AT = 64;
 
@@ -41,11 +41,11 @@ export class Peer {
   /** Our user added it. */
   isPal: boolean;
   /** It subscribes to us. */
-  isTold = false;
+  isSubscriber = false;
   /** It is a pal that subscribes to us, or did until its link went down. */
-  isOwed = false;
+  isDurable = false;
   /** We subscribe to it. */
-  isHeard = false;
+  isSubscribedTo = false;
   /** Its socket is full. */
   isStalled = false;
   /** The peer has every rumor up to this number that it is to get. */
@@ -77,8 +77,8 @@ export class Peer {
   sent = 0;
   acked = 0;
   /** By place, as a ring: the number of the rumor, and the reach that we told the peer, plus 1. */
-  #numbers = new Float64Array(FIRST_PLACES);
-  #told = new Uint8Array(FIRST_PLACES);
+  #numbers = new Float64Array(INITIAL_RING_SIZE);
+  #told = new Uint8Array(INITIAL_RING_SIZE);
   /** Rumors that it asked for: by number if they are in the log, otherwise by id. */
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
@@ -88,7 +88,7 @@ export class Peer {
   answerBytes = 0;
   /** First answers that it may still ask for, by id; and their places, in order. */
   readonly #offered = new Map<string, FirstAnswer>();
-  readonly #offeredPlaces: { readonly place: number; readonly key: string; readonly bytes: number }[] = [];
+  readonly #offeredOrder: { readonly place: number; readonly key: string; readonly bytes: number }[] = [];
 
   // Receiving. Places count from the start of our subscription.
   received = 0;
@@ -101,7 +101,7 @@ export class Peer {
   #urgentTo = 0;
   /** Offers of rumors that we still lack, and their places. We acknowledge no place behind the first. */
   readonly #open: OpenOffer[] = [];
-  readonly #openPlaces: number[] = [];
+  readonly #openSequences: number[] = [];
   /** Rumors that we are about to ask it for. */
   readonly asks: OpenOffer[] = [];
   /** It kept us waiting: until then we ask others beside it. */
@@ -120,13 +120,13 @@ export class Peer {
   }
 
   /** Whether there is room for a rumor that it asked for. */
-  get mayGive(): boolean {
-    return this.sent - this.acked < MAX_PLACES && !this.isStalled;
+  get hasRoomForWanted(): boolean {
+    return this.sent - this.acked < MAX_IN_FLIGHT && !this.isStalled;
   }
 
   /** Whether the cursor has moved far enough to be saved. */
   hasMoved(cursor: number): boolean {
-    return this.isOwed && cursor >= this.savedCursor + SAVE_CURSOR_AT;
+    return this.isDurable && cursor >= this.savedCursor + SAVE_CURSOR_AT;
   }
 
   /**
@@ -140,8 +140,8 @@ export class Peer {
   }
 
   /** It subscribes. */
-  startTelling(): void {
-    this.isTold = true;
+  startSending(): void {
+    this.isSubscriber = true;
     this.isStalled = false;
     this.next = this.cursor + 1;
     this.sent = this.acked = 0;
@@ -149,21 +149,21 @@ export class Peer {
   }
 
   forgetAnswers(): void {
-    this.asked.length = this.askedIds.length = this.answers.length = this.#offeredPlaces.length = 0;
+    this.asked.length = this.askedIds.length = this.answers.length = this.#offeredOrder.length = 0;
     this.answerBytes = 0;
     this.#offered.clear();
   }
 
   /** We subscribe. */
-  startHearing(): void {
-    this.isHeard = true;
+  startReceiving(): void {
+    this.isSubscribedTo = true;
     this.received = this.recorded = this.written = this.#acknowledged = this.#urgentTo = 0;
     this.ackDueMs = Infinity;
-    this.#open.length = this.#openPlaces.length = this.asks.length = 0;
+    this.#open.length = this.#openSequences.length = this.asks.length = 0;
   }
 
   /** A rumor takes the next place. @param number 0: a first answer that is not among the newest */
-  place(number: number, told: number): void {
+  addInFlight(number: number, told: number): void {
     if (this.sent - this.acked === this.#told.length) this.#grow();
     const at = this.sent % this.#told.length;
     this.#numbers[at] = number;
@@ -175,7 +175,7 @@ export class Peer {
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);
     this.#offered.set(key, answer);
-    this.#offeredPlaces.push({ place: this.sent, key, bytes: answer.record.length });
+    this.#offeredOrder.push({ place: this.sent, key, bytes: answer.record.length });
   }
 
   /** The first answer with that id, if it was offered. */
@@ -186,13 +186,13 @@ export class Peer {
   /** Forgets first answers that the peer has acknowledged. */
   dropAnswered(): void {
     for (
-      let oldest = this.#offeredPlaces[0];
+      let oldest = this.#offeredOrder[0];
       oldest !== undefined && oldest.place < this.acked;
-      oldest = this.#offeredPlaces[0]
+      oldest = this.#offeredOrder[0]
     ) {
       this.answerBytes -= oldest.bytes;
       this.#offered.delete(oldest.key);
-      this.#offeredPlaces.shift();
+      this.#offeredOrder.shift();
     }
   }
 
@@ -206,7 +206,7 @@ export class Peer {
   }
 
   /** Acknowledges what has come so far without delay, once it is on disk. @returns whether there is anything */
-  hurry(): boolean {
+  expediteAck(): boolean {
     this.#urgentTo = this.received;
     return this.received > this.#acknowledged;
   }
@@ -221,9 +221,9 @@ export class Peer {
    * @throws RangeError when the peer leaves more open than it may
    */
   wait(wanted: OpenOffer): void {
-    if (this.#open.length >= MAX_PLACES) throw new RangeError('more offers than the window has places');
+    if (this.#open.length >= MAX_IN_FLIGHT) throw new RangeError('more offers than the window has places');
     this.#open.push(wanted);
-    this.#openPlaces.push(this.received);
+    this.#openSequences.push(this.received);
   }
 
   /**
@@ -233,7 +233,7 @@ export class Peer {
    */
   ack(written: number, nowMs: number, isFree: boolean): number | undefined {
     if (this.#open.length > 0) this.#close(written);
-    const count = Math.min(this.written, this.#openPlaces.length > 0 ? this.#openPlaces[0]! - 1 : this.received);
+    const count = Math.min(this.written, this.#openSequences.length > 0 ? this.#openSequences[0]! - 1 : this.received);
     const more = count - this.#acknowledged;
     if (more <= 0) return undefined;
     if (this.ackDueMs === Infinity) this.ackDueMs = nowMs + ACK_DELAY_MS;
@@ -249,7 +249,7 @@ export class Peer {
     let done = 0;
     while ((this.#open[done]?.number ?? Infinity) <= written) done += 1;
     this.#open.splice(0, done);
-    this.#openPlaces.splice(0, done);
+    this.#openSequences.splice(0, done);
   }
 
   #grow(): void {

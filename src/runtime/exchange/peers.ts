@@ -2,8 +2,8 @@
  * The peers of one topic, and the rumors that we owe them. Pure.
  */
 import { Peer } from './peer.ts';
-import { Hold } from './rumors.ts';
-import type { RumorTable } from './rumors.ts';
+import { Hold } from './rumor-table.ts';
+import type { RumorTable } from './rumor-table.ts';
 
 /** In place of a column: ourselves or a pal. The peer is forgotten, or must not be named. */
 export const FRIEND = 0xfffe;
@@ -11,7 +11,7 @@ export const FRIEND = 0xfffe;
 export const STRANGER = 0xffff;
 
 /** Pals are owed a rumor for seven days. */
-const OWED_SECONDS = 7 * 24 * 3_600;
+const RETENTION_SECONDS = 7 * 24 * 3_600;
 
 export class TopicPeers {
   readonly #rumors: RumorTable<unknown>;
@@ -44,7 +44,7 @@ export class TopicPeers {
    * @param source as {@link RumorTable} has it
    * @returns the peer that brought the rumor; `undefined`: ourselves, or no longer known
    */
-  bringer(source: number): Peer | undefined {
+  senderOf(source: number): Peer | undefined {
     return this.#byColumn[source - 1];
   }
 
@@ -61,7 +61,7 @@ export class TopicPeers {
     this.#byId.delete(id);
     if (number < 0) return;
     const peer = this.#put(new Peer(id, column, true, number));
-    peer.isOwed = true;
+    peer.isDurable = true;
     peer.since = before?.since ?? number;
     peer.restoredTo = number;
   }
@@ -86,20 +86,21 @@ export class TopicPeers {
   longestAway(): Peer | undefined {
     let longest: Peer | undefined;
     for (const peer of this.all())
-      if (!peer.isTold && !peer.isHeard && peer.awaySinceMs < (longest?.awaySinceMs ?? Infinity)) longest = peer;
+      if (!peer.isSubscriber && !peer.isSubscribedTo && peer.awaySinceMs < (longest?.awaySinceMs ?? Infinity))
+        longest = peer;
     return longest;
   }
 
   /** {@link FRIEND} for our own rumors and those of pals, {@link STRANGER} for all others. */
   kindOf(source: number): number {
     if (source === 0 || source >= FRIEND) return source === STRANGER ? STRANGER : FRIEND;
-    return this.bringer(source)?.isPal === true ? FRIEND : STRANGER;
+    return this.senderOf(source)?.isPal === true ? FRIEND : STRANGER;
   }
 
   /** Whether a pal still lacks the rumor in that slot. We owe nobody the rumors of strangers. */
-  isOwed(slot: number, nowMs: number): boolean {
+  isPending(slot: number, nowMs: number): boolean {
     const { source, seconds } = this.#rumors;
-    if (nowMs / 1_000 > seconds[slot]! + OWED_SECONDS || this.kindOf(source[slot]!) !== FRIEND) return false;
+    if (nowMs / 1_000 > seconds[slot]! + RETENTION_SECONDS || this.kindOf(source[slot]!) !== FRIEND) return false;
     for (const peer of this.all()) if (this.#lacks(peer, slot)) return true;
     return false;
   }
@@ -111,18 +112,18 @@ export class TopicPeers {
 
   /** The peer brings a rumor that we have. Only the first time counts. */
   countCopy(from: Peer, slot: number): void {
-    if (this.#rumors.isBroughtBy(slot, from.column)) return;
+    if (this.#rumors.isReceivedFrom(slot, from.column)) return;
     from.copies += 1;
-    if (from.isTold && this.#isNews(from, slot)) from.spared += 1;
+    if (from.isSubscriber && this.#isUnsent(from, slot)) from.spared += 1;
   }
 
   /** How many rumors a peer has yet to get, now or when it is back. */
   waitingFor(peer: Peer): number {
     const rumors = this.#rumors;
-    if (!peer.isTold && !peer.isOwed) return 0;
+    if (!peer.isSubscriber && !peer.isDurable) return 0;
     let count = 0;
     for (let number = rumors.from(peer.cursor + 1); number <= rumors.last; number = rumors.from(number + 1)) {
-      if (this.#isNews(peer, rumors.slotOf(number))) count += 1;
+      if (this.#isUnsent(peer, rumors.slotOf(number))) count += 1;
     }
     return count;
   }
@@ -133,17 +134,17 @@ export class TopicPeers {
     let count = 0;
     for (let number = rumors.from(peer.cursor + 1); number <= last; number = rumors.from(number + 1)) {
       const slot = rumors.slotOf(number);
-      if (rumors.hold[slot] === Hold.none && (this.#isNews(peer, slot) || !rumors.isSettled(slot, peer.column)))
+      if (rumors.hold[slot] === Hold.none && (this.#isUnsent(peer, slot) || !rumors.isSettled(slot, peer.column)))
         count += 1;
     }
     return count;
   }
 
   #lacks(peer: Peer, slot: number): boolean {
-    return peer.isOwed && this.#rumors.numbers[slot]! > peer.cursor && this.#isNews(peer, slot);
+    return peer.isDurable && this.#rumors.numbers[slot]! > peer.cursor && this.#isUnsent(peer, slot);
   }
 
-  #isNews({ column }: Peer, slot: number): boolean {
+  #isUnsent({ column }: Peer, slot: number): boolean {
     const { reach, hold } = this.#rumors;
     return reach[slot]! > 0 && hold[slot] !== Hold.stays && this.#rumors.toldOf(slot, column) === 0;
   }

@@ -41,7 +41,7 @@ const FRAME_BYTES = 32_000;
 const NOTHING = new Uint8Array(0);
 
 /** Reads a frame in place. One reader serves all frames, since each is read to its end before the next. */
-export class FrameReader {
+export class RumorFrameReader {
   bytes: Uint8Array = NOTHING;
   view: DataView = new DataView(NOTHING.buffer);
   kind = 0;
@@ -99,7 +99,7 @@ function bytesOf(kind: number, length: number): number {
 }
 
 /** Builds a frame. One writer serves all links, since each frame is sent before the next begins. */
-export class FrameWriter {
+export class RumorFrameWriter {
   #bytes = new Uint8Array(FRAME_BYTES);
   #view = new DataView(this.#bytes.buffer);
   #end = 0;

@@ -8,7 +8,7 @@ import type { Random } from '../../base/random.ts';
 import type { Store } from '../../store/store.ts';
 
 /** Our user's pals, and those who added our user. */
-export interface Pals {
+export interface PalsLookup {
   /** Whether our user added this peer. Only those get what they missed. */
   isPal(peer: PeerId): boolean;
   /** Whether our user added this peer, or it added our user. */
@@ -27,7 +27,7 @@ export interface HostPort {
   /** Signs for an agent, with the node's key. */
   sign(agent: string, message: Uint8Array): Uint8Array;
   isAdmin(peer: PeerId): boolean;
-  pals(): Pals;
+  pals(): PalsLookup;
   /** Without it, nobody is blocked or labelled. */
   readonly trust?: Trust;
   /** `count` rumors that we owed a pal are gone. */

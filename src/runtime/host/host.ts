@@ -8,16 +8,16 @@ import { lazily } from '../../base/util/lazily.ts';
 import { isName } from '../../marks/names.ts';
 import { RUMORS_PATH, TRUST_WIRE } from '../../marks/paths.ts';
 import { decodePayload } from '../../marks/payload.ts';
-import type { RemoteAgents, Watcher } from '../broadcast/port.ts';
-import type { Topic, TopicEvents } from '../broadcast/topic.ts';
-import type { Values, ValuesEvents } from '../broadcast/values.ts';
+import type { RemoteAgents, Watcher } from '../broadcast/remote-agents.ts';
+import type { Broadcast, BroadcastEvents } from '../broadcast/broadcast.ts';
+import type { DurableValues, DurableValuesEvents } from '../broadcast/durable-values.ts';
 import { notRunning, refusal } from './agent/errors.ts';
-import type { Answer } from './agent/event.ts';
+import type { EventCallback } from './agent/event.ts';
 import type { HostPort, LocalSource, LocalWatcher } from './host-port.ts';
 import { HostedAgent } from './hosted-agent.ts';
 import type { AgentHost } from './hosted-agent.ts';
-import { OpenTopics, topicOf } from './open-topics.ts';
-import type { JoinsOverlays } from './open-topics.ts';
+import { OpenBroadcasts, topicOf } from './open-broadcasts.ts';
+import type { OverlayMembership } from './open-broadcasts.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import { accessOf, isOpenPath, refusalFor } from './subscriptions/access.ts';
@@ -25,7 +25,7 @@ import type { Listeners } from './subscriptions/listeners.ts';
 import { maxWireBytes, OutgoingFact } from './subscriptions/outgoing-fact.ts';
 import { Subscriber } from './subscriptions/subscriber.ts';
 import type { Watch, WatchName } from './subscriptions/watches.ts';
-import { Turns } from './turns.ts';
+import { TurnScheduler } from './turn-scheduler.ts';
 
 /** Only agents that gossip need the exchange. */
 const loadRumors = /* @__PURE__ */ lazily(() => import('./rumors/agent-rumors.ts'));
@@ -37,22 +37,22 @@ export class Host {
   readonly #byTopic = new Map<string, HostedAgent>();
   /** Agents whose state is being read, unless they were stopped meanwhile. */
   readonly #starting = new Map<string, object>();
-  readonly #turns: Turns;
+  readonly #turns: TurnScheduler;
   #isDroppingRumors = false;
   #peers!: RemoteAgents;
   #agentHost!: AgentHost;
   /** By name. No agent can have it. */
   #sources: ReadonlyMap<string, LocalSource> = new Map();
-  readonly #topics: OpenTopics;
+  readonly #broadcasts: OpenBroadcasts;
 
   constructor(port: HostPort) {
     this.#port = port;
-    this.#turns = new Turns(port.store, (position) => this.#makeRoomForRumors(position));
-    this.#topics = new OpenTopics(port, this.#turns);
+    this.#turns = new TurnScheduler(port.store, (position) => this.#makeRoomForRumors(position));
+    this.#broadcasts = new OpenBroadcasts(port, this.#turns);
     this.#maxWireBytes = maxWireBytes(port.limits);
     port.store.emptied = () => {
       for (const agent of this.#running.values()) agent.emptied();
-      for (const values of this.#topics.values) values.saveAll();
+      for (const values of this.#broadcasts.values) values.saveAll();
     };
   }
 
@@ -60,14 +60,18 @@ export class Host {
   connect(
     peers: RemoteAgents,
     sources: ReadonlyMap<string, LocalSource> = new Map(),
-    overlays: JoinsOverlays = { join: () => () => undefined, dismiss: () => undefined, replaceOne: () => undefined },
+    overlays: OverlayMembership = {
+      join: () => () => undefined,
+      dismiss: () => undefined,
+      replaceOne: () => undefined,
+    },
   ): void {
     this.#peers = peers;
     this.#sources = sources;
     this.#agentHost = {
       peers,
       overlays,
-      soon: (agent) => this.#turns.soon(agent),
+      scheduleTurn: (agent) => this.#turns.schedule(agent),
       perform: (from, effect, answering) => this.#perform(from, effect, answering),
       gaveUp: (agent, error) => {
         // An agent of this name may run again meanwhile.
@@ -76,7 +80,7 @@ export class Host {
         this.#port.stopped?.(agent.name, error);
       },
     };
-    this.#topics.connect(peers, overlays);
+    this.#broadcasts.connect(peers, overlays);
   }
 
   /**
@@ -131,10 +135,13 @@ export class Host {
    * Opens a topic, without an agent.
    * @param begin gets what is saved under its name, and returns who hears of everything
    */
-  async join(name: string, begin: (values: Values) => TopicEvents & ValuesEvents): Promise<Topic> {
+  async openBroadcast(
+    name: string,
+    begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,
+  ): Promise<Broadcast> {
     const start = {};
     this.#starting.set(name, start);
-    return this.#topics.open(name, begin, () => this.#starting.get(name) === start && this.#starting.delete(name));
+    return this.#broadcasts.open(name, begin, () => this.#starting.get(name) === start && this.#starting.delete(name));
   }
 
   /** The oldest part of the journal goes once every agent has taken out what is still needed. */
@@ -154,7 +161,7 @@ export class Host {
   /** Stops an agent, even while it starts. Its watches end and its subscribers are kicked. Its saved values stay. */
   stop(name: string): void {
     this.#starting.delete(name);
-    this.#topics.close(topicOf(this.#port.networkId, name));
+    this.#broadcasts.close(topicOf(this.#port.networkId, name));
     const running = this.#running.get(name);
     if (running === undefined) return;
     this.#running.delete(name);
@@ -168,7 +175,7 @@ export class Host {
   }
 
   stopAll(): void {
-    for (const name of [...this.#starting.keys(), ...this.#running.keys(), ...this.#topics.names]) this.stop(name);
+    for (const name of [...this.#starting.keys(), ...this.#running.keys(), ...this.#broadcasts.names]) this.stop(name);
   }
 
   /**
@@ -185,12 +192,12 @@ export class Host {
 
   /** All topics that are open, by their names on the wire. */
   get topics(): Iterable<string> {
-    return [...this.#byTopic.keys(), ...this.#topics.places];
+    return [...this.#byTopic.keys(), ...this.#broadcasts.wireNames];
   }
 
   /** `undefined` if it is not open, or has an agent. */
-  topic(name: string): Topic | undefined {
-    return this.#topics.at(topicOf(this.#port.networkId, name));
+  broadcast(name: string): Broadcast | undefined {
+    return this.#broadcasts.at(topicOf(this.#port.networkId, name));
   }
 
   peek(name: string, path: string): unknown {
@@ -220,7 +227,7 @@ export class Host {
 
   /** A peer subscribes. */
   watched(topic: string | undefined, subscriber: Subscriber, answer: (refused?: string) => void): void {
-    const open = this.#topics.at(topic);
+    const open = this.#broadcasts.at(topic);
     if (open !== undefined) return open.watched(subscriber, answer);
     const running = this.#byTopic.get(topic ?? '');
     // The same answer in both cases, so that strangers do not learn which agents run.
@@ -229,7 +236,7 @@ export class Host {
       answer(this.#reasonFor(subscriber.peer, running, refused));
       if (refused !== undefined || subscriber.path !== RUMORS_PATH || subscriber.ended) return;
       running.listeners.add(subscriber);
-      running.rumors?.startTelling(subscriber);
+      running.rumors?.startSending(subscriber);
     });
   }
 
@@ -241,7 +248,7 @@ export class Host {
     payload: Uint8Array,
     answer: (refused?: string) => void,
   ): void {
-    const open = this.#topics.at(topic);
+    const open = this.#broadcasts.at(topic);
     if (open !== undefined) return open.poked(src, mark, payload, answer);
     const running = this.#byTopic.get(topic ?? '');
     if (running === undefined || !running.open.pokes.includes(mark)) return answer('forbidden');
@@ -264,7 +271,7 @@ export class Host {
   /** A peer became a pal in one direction, or is it no longer. */
   palChanged(peer: PeerId): void {
     for (const { rumors } of this.#running.values()) rumors?.setPal(peer, this.#port.pals().isPal(peer));
-    this.#topics.palChanged(peer);
+    this.#broadcasts.palChanged(peer);
   }
 
   /** Each agent that gossips reviews its peers, before it handles any later event. */
@@ -290,7 +297,7 @@ export class Host {
       if (rumors === undefined) ask();
       else rumors.barrier(ask);
     }
-    for (const values of this.#topics.values) {
+    for (const values of this.#broadcasts.values) {
       open += 1;
       values.settled(oneDone);
     }
@@ -396,15 +403,15 @@ export class Host {
   ): void {
     const { peer, agent } = name;
     const rumors = watch.path === RUMORS_PATH ? from.rumors : undefined;
-    const lost = (): void => rumors?.stopHearing(peer, remote);
+    const lost = (): void => rumors?.stopReceiving(peer, remote);
     const topic = agent === from.name ? from.topic : topicOf(this.#port.networkId, agent);
     const remote = this.#peers.watch(peer, topic, watch.path, {
       acked: (refused) => {
-        if (refused === undefined) rumors?.startHearing(peer, remote);
+        if (refused === undefined) rumors?.startReceiving(peer, remote);
         acked(refused);
       },
-      fact: (mark, payload) => this.#heard(from, name, mark, payload, watch),
-      rumors: (frame) => rumors?.heard(peer, frame),
+      fact: (mark, payload) => this.#receiveFact(from, name, mark, payload, watch),
+      rumors: (frame) => rumors?.receive(peer, frame),
       lost,
       kicked: (reason) => {
         lost();
@@ -417,7 +424,7 @@ export class Host {
     };
   }
 
-  #heard(to: HostedAgent, { wire, peer }: WatchName, mark: string, payload: Uint8Array, watch: Watch): void {
+  #receiveFact(to: HostedAgent, { wire, peer }: WatchName, mark: string, payload: Uint8Array, watch: Watch): void {
     const decoded = this.#decode(payload);
     if (decoded.ok)
       to.runner.enqueue({
@@ -440,7 +447,7 @@ export class Host {
       : decodePayload(payload);
   }
 
-  #deliverSign(to: HostedAgent, wire: string, sign: Sign, src: PeerId, watch?: Watch, answer?: Answer): void {
+  #deliverSign(to: HostedAgent, wire: string, sign: Sign, src: PeerId, watch?: Watch, answer?: EventCallback): void {
     to.runner.enqueue({
       handler: 'onAgent',
       wire,
@@ -452,13 +459,13 @@ export class Host {
     });
   }
 
-  #pokeLocal(name: string, mark: string, data: unknown, answer: Answer): void {
+  #pokeLocal(name: string, mark: string, data: unknown, answer: EventCallback): void {
     const running = this.#running.get(name);
     if (running === undefined) return answer('no-such-agent', notRunning(name));
     running.runner.enqueue({ handler: 'onPoke', command: { mark, data }, bytes: 0, src: this.#port.our, answer });
   }
 
-  #watchLocal(name: string, subscriber: Subscriber, answer: Answer): void {
+  #watchLocal(name: string, subscriber: Subscriber, answer: EventCallback): void {
     const running = this.#running.get(name);
     if (running === undefined) return answer('no-such-agent');
     this.#enqueueWatch(running, subscriber, (refused, error) => {
@@ -474,7 +481,7 @@ export class Host {
    * Queues `onLeave` right behind its `onWatch`, even if that is still unanswered. The runner skips it if the agent did
    * not accept the watch.
    */
-  #enqueueWatch(running: HostedAgent, subscriber: Subscriber, answer: Answer): void {
+  #enqueueWatch(running: HostedAgent, subscriber: Subscriber, answer: EventCallback): void {
     const { runner } = running;
     const { path, peer: src } = subscriber;
     runner.enqueue({ handler: 'onWatch', path, subscriber, src, answer });

@@ -2,28 +2,28 @@
 import type { Agent, AgentEvent } from '../../base/agent.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import type { SavedAgent } from '../../store/store.ts';
-import type { RemoteAgents } from '../broadcast/port.ts';
+import type { RemoteAgents } from '../broadcast/remote-agents.ts';
 import { AgentRunner } from './agent/runner.ts';
 import type { RunnerPort } from './agent/runner.ts';
 import type { HostPort } from './host-port.ts';
-import { topicOf } from './open-topics.ts';
-import type { JoinsOverlays } from './open-topics.ts';
+import { topicOf } from './open-broadcasts.ts';
+import type { OverlayMembership } from './open-broadcasts.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
-import { Replay } from './rumors/replay.ts';
+import { CrashLoopGuard } from './rumors/crash-loop-guard.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import type { Access } from './subscriptions/access.ts';
 import { Listeners } from './subscriptions/listeners.ts';
 import { Subscriptions } from './subscriptions/subscriber.ts';
 import type { Subscriber } from './subscriptions/subscriber.ts';
 import { Watches } from './subscriptions/watches.ts';
-import type { TurnTaker } from './turns.ts';
+import type { TurnTaker } from './turn-scheduler.ts';
 
 /** What an agent needs of its host. */
 export interface AgentHost {
   readonly peers: RemoteAgents;
-  readonly overlays: JoinsOverlays;
+  readonly overlays: OverlayMembership;
   /** The agent has something to do. */
-  soon(agent: HostedAgent): void;
+  scheduleTurn(agent: HostedAgent): void;
   /** @param answering gets the facts without a path */
   perform(from: HostedAgent, effect: OutgoingEffect, answering: Subscriber | undefined): void;
   /** The agent cannot restart. */
@@ -43,7 +43,7 @@ export class HostedAgent implements TurnTaker {
   readonly listeners: Listeners = new Listeners();
   readonly #node: HostPort;
   readonly #host: AgentHost;
-  readonly #replay: Replay;
+  readonly #replay: CrashLoopGuard;
 
   constructor(
     name: string,
@@ -59,7 +59,7 @@ export class HostedAgent implements TurnTaker {
     this.open = open;
     this.#node = node;
     this.#host = host;
-    this.#replay = new Replay(name, node.store);
+    this.#replay = new CrashLoopGuard(name, node.store);
     this.runner = new AgentRunner(name, agent, state, this.#runnerPort(agent));
     if (Rumors !== undefined) this.rumors = this.#makeRumors(agent, Rumors);
   }
@@ -71,7 +71,7 @@ export class HostedAgent implements TurnTaker {
       ...pick(node),
       keepsRumors,
       trust: node.trust,
-      soon: () => host.soon(this),
+      scheduleTurn: () => host.scheduleTurn(this),
       sign: (message) => node.sign(name, message),
       isAdmin: (peer) => node.isAdmin(peer),
       seen: (id) => (this.rumors ?? node.store).seen(id),
@@ -95,7 +95,7 @@ export class HostedAgent implements TurnTaker {
       },
       restarted: () => {
         this.rumors?.restarted();
-        this.#cut('restarted');
+        this.#endSubscriptions('restarted');
       },
       reloaded: (saved) => this.rumors?.reloaded(saved),
       gaveUp: (error) => host.gaveUp(this, error),
@@ -111,10 +111,10 @@ export class HostedAgent implements TurnTaker {
       replay: this.#replay,
       keepsRumors,
       offerFromBytes: offersRumors ? 0 : node.limits.offerFromBytes,
-      soon: () => host.soon(this),
+      scheduleTurn: () => host.scheduleTurn(this),
       isTarget: (peer) => keepsRumors && node.pals().isPal(peer),
       lost: (peer, count) => node.lost(peer, count),
-      tooMuch: (peer) => host.peers.disconnect(peer, 'too-many-offers'),
+      tooManyOffers: (peer) => host.peers.disconnect(peer, 'too-many-offers'),
       useless: (peer) => host.overlays.dismiss(name, peer),
       silent: (peers) => host.overlays.replaceOne(name, peers),
       isFollowed: () => node.app?.(name)?.isFollowed ?? true,
@@ -148,10 +148,10 @@ export class HostedAgent implements TurnTaker {
     this.#replay.stop();
     this.runner.stop();
     this.rumors?.stop();
-    this.#cut('stopped');
+    this.#endSubscriptions('stopped');
   }
 
-  #cut(reason: string): void {
+  #endSubscriptions(reason: string): void {
     this.watches.leaveAll();
     this.subscriptions.kickAll(reason);
   }

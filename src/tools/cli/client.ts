@@ -4,7 +4,7 @@ import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
 import type { Subscriber } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { HOME } from './arguments.ts';
-import { controlPath, MAX_REQUEST_BYTES } from '../../node/control/place.ts';
+import { controlPath, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
 import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
 
 /** Redeeming an invite can wait twice for up to 60 s. */

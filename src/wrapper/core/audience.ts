@@ -28,7 +28,7 @@ export class Audience<Body> {
   }
 
   watchAsked(peer: PeerId): void {
-    const { subscribers, hearing } = this.#context;
+    const { subscribers, outgoing: hearing } = this.#context;
     if (!this.#context.mayTell(peer)) {
       this.#noteRefused(peer);
       return this.#context.emit({ type: 'Refuse', reason: FORBIDDEN });
@@ -49,11 +49,11 @@ export class Audience<Body> {
 
   /** Our subscription stands: the peer may still accept it. */
   watchRefused(peer: PeerId, reason: string): void {
-    if (this.#context.hearing.watches(peer)) this.#context.notice({ name: 'watch-refused', peer, reason });
+    if (this.#context.outgoing.watches(peer)) this.#context.notice({ name: 'watch-refused', peer, reason });
   }
 
   kicked(peer: PeerId, reason: string): void {
-    const { hearing, nowMs } = this.#context;
+    const { outgoing: hearing, nowMs } = this.#context;
     if (!hearing.kicked(peer)) return;
     this.#context.notice({ name: 'kicked', peer, reason });
     // Unlike Urbit, we ask again at once: the refused watch stands, so the peer can let us in the moment that its
@@ -67,7 +67,7 @@ export class Audience<Body> {
 
   /** The wait after a kick is over. */
   retry(peer: PeerId): void {
-    if (this.#context.hearing.retry(peer)) this.#context.emit({ type: 'Watch', peer });
+    if (this.#context.outgoing.retry(peer)) this.#context.emit({ type: 'Watch', peer });
   }
 
   /** A pal came or went. */
@@ -80,7 +80,7 @@ export class Audience<Body> {
 
   /** Makes what we hold with a peer fit the policy: our subscription to it, and its subscription to us. */
   review(peer: PeerId): void {
-    const { hearing, subscribers } = this.#context;
+    const { outgoing: hearing, subscribers } = this.#context;
     const change = hearing.review(peer, this.#context.mayHear(peer));
     if (change === 'watch') this.#context.emit({ type: 'Watch', peer });
     if (change === 'leave') this.#context.emit({ type: 'Leave', peer });
@@ -107,11 +107,11 @@ export class Audience<Body> {
   }
 
   #reviewEverybody(): void {
-    const { circle, hearing, subscribers } = this.#context;
+    const { peers: circle, outgoing: hearing, subscribers } = this.#context;
     for (const peer of new Set([...circle.everybody(), ...hearing.peers(), ...subscribers.keys()])) this.review(peer);
   }
 
   #noteRefused(peer: PeerId): void {
-    if (this.#context.circle.mayHear('anybody', peer)) this.#refused.add(peer);
+    if (this.#context.peers.mayHear('anybody', peer)) this.#refused.add(peer);
   }
 }

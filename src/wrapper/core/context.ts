@@ -5,8 +5,8 @@ import type { AgentEvent, Trust } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
 import type { GossipConfig } from '../config.ts';
-import { Circle } from './circle.ts';
-import { Hearing } from './hearing.ts';
+import { KnownPeers } from './known-peers.ts';
+import { OutgoingWatches } from './outgoing-watches.ts';
 import type { GossipEffect } from './messages.ts';
 
 /** Not frozen: a loop that meets frozen and other arrays allocates in every step. */
@@ -18,8 +18,8 @@ export class Context<Body> {
   /** The config that the code gives. */
   readonly given: GossipConfig;
   readonly random: Random;
-  readonly circle: Circle;
-  readonly hearing: Hearing = new Hearing();
+  readonly peers: KnownPeers;
+  readonly outgoing: OutgoingWatches = new OutgoingWatches();
   /** Open subscriptions to our rumors by peer. The host bounds them (limits.maxWatchesPerPeer, limits.maxLinks). */
   readonly subscribers: Map<PeerId, number> = new Map();
   /** The config in effect. */
@@ -43,15 +43,15 @@ export class Context<Body> {
     this.given = given;
     this.random = random;
     this.config = config;
-    this.circle = new Circle(our, trust);
+    this.peers = new KnownPeers(our, trust);
   }
 
   mayTell(peer: PeerId): boolean {
-    return this.circle.mayTell(this.config.tell, peer);
+    return this.peers.mayTell(this.config.tell, peer);
   }
 
   mayHear(peer: PeerId): boolean {
-    return this.circle.mayHear(this.config.hear, peer);
+    return this.peers.mayHear(this.config.hear, peer);
   }
 
   emit(effect: GossipEffect<Body>): void {

@@ -15,16 +15,16 @@ import type { Random } from '../../base/random.ts';
 import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameConfig, toSaved } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import { Audience } from './audience.ts';
-import type { Refusal } from './circle.ts';
+import type { Refusal } from './known-peers.ts';
 import { Context } from './context.ts';
-import type { HeldWay } from './held.ts';
+import type { HeldRoute } from './held-rumors.ts';
 import { LocalWatches } from './local-watches.ts';
 import type { GossipEffect, Input, Timer, Verdict } from './messages.ts';
-import { Passing } from './passing.ts';
-import type { RestoredRumor } from './passing.ts';
+import { ProxyPassing } from './proxy-passing.ts';
+import type { RestoredRumor } from './proxy-passing.ts';
 import type { QuarantineEntry } from './quarantine.ts';
-import { Rumors } from './rumors.ts';
-import type { Relaying } from './rumors.ts';
+import { RumorPolicy } from './rumor-policy.ts';
+import type { Relaying } from './rumor-policy.ts';
 
 export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | 'maxQueuedBytes'> {
   readonly our: PeerId;
@@ -65,8 +65,8 @@ type RumorInput<Body> = Extract<
 
 export class GossipCore<Body> {
   readonly #context: Context<Body>;
-  readonly #passing: Passing<Body>;
-  readonly #rumors: Rumors<Body>;
+  readonly #passing: ProxyPassing<Body>;
+  readonly #rumors: RumorPolicy<Body>;
   readonly #audience: Audience<Body>;
   readonly #localWatches: LocalWatches<Body>;
   readonly #setup: Pick<CoreSetup<Body>, 'maxHops' | 'given' | 'hopsToPass' | 'pinConfig'>;
@@ -77,8 +77,8 @@ export class GossipCore<Body> {
     this.#setup = { maxHops, given, hopsToPass, pinConfig };
     this.#persisted = fromSaved(setup.persisted);
     this.#context = new Context(setup, this.#inEffect().config);
-    this.#passing = new Passing(this.#context, setup, setup.held);
-    this.#rumors = new Rumors(this.#context, this.#passing, setup, setup.quarantined);
+    this.#passing = new ProxyPassing(this.#context, setup, setup.held);
+    this.#rumors = new RumorPolicy(this.#context, this.#passing, setup, setup.quarantined);
     this.#audience = new Audience(this.#context);
     this.#localWatches = new LocalWatches(this.#context, this.#audience);
   }
@@ -92,17 +92,17 @@ export class GossipCore<Body> {
   }
 
   isTarget(peer: PeerId): boolean {
-    return this.#context.circle.isPal('targets', peer);
+    return this.#context.peers.isPal('targets', peer);
   }
 
   /** Why our `tell` does not allow the peer; `undefined`: it does. */
   refusal(peer: PeerId): Refusal | undefined {
-    return this.#context.circle.refusal(this.#context.config.tell, peer);
+    return this.#context.peers.refusal(this.#context.config.tell, peer);
   }
 
   /** `undefined`: we do not hold it. */
-  heldWay(id: RumorId): HeldWay | undefined {
-    return this.#passing.wayOf(id);
+  heldRoute(id: RumorId): HeldRoute | undefined {
+    return this.#passing.routeOf(id);
   }
 
   /** When to relay a rumor that just came, and how far at least. */
@@ -130,7 +130,7 @@ export class GossipCore<Body> {
       case 'Started':
         return this.#onStarted();
       case 'PalChanged':
-        this.#context.circle.apply(input.change, input.peer);
+        this.#context.peers.apply(input.change, input.peer);
         return this.#audience.palChanged(input.peer);
       case 'TrustChanged':
         return this.#audience.trustChanged();
@@ -139,7 +139,7 @@ export class GossipCore<Body> {
       case 'PalsKicked':
         return this.#localWatches.palsKicked(input.list);
       case 'NeighborChanged':
-        this.#context.circle.applyNeighbor(input.change, input.peer);
+        this.#context.peers.applyNeighbor(input.change, input.peer);
         return this.#audience.review(input.peer);
       case 'OverlayRefused':
         return this.#localWatches.overlayRefused(input.reason);
@@ -169,7 +169,7 @@ export class GossipCore<Body> {
       case 'FirstAnswerGiven':
         return this.#rumors.firstAnswer(input);
       case 'RumorHeard':
-        return this.#rumors.heard(input);
+        return this.#rumors.received(input);
       case 'RumorPoked':
         return this.#rumors.poked(input);
       case 'PassAnswered':

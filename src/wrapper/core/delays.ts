@@ -15,7 +15,7 @@ export const EMBARGO_MAX_MS = 110_000;
 export const LEAVE_MEAN_MS = 250;
 export const LEAVE_MAX_MS = 2_000;
 
-const THROWS = 0x1_0000_0000;
+const RANDOM_RANGE = 0x1_0000_0000;
 
 /** How long we hold a rumor before we publish it ourselves, in whole ms. */
 export function embargoMs(random: Random): number {
@@ -29,5 +29,5 @@ export function leaveMs(random: Random): number {
 
 /** By inversion. The divisor is never 0, so the result is finite. */
 function exponentialMs(random: Random, meanMs: number): number {
-  return Math.round(Math.log(THROWS / (random.below(THROWS) + 1)) * meanMs);
+  return Math.round(Math.log(RANDOM_RANGE / (random.below(RANDOM_RANGE) + 1)) * meanMs);
 }

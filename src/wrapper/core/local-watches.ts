@@ -80,11 +80,11 @@ export class LocalWatches<Body> {
 
   /** Unlike Urbit: while we do not watch we miss every `part`, so no peer counts as a pal until pals names it again. */
   #forgetPals(list: PalsList): void {
-    for (const peer of this.#context.circle.clear(list)) this.#audience.review(peer);
+    for (const peer of this.#context.peers.clear(list)) this.#audience.review(peer);
   }
 
   #forgetNeighbors(): void {
-    for (const peer of this.#context.circle.clear('neighbors')) this.#audience.review(peer);
+    for (const peer of this.#context.peers.clear('neighbors')) this.#audience.review(peer);
   }
 }
 

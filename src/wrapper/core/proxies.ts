@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { Random } from '../../base/random.ts';
 import type { Context } from './context.ts';
-import type { HeldRumor } from './held.ts';
+import type { HeldRumor } from './held-rumors.ts';
 
 /** How long a peer that refused to be a proxy is not asked again, in ms (our choice). */
 export const MISS_MS: number = 30 * 60_000;
@@ -108,7 +108,7 @@ export class Proxies<Body> {
   }
 
   #palsFirst(candidates: readonly PeerId[]): PeerId | undefined {
-    const { circle } = this.#context;
+    const { peers: circle } = this.#context;
     const mutuals = candidates.filter((peer) => circle.isPal('mutuals', peer));
     const targets = candidates.filter((peer) => circle.isPal('targets', peer));
     return this.#any(mutuals.length > 0 ? mutuals : targets.length > 0 ? targets : candidates);
@@ -123,7 +123,7 @@ export class Proxies<Body> {
    * with the rumor, and would publish it ourselves when the embargo ends.
    */
   #candidates(): readonly PeerId[] {
-    const { circle, subscribers, nowMs } = this.#context;
+    const { peers: circle, subscribers, nowMs } = this.#context;
     return circle.everybody().filter((peer) => {
       if (!this.#context.mayTell(peer) || !subscribers.has(peer)) return false;
       const failures = this.#failures.get(peer);

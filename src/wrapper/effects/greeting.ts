@@ -12,7 +12,7 @@ import type { Body } from '../rumor/body.ts';
 /** More than the exchange adds to a rumor that waits for a subscriber. */
 const OVERHEAD_BYTES = 32;
 /** Other errors, such as an unknown mark, are mistakes in the code that fail the event as anywhere else. */
-const OF_THE_DATA: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
+const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
 
 export class Greeting {
   readonly #to: PeerId;
@@ -40,7 +40,7 @@ export class Greeting {
       this.#reserve(body.bytes.length + OVERHEAD_BYTES);
       return { type: 'FirstAnswerGiven', to: this.#to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
     } catch (error) {
-      if (!(error instanceof HearsayError && OF_THE_DATA.includes(error.code))) throw error;
+      if (!(error instanceof HearsayError && DATA_ERRORS.includes(error.code))) throw error;
       this.#dropped += 1;
       this.#error ??= error;
       return undefined;

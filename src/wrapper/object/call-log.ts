@@ -9,14 +9,14 @@ import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import { CALLS_PATH as CALLS, SEGMENTS_PATH as SEGMENTS } from '../../marks/paths.ts';
 import { byOrder } from './call.ts';
-import type { Call, Place } from './call.ts';
+import type { Call, CallPosition } from './call.ts';
 
 const SNAPSHOT = '/object/snapshot';
 
 /** The state of the object after all packed calls. */
 export interface Snapshot {
   /** The last packed call. */
-  readonly last: Place;
+  readonly last: CallPosition;
   /** The Lamport clock when the snapshot was taken. */
   readonly clock: number;
   /** Names the code that computed `state`. */
@@ -24,11 +24,11 @@ export interface Snapshot {
   /** Encoded, so that each load gets a copy of its own. */
   readonly state: Uint8Array;
   /** A later state, from which a start can go on. A rollback needs the earlier one. */
-  readonly tip?: Tip;
+  readonly tip?: SnapshotTip;
 }
 
 /** The state of the object after the packed calls and some more. */
-export interface Tip extends Omit<Snapshot, 'tip' | 'version'> {
+export interface SnapshotTip extends Omit<Snapshot, 'tip' | 'version'> {
   /** The ids of those other calls, joined by commas: one text is decoded faster than a hundred. */
   readonly ids: string;
 }
@@ -106,7 +106,7 @@ export class CallLog {
   }
 
   /** Gives the stored snapshot a tip. Unlike {@link pack}, it decodes no call. */
-  addTip(tip: Tip): Effect {
+  addTip(tip: SnapshotTip): Effect {
     return save(SNAPSHOT, { ...this.#snapshot, tip });
   }
 

@@ -15,7 +15,7 @@ import { validate } from '../../marks/schema.ts';
 import type { Schema } from '../../marks/schema.ts';
 
 /** A call's place in the total order. */
-export interface Place {
+export interface CallPosition {
   readonly count: number;
   readonly id: string;
 }
@@ -51,7 +51,7 @@ interface Body {
 }
 
 /** Sorts calls into the order in which every node applies them. */
-export function byOrder(a: Place, b: Place): number {
+export function byOrder(a: CallPosition, b: CallPosition): number {
   return a.count - b.count || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
 }
 

@@ -13,24 +13,24 @@ import { readConfig } from '../configure.ts';
 import { CallCodec } from './call.ts';
 import type { Call, CallMessage } from './call.ts';
 import { CallLog } from './call-log.ts';
-import type { Target } from './options.ts';
+import type { CheckedObject } from './options.ts';
 import { claim, owners } from './owners.ts';
-import { failure, Replica } from './replica.ts';
-import { andThen, attempt } from './steps.ts';
-import type { Step } from './steps.ts';
+import { failure, ObjectReplica } from './replica.ts';
+import { andThen, attempt } from './maybe-promise.ts';
+import type { MaybePromise } from './maybe-promise.ts';
 
 /** The timer of a replay. Each late call sets it anew, so calls that arrive together share one replay. */
 const REPLAY_WIRE = '/object/replay';
 
 /** @returns the agent, the marks of its calls, and what `node.run` needs for `app.call` */
-export function objectAgent(target: Target): {
+export function objectAgent(target: CheckedObject): {
   readonly agent: Agent;
   readonly marks: MarkCodec;
   readonly wrapped: WrappedObject;
 } {
   const marks = new CallCodec(target.schemas, target.by);
   let current: ObjectRun | undefined;
-  const start = (bowl: Bowl): Step<readonly Effect[]> => {
+  const start = (bowl: Bowl): MaybePromise<readonly Effect[]> => {
     claim(target.object, bowl);
     current = new ObjectRun(target, marks, bowl);
     return current.replica.replay(bowl);
@@ -41,7 +41,7 @@ export function objectAgent(target: Target): {
     onInit: start,
     onLoad: start,
     onPoke: (command, bowl) => runOf(bowl)?.call(command, bowl),
-    onAgent: (wire, sign, bowl) => (wire === RUMORS_PATH ? runOf(bowl)?.hear(sign, bowl) : undefined),
+    onAgent: (wire, sign, bowl) => (wire === RUMORS_PATH ? runOf(bowl)?.receive(sign, bowl) : undefined),
     onWatch: (path, bowl) => (path === SOURCE_PATH ? runOf(bowl)?.greeting(bowl) : undefined),
     onWake: (_wire, bowl) => runOf(bowl)?.wake(bowl),
     onFail: (_error, bowl) => runOf(bowl)?.undo(bowl),
@@ -61,22 +61,22 @@ export function objectAgent(target: Target): {
 }
 
 class ObjectRun {
-  readonly replica: Replica<Call>;
-  readonly #target: Target;
+  readonly replica: ObjectReplica<Call>;
+  readonly #target: CheckedObject;
   readonly #codec: CallCodec;
   readonly #log: CallLog;
   /** The last call that the object got. If its event fails, the log lacks it. */
   #latest: Call | undefined;
 
-  constructor(target: Target, codec: CallCodec, { saved }: Bowl) {
+  constructor(target: CheckedObject, codec: CallCodec, { saved }: Bowl) {
     this.#target = target;
     this.#codec = codec;
     this.#log = new CallLog(saved);
-    this.replica = new Replica(target, codec, this.#log);
+    this.replica = new ObjectReplica(target, codec, this.#log);
   }
 
   /** A call of our user. All checks come before the object changes, and a method that throws publishes nothing. */
-  call({ mark: method, data }: MarkedData, bowl: Bowl): Step<readonly Effect[]> {
+  call({ mark: method, data }: MarkedData, bowl: Bowl): MaybePromise<readonly Effect[]> {
     const config = readConfig(bowl);
     // The saved config may be older than the option `by`.
     if (this.#target.by) expectNoPass(config);
@@ -94,7 +94,7 @@ class ObjectRun {
   }
 
   /** A call of somebody else. It is logged even if the method throws, since it may succeed in its final place. */
-  hear(sign: Sign, bowl: Bowl): Step<readonly Effect[]> {
+  receive(sign: Sign, bowl: Bowl): MaybePromise<readonly Effect[]> {
     if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
     const { id, mark: method, by } = sign;
     const { count, payload } = sign.data as CallMessage;
@@ -129,19 +129,19 @@ class ObjectRun {
     });
   }
 
-  wake(bowl: Bowl): Step<readonly Effect[]> {
+  wake(bowl: Bowl): MaybePromise<readonly Effect[]> {
     return this.replica.isReplayDue ? this.replica.replay(bowl) : [];
   }
 
   /** After a failed event: takes back the call that the object got in it, if there was one. */
-  undo(bowl: Bowl): Step<readonly Effect[]> {
+  undo(bowl: Bowl): MaybePromise<readonly Effect[]> {
     const latest = this.#latest;
     this.#latest = undefined;
     return latest === undefined || this.#log.has(latest) ? [] : this.replica.replay(bowl);
   }
 
   /** Rolls back here, and not in `onFail`, so that the caller who gets the error sees no half of the call. */
-  #applyOwn(call: Call, bowl: Bowl): Step {
+  #applyOwn(call: Call, bowl: Bowl): MaybePromise {
     return attempt(
       () => this.#apply(call),
       (error) =>
@@ -151,7 +151,7 @@ class ObjectRun {
     );
   }
 
-  #apply(call: Call): Step {
+  #apply(call: Call): MaybePromise {
     this.#latest = call;
     return this.replica.apply(call);
   }

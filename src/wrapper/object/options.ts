@@ -51,7 +51,7 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
 }
 
 /** An object with its checked options. */
-export interface Target {
+export interface CheckedObject {
   readonly object: object;
   readonly schemas: ReadonlyMap<string, Schema>;
   /** Bound when the object is wrapped, because a store may later get `app.call` in their place. */
@@ -63,7 +63,7 @@ export interface Target {
 }
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
-export function targetOf(object: object, given: unknown, rules: ObjectRules): Target {
+export function targetOf(object: object, given: unknown, rules: ObjectRules): CheckedObject {
   const isMap = typeof given === 'object' && given !== null && !Array.isArray(given) && Object.keys(given).length > 0;
   expect(isMap, 'methods', 'to give the schema of each shared method, as in { add: z.string() }', given);
   const schemas = new Map(Object.entries(given as Readonly<Record<string, Schema>>));

@@ -2,18 +2,18 @@
  * Keeps one object equal to its log of calls, by optimistic replication as in Bayou (Terry et al., 1995): a call is
  * applied when it arrives, and the object is rolled back and replayed if that was out of order.
  *
- * The state is a function of the set of calls in the log. {@link Replica.replay} computes it from any state, so it
+ * The state is a function of the set of calls in the log. {@link ObjectReplica.replay} computes it from any state, so it
  * repairs every other difference, too: a method that threw halfway, or a call that did not reach the disk.
  */
 import type { AgentEvent, Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from './call.ts';
-import type { Place } from './call.ts';
-import type { Snapshot, Tip } from './call-log.ts';
-import type { Target } from './options.ts';
+import type { CallPosition } from './call.ts';
+import type { Snapshot, SnapshotTip } from './call-log.ts';
+import type { CheckedObject } from './options.ts';
 import { decodeState, encodeState } from './snapshot-codec.ts';
-import { andThen, attempt, inTurn } from './steps.ts';
-import type { Step } from './steps.ts';
+import { andThen, attempt, inSequence } from './maybe-promise.ts';
+import type { MaybePromise } from './maybe-promise.ts';
 
 /** A snapshot is due after this many calls (our choice: they take some tens of ms to replay). */
 export const SNAPSHOT_EVERY = 1_000;
@@ -21,7 +21,7 @@ export const SNAPSHOT_EVERY = 1_000;
 export const SNAPSHOT_LAG = 100;
 /** A start takes a snapshot of as few calls as this: it replays them anyway, and the next one need not (our choice). */
 const SNAPSHOT_AT_START = 100;
-/** A start that replays this many calls behind a snapshot adds a {@link Tip} to it (our choice: about 2 ms). */
+/** A start that replays this many calls behind a snapshot adds a {@link SnapshotTip} to it (our choice: about 2 ms). */
 export const TIP_AFTER = 25;
 /** A larger state gets no tip, since saving it again costs more than the replay that it spares (our choice). */
 export const MAX_TIP_BYTES: number = 16 * 1024;
@@ -38,7 +38,7 @@ const ENCODING = { encoding: 2 };
 const appliedTo = new WeakMap<object, Set<string>>();
 
 /** What a replica needs to know of a call. */
-export interface Ordered extends Place {
+export interface OrderedCall extends CallPosition {
   readonly method: string;
   readonly by?: PeerId;
   /** Names the call on this device, if its `id` can change. */
@@ -46,13 +46,13 @@ export interface Ordered extends Place {
 }
 
 /** A log of calls: the agent's own among friends, or that of a group. `CallLog` documents the members. */
-export interface Calls<Call> {
+export interface ReplicaLog<Call> {
   readonly snapshot: Snapshot | undefined;
   /** Brings the calls into the log that the object has had, if some are on their way there. */
   flush?(): void;
   unpacked(): readonly Call[];
   /** Without these two, snapshots get no tip. */
-  addTip?(tip: Tip): Effect;
+  addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
   all(): readonly Call[];
   pack(snapshot: Snapshot): readonly Effect[];
@@ -73,16 +73,16 @@ interface Codec<Call> {
   argumentOf(call: Call): unknown;
 }
 
-export class Replica<Call extends Ordered> {
+export class ObjectReplica<Call extends OrderedCall> {
   /** The Lamport clock. A call of ours gets the next count. */
   clock: number;
   /** A method, `reset` or `load` is on the stack. */
   isInside = false;
-  readonly #target: Target;
+  readonly #target: CheckedObject;
   readonly #codec: Codec<Call>;
-  readonly #log: Calls<Call>;
+  readonly #log: ReplicaLog<Call>;
   /** The last in order of the calls that the object has had. */
-  #last: Place | undefined;
+  #last: CallPosition | undefined;
   #isOutOfOrder = false;
   /** Calls that the next start would replay. */
   #sinceSnapshot = 0;
@@ -93,7 +93,7 @@ export class Replica<Call extends Ordered> {
   /** Replaced to end a replay that still waits for a method's promise. */
   #epoch: object = {};
 
-  constructor(target: Target, codec: Codec<Call>, log: Calls<Call>) {
+  constructor(target: CheckedObject, codec: Codec<Call>, log: ReplicaLog<Call>) {
     this.#target = target;
     this.#codec = codec;
     this.#log = log;
@@ -123,7 +123,7 @@ export class Replica<Call extends Ordered> {
   }
 
   /** Applies a new call, in order or not. Throws, or rejects, as the method does. */
-  apply(call: Call): Step {
+  apply(call: Call): MaybePromise {
     this.#witness(call);
     this.#sinceSnapshot += 1;
     if (this.#last === undefined || byOrder(call, this.#last) > 0) this.#last = call;
@@ -135,7 +135,7 @@ export class Replica<Call extends Ordered> {
    * Makes the object equal to the log. Without `reset`, it applies the calls that the object has not had.
    * @returns a new snapshot if one is due, and reports of what failed
    */
-  replay(bowl: Bowl): Step<readonly Effect[]> {
+  replay(bowl: Bowl): MaybePromise<readonly Effect[]> {
     this.#log.flush?.();
     const epoch = (this.#epoch = {});
     const effects: Effect[] = [];
@@ -147,7 +147,7 @@ export class Replica<Call extends Ordered> {
       const [cut, isStart] = [this.#cutOf(calls, from), this.#isStart];
       this.#isStart = false;
       let taken: Snapshot | undefined;
-      const each = (call: Call, index: number): Step => {
+      const each = (call: Call, index: number): MaybePromise => {
         if (this.#epoch !== epoch) return undefined;
         // A call that throws does so at every node, so it must not hold up the calls behind it.
         const applied = attempt(
@@ -156,7 +156,7 @@ export class Replica<Call extends Ordered> {
         );
         return index === cut ? andThen(applied, () => void (taken = this.#takeSnapshot(call, bowl, effects))) : applied;
       };
-      return andThen(inTurn(calls, each), () => {
+      return andThen(inSequence(calls, each), () => {
         if (this.#epoch !== epoch) return [];
         this.#last = calls.at(-1) ?? from?.last;
         this.#isOutOfOrder = false;
@@ -174,7 +174,7 @@ export class Replica<Call extends Ordered> {
   }
 
   /** Takes the object back to the snapshot, or to its beginning. @returns the calls that follow from there */
-  #rewind(effects: Effect[]): Step<Rewound<Call>> {
+  #rewind(effects: Effect[]): MaybePromise<Rewound<Call>> {
     const { reset, replay, snapshot: options } = this.#target;
     if (!replay) return { calls: [] };
     if (reset === undefined) {
@@ -182,13 +182,14 @@ export class Replica<Call extends Ordered> {
       for (const call of all) this.#witness(call);
       return { calls: all.filter(({ id, key = id }) => !this.#applied.has(key)) };
     }
-    const fromNothing = (): Step<Rewound<Call>> => andThen(this.#enter(reset), () => ({ calls: this.#log.all() }));
+    const fromNothing = (): MaybePromise<Rewound<Call>> =>
+      andThen(this.#enter(reset), () => ({ calls: this.#log.all() }));
     const { snapshot } = this.#log;
     if (options === undefined || snapshot?.version !== this.#version) return fromNothing();
     const rewound = this.#fromTip(snapshot) ?? { calls: this.#log.unpacked(), from: snapshot };
     const { calls, from } = rewound;
     if (!follow(calls, from.last)) return fromNothing();
-    const load = (): Step => this.#enter(() => options.load(decodeState(from.state)));
+    const load = (): MaybePromise => this.#enter(() => options.load(decodeState(from.state)));
     return attempt<Rewound<Call>>(
       () => andThen(andThen(this.#enter(reset), load), () => rewound),
       (error) => {
@@ -216,7 +217,7 @@ export class Replica<Call extends Ordered> {
     const ids = [...skipped, ...calls.map((call) => call.id)].join();
     try {
       const state = encodeState(this.#target.snapshot!.save());
-      const tip: Tip = { last: { count, id }, clock: this.clock, state, ids };
+      const tip: SnapshotTip = { last: { count, id }, clock: this.clock, state, ids };
       if (state.length > MAX_TIP_BYTES) return;
       // A snapshot of this replay is not stored yet, and `effects` pack its calls already.
       const saved =
@@ -268,7 +269,7 @@ export class Replica<Call extends Ordered> {
     return appliedTo.get(object)!;
   }
 
-  #invoke(call: Call): Step {
+  #invoke(call: Call): MaybePromise {
     const { methods, reset, replay, by } = this.#target;
     if (replay && reset === undefined) this.#applied.add(call.key ?? call.id);
     const data = this.#codec.argumentOf(call);
@@ -276,7 +277,7 @@ export class Replica<Call extends Ordered> {
     return this.#enter(() => (by ? method(data, call.by) : method(data)));
   }
 
-  #enter(run: () => unknown): Step {
+  #enter(run: () => unknown): MaybePromise {
     this.isInside = true;
     try {
       return andThen(run(), () => undefined);
@@ -291,7 +292,7 @@ export class Replica<Call extends Ordered> {
 }
 
 /** Whether calls that are in order all sort behind that place. */
-function follow(calls: readonly Place[], last: Place): boolean {
+function follow(calls: readonly CallPosition[], last: CallPosition): boolean {
   return calls[0] === undefined || byOrder(calls[0], last) > 0;
 }
 

@@ -9,7 +9,7 @@ import { claimedAuthor } from '../../marks/define-marks.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipCore } from '../core/core.ts';
 import type { Input, Verdict } from '../core/messages.ts';
-import { NEVER } from '../core/rumors.ts';
+import { NEVER } from '../core/rumor-policy.ts';
 import { COUNTED } from '../effects/host-effects.ts';
 import { readQuarantine } from '../saved/quarantine-entries.ts';
 import type { SavedRumor } from '../saved/quarantine-entries.ts';
@@ -19,7 +19,7 @@ import { KNOWN_KINDS, parsePassed, parseRumor, rumorId } from '../../marks/rumor
 import type { RumorFault, WireRumor } from '../../marks/rumor-bytes.ts';
 
 /** A rumor that came over a link and waits for the agent. */
-export interface HeardRumor extends ReadRumor {
+export interface ReceivedRumor extends ReadRumor {
   /** How much further we may pass it on. */
   readonly hops: number;
   /** The agent had it when it came, since we hold it. By its turn, the embargo may have ended. */
@@ -46,12 +46,12 @@ export class Intake {
     this.#core = core;
   }
 
-  /** Reads a rumor in a frame. The frame is overwritten after this call. @param newSince see {@link HeardRumor} */
+  /** Reads a rumor in a frame. The frame is overwritten after this call. @param newSince see {@link ReceivedRumor} */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
     { limits, isFollowed, trust }: Bowl,
     newSince: object | undefined,
-  ): HeardRumor | RumorFault {
+  ): ReceivedRumor | RumorFault {
     const rumor = parseRumor(bytes.subarray(bodyAt, end), limits.maxPayloadBytes);
     if (typeof rumor === 'string') return rumor;
     const id = rumorId(this.#agent, rumor.mark, rumor.payload);

@@ -5,7 +5,7 @@ import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipEffect } from '../core/messages.ts';
-import type { RestoredRumor } from '../core/passing.ts';
+import type { RestoredRumor } from '../core/proxy-passing.ts';
 import { bytesOf, readBody } from '../rumor/body.ts';
 import type { Body } from '../rumor/body.ts';
 import { KNOWN_KINDS, parsePassed, passedRumor } from '../../marks/rumor-bytes.ts';

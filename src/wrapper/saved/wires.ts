@@ -7,23 +7,23 @@ import { isPeerId, isRumorId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/paths.ts';
 import type { PalsList, Timer } from '../core/messages.ts';
-import { Names } from './names.ts';
+import { PrefixedNames } from './prefixed-names.ts';
 
 /** Our watches of the two halves of pals. */
-export const PALS_WIRES: Names<PalsList> = new Names('/~/gossip/pals/', isPalsList);
+export const PALS_WIRES: PrefixedNames<PalsList> = new PrefixedNames('/~/gossip/pals/', isPalsList);
 /** Our watches of other peers' rumors. */
-export const HEAR_WIRES: Names<PeerId> = new Names(`${RUMORS_PATH}/`, isPeerId);
+export const HEAR_WIRES: PrefixedNames<PeerId> = new PrefixedNames(`${RUMORS_PATH}/`, isPeerId);
 /** The pokes that hand a rumor to a proxy. */
-export const PASS_WIRES: Names<RumorId> = new Names('/~/gossip/pass/', isRumorId);
+export const PASS_WIRES: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/pass/', isRumorId);
 /** Rumors held for a proxy. */
-export const HELD_KEYS: Names<RumorId> = new Names(HELD_PATH, isRumorId);
-export const QUARANTINE_KEYS: Names<RumorId> = new Names('/~/gossip/kept/', isRumorId);
+export const HELD_KEYS: PrefixedNames<RumorId> = new PrefixedNames(HELD_PATH, isRumorId);
+export const QUARANTINE_KEYS: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/kept/', isRumorId);
 /** Peers that have subscribed to our rumors. */
-export const SUBSCRIBER_KEYS: Names<PeerId> = new Names('/~/gossip/subscriber/', isPeerId);
-const PALS_TIMERS = new Names('/~/gossip/retry/pals/', isPalsList);
-const HEAR_TIMERS = new Names('/~/gossip/retry/hear/', isPeerId);
-const EMBARGO_TIMERS = new Names('/~/gossip/embargo/', isRumorId);
-const LEAVE_TIMERS = new Names('/~/gossip/leave/', isRumorId);
+export const SUBSCRIBER_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/subscriber/', isPeerId);
+const PALS_TIMERS = new PrefixedNames('/~/gossip/retry/pals/', isPalsList);
+const HEAR_TIMERS = new PrefixedNames('/~/gossip/retry/hear/', isPeerId);
+const EMBARGO_TIMERS = new PrefixedNames('/~/gossip/embargo/', isRumorId);
+const LEAVE_TIMERS = new PrefixedNames('/~/gossip/leave/', isRumorId);
 const OVERLAY_TIMER = '/~/gossip/retry/overlay';
 
 export const CONFIG_KEY: string = CONFIG_PATH;

@@ -2,7 +2,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { withGossip } from '../../../src/index.ts';
-import { Values } from '../../../src/runtime/broadcast/values.ts';
+import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
 import { SNAPSHOT_EVERY, SNAPSHOT_LAG } from '../../../src/wrapper/object/replica.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
@@ -34,7 +34,7 @@ test('the calls of one turn are one commit at their author and at a member', asy
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
   const [atAnn, atBob] = [await listAt(world, ann), await listAt(world, bob)];
-  const commit = jest.spyOn(Values.prototype, 'commit');
+  const commit = jest.spyOn(DurableValues.prototype, 'commit');
   await atAnn.addAll(numbers(100));
   await world.settle(1_000);
   const counts = commit.mock.calls.map(([changes]) => changes.filter(({ key }) => key.startsWith('m/')).length);

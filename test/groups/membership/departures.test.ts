@@ -453,7 +453,7 @@ describe.each<[string, (ann: Device, bob: Device) => Promise<void>]>([
     const world = new Timed();
     const [ann, bob] = await world.group('Ann', 'Bob', 'Cat');
     await world.settle();
-    (insideOf(bob.trip) as GroupHandle).shell!.told = (_from, _mark, _payload, answer) => answer();
+    (insideOf(bob.trip) as GroupHandle).shell!.receivedUnicast = (_from, _mark, _payload, answer) => answer();
     let isDone = false;
     void restrict(ann, bob).then(() => (isDone = true));
     await world.settle(2_500);
@@ -487,6 +487,6 @@ test('a device whose removal only a secret has announced cannot ask for files', 
   await world.until(shellOf(bob).command((core) => core.membership.merge(secrets)));
   const served: string[] = [];
   shellOf(bob).files = { asked: (from) => void served.push(from) };
-  for (const { id } of [ann, mal]) shellOf(bob).told(id, FILE, new Uint8Array(0), () => undefined);
+  for (const { id } of [ann, mal]) shellOf(bob).receivedUnicast(id, FILE, new Uint8Array(0), () => undefined);
   expect([bob.people.length, served]).toEqual([3, [ann.id]]);
 });

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { newsOfFiles } from '../../../src/groups/attachments/heard-news.ts';
 import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/saved-group.ts';
-import { saidOf } from '../../../src/node/in-group/message.ts';
+import { entryContentOf } from '../../../src/node/in-group/message.ts';
 import { LaterCircle } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';
 
@@ -13,7 +13,7 @@ function written(other: Readonly<Record<number, 'chat' | 'photo'>> = {}): Member
   const ann = new LaterCircle('Ann').members[0]!;
   for (let number = 1; number <= 1_030; number += 1) {
     const call = { session: '0'.repeat(12), number, count: number, mark: 'add' };
-    const said = saidOf('list', { ...call, data: other[number] === 'photo' ? { photo: PHOTO } : number });
+    const said = entryContentOf('list', { ...call, data: other[number] === 'photo' ? { photo: PHOTO } : number });
     ann.act((core) => core.say(other[number] === 'chat' ? { data: 'hello' } : said));
   }
   ann.restart();

@@ -6,8 +6,8 @@ import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import { Presence } from '../../../src/groups/presence/presence.ts';
 import { Keyring, linkTo } from '../../../src/groups/keys/seal.ts';
 import { SavedView } from '../../../src/runtime/broadcast/saved-view.ts';
-import { Topic } from '../../../src/runtime/broadcast/topic.ts';
-import { Values } from '../../../src/runtime/broadcast/values.ts';
+import { Broadcast } from '../../../src/runtime/broadcast/broadcast.ts';
+import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
 import { Circle, NOW } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
@@ -24,7 +24,7 @@ describe('the sends of one turn', () => {
   test('are one commit, and keep their place before a later call', async () => {
     const world = new Timed();
     const [ann, bob] = await world.group('Ann', 'Bob');
-    const commit = jest.spyOn(Values.prototype, 'commit');
+    const commit = jest.spyOn(DurableValues.prototype, 'commit');
     const texts = Array.from({ length: 100 }, (_, i) => `${i}`);
     const seen: unknown[] = [];
     ann.trip.messages$.subscribe(({ data }) => seen.push(data));
@@ -90,7 +90,7 @@ test('a receipt takes no poke between current members, and one that waits outliv
   const world = new Timed();
   const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
   await world.settle();
-  const tell = jest.spyOn(Topic.prototype, 'tell');
+  const tell = jest.spyOn(Broadcast.prototype, 'unicast');
   await world.until(ann.trip.send('one'));
   await world.settle(200);
   expect([ann.trip.history[0]!.reached!.length, tell.mock.calls.length]).toEqual([2, 0]);
@@ -147,7 +147,7 @@ test('a receiver hashes each message of a run once, and still notices a run that
 describe('a routine heartbeat', () => {
   /** The hops of all heartbeats within some time. */
   async function hopsIn(world: Timed, run: () => Promise<unknown>): Promise<Set<number | undefined>> {
-    const publish = jest.spyOn(Topic.prototype, 'publish');
+    const publish = jest.spyOn(Broadcast.prototype, 'publish');
     await world.until(run());
     const hops = new Set(publish.mock.calls.map(([, , given]) => given));
     publish.mockRestore();

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { FrameWriter, HEAD_BYTES, recordOf, RUMOR, WANT } from '../../../src/runtime/exchange/wire.ts';
+import { RumorFrameWriter, HEAD_BYTES, recordOf, RUMOR, WANT } from '../../../src/runtime/exchange/wire.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import type { Agent, AgentEvent, GossipApp, HearsayNode, NodeEvent } from '../../../src/index.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
@@ -84,7 +84,7 @@ async function makePal({ victim, eve }: Scene): Promise<number> {
 }
 
 function wants(id: Uint8Array): Uint8Array {
-  const writer = new FrameWriter();
+  const writer = new RumorFrameWriter();
   writer.head(WANT, 0, 0, id);
   return writer.take().slice();
 }

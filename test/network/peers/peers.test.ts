@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { Host } from '../../../src/runtime/host/host.ts';
-import { topicOf } from '../../../src/runtime/host/open-topics.ts';
+import { topicOf } from '../../../src/runtime/host/open-broadcasts.ts';
 import { checkOptions } from '../../../src/node/options.ts';
 import { NodeEvents } from '../../../src/network/peers/events.ts';
 import { Peers } from '../../../src/network/peers/peers.ts';

@@ -1,10 +1,10 @@
 /** Receipts in frames of rumors, and the offers that they cancel. Without a network: the test carries the frames. */
 import { expect, test } from '@jest/globals';
-import { FrameReader, FrameWriter } from '../../../src/runtime/exchange/wire.ts';
+import { RumorFrameReader, RumorFrameWriter } from '../../../src/runtime/exchange/wire.ts';
 import { readHex } from '../../../src/base/ids.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { DELIVERED, deliveredBody, RECEIPT } from '../../../src/runtime/broadcast/receipt-records.ts';
-import { Spread } from '../../../src/runtime/broadcast/spread.ts';
+import { Flooder } from '../../../src/runtime/broadcast/flooder.ts';
 
 const KINDS = ['', 'rumor', 'offer', 'lost', 'want', 'ack', 'receipt', 'delivered'];
 const [A, B, C] = ['a', 'b', 'c'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
@@ -22,7 +22,7 @@ class Triangle {
   readonly heard: string[] = [];
   /** Directions that lose every frame, such as "ac". */
   readonly dead = new Set<string>();
-  readonly cores = new Map<PeerId, Spread>();
+  readonly cores = new Map<PeerId, Flooder>();
   readonly #line: (() => void)[] = [];
 
   /** @param without a member that cannot read receipts */
@@ -31,8 +31,8 @@ class Triangle {
     for (const [id, core] of this.cores)
       for (const peer of this.cores.keys()) {
         if (peer === id) continue;
-        core.setTold(peer, true);
-        core.setHeard(peer, true);
+        core.setSubscriber(peer, true);
+        core.setSubscribedTo(peer, true);
       }
     for (const id of this.cores.keys()) this.say(id, `${id[0]}`, 5_000);
     for (const list of [this.frames, this.receipts, this.heard]) list.length = 0;
@@ -53,15 +53,15 @@ class Triangle {
     }
   }
 
-  #core(id: PeerId, readsReceipts: boolean): Spread {
-    const send = (to: PeerId, frame: Uint8Array, deliver: (there: Spread, copy: Uint8Array) => void): true => {
-      const [copy, reader, kinds, way] = [frame.slice(), new FrameReader(), [] as string[], `${id[0]}${to[0]}`];
+  #core(id: PeerId, readsReceipts: boolean): Flooder {
+    const send = (to: PeerId, frame: Uint8Array, deliver: (there: Flooder, copy: Uint8Array) => void): true => {
+      const [copy, reader, kinds, way] = [frame.slice(), new RumorFrameReader(), [] as string[], `${id[0]}${to[0]}`];
       for (reader.open(copy); reader.next(DELIVERED);) kinds.push(KINDS[reader.kind]!);
       this.frames.push(`${way}: ${kinds.join(' ')}`);
       if (!this.dead.has(way)) this.#line.push(() => deliver(this.cores.get(to)!, copy));
       return true;
     };
-    const core: Spread = new Spread({
+    const core: Flooder = new Flooder({
       read: (_id, body, from, hops) => {
         const message = text(body);
         this.heard.push(`${id[0]}: ${message}`);
@@ -72,8 +72,8 @@ class Triangle {
       ...(readsReceipts && {
         readReceipt: (from, content) => void this.receipts.push(`${id[0]} got '${text(content)}' from ${from[0]}`),
       }),
-      tell: (to, frame) => send(to, frame, (there, copy) => there.heard(id, copy, this.nowMs)),
-      answer: (to, frame) => send(to, frame, (there, copy) => there.answered(id, copy)),
+      send: (to, frame) => send(to, frame, (there, copy) => there.receive(id, copy, this.nowMs)),
+      reply: (to, frame) => send(to, frame, (there, copy) => there.receiveReply(id, copy)),
     });
     return core;
   }
@@ -104,9 +104,9 @@ test('a Delivered of anybody but the author cancels no offer', () => {
   const world = new Triangle();
   world.dead.add('ac');
   world.say(A, 'one', 0);
-  const writer = new FrameWriter();
+  const writer = new RumorFrameWriter();
   writer.other(DELIVERED, deliveredBody(readHex(idOf('one'), 0, 16), [B, C]));
-  world.cores.get(B)!.heard(C, writer.take(), world.nowMs);
+  world.cores.get(B)!.receive(C, writer.take(), world.nowMs);
   world.pass(1_000);
   expect(world.heard).toContain('c: one');
 });
@@ -145,12 +145,12 @@ test('a member that has not said that it reads the new records gets none, and st
 
 test('a new subscription has to say again that it reads receipts', () => {
   const core = new Triangle().cores.get(A)!;
-  core.setTold(B, true);
+  core.setSubscriber(B, true);
   expect(core.sendReceipt(B, bytes('any'), 0)).toBe(false);
 });
 
 test('a Receipt that is shorter than an id is a malformed frame', () => {
-  const writer = new FrameWriter();
+  const writer = new RumorFrameWriter();
   writer.other(RECEIPT, new Uint8Array(15));
-  expect(() => new Triangle().cores.get(A)!.heard(B, writer.take(), 0)).toThrow(RangeError);
+  expect(() => new Triangle().cores.get(A)!.receive(B, writer.take(), 0)).toThrow(RangeError);
 });

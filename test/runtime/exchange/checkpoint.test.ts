@@ -1,9 +1,9 @@
 /** A start from a checkpoint gives the exchange that a replay of the whole journal gives, and reads less. */
 import { describe, expect, test } from '@jest/globals';
 import { checkpointBytes, decodeCheckpoint } from '../../../src/runtime/exchange/checkpoint.ts';
-import { checkpointIn } from '../../../src/runtime/exchange/entries.ts';
+import { checkpointIn } from '../../../src/runtime/exchange/journal-entries.ts';
 import { FRIEND } from '../../../src/runtime/exchange/peers.ts';
-import { metricsOf } from '../../../src/runtime/exchange/way.ts';
+import { metricsOf } from '../../../src/runtime/exchange/rumor-route.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { isCheckpoint } from './support/disk.ts';
 import { idOf, settle, TestPeer } from './support/pair.ts';
@@ -177,7 +177,7 @@ describe('a start from a checkpoint', () => {
     const after = (usesCheckpoint: boolean): unknown => {
       expect(ann.restart({ usesCheckpoint }) < ann.disk.length).toBe(usesCheckpoint);
       const { exchange } = ann;
-      return [exchange.last, metricsOf(exchange.peers), all.map((text) => exchange.wayOf(idOf(text)))];
+      return [exchange.last, metricsOf(exchange.peers), all.map((text) => exchange.routeOf(idOf(text)))];
     };
     expect(after(true)).toEqual(after(false));
   });

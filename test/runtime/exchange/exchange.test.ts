@@ -74,7 +74,7 @@ describe('pals that are away', () => {
     ann.restart();
     ann.link(bob);
     settle(ann, bob);
-    expect(bob.exchange.wayOf(idOf('further'))).toMatchObject({ hops: 7 });
+    expect(bob.exchange.routeOf(idOf('further'))).toMatchObject({ hops: 7 });
   });
 
   test('if the log had to drop rumors for a pal that was away, both sides learn how many', () => {
@@ -142,7 +142,7 @@ test('for ten minutes a peer that kept us waiting is only asked together with an
     cat.link(giver);
     giver.link(ann);
   }
-  eve.exchange.answered = () => undefined;
+  eve.exchange.receiveReply = () => undefined;
   /** @returns after how many turns of 100 ms ann hears a rumor that eve offers first */
   const turnsFor = (text: string): number => {
     cat.publish(long(text), 3);
@@ -163,7 +163,7 @@ test('a pal that was kicked and may hear us again gets the rumors from then on',
   const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob')];
   ann.link(bob);
   settle(ann, bob);
-  ann.exchange.disown(ann.peerOf(bob));
+  ann.exchange.endDurableSubscription(ann.peerOf(bob));
   ann.cut(bob);
   ann.publish('not for you');
   ann.turn();
@@ -302,8 +302,8 @@ describe('rumors that leave', () => {
     ann.publish('this one');
     settle(ann, bob);
     ann.restart();
-    expect(ann.exchange.wayOf(idOf('never mind'))).toBeUndefined();
-    expect(ann.exchange.wayOf(idOf('this one'))).toMatchObject({ hops: 1 });
+    expect(ann.exchange.routeOf(idOf('never mind'))).toBeUndefined();
+    expect(ann.exchange.routeOf(idOf('this one'))).toMatchObject({ hops: 1 });
     expect(bob.heard).toEqual(['this one']);
   });
 
@@ -364,10 +364,10 @@ test('after a restart no rumor of a forgotten peer counts as one of a new peer',
   ann.link(bob, { isPal: false });
   ann.publish('hi');
   settle(ann, bob);
-  expect(bob.exchange.wayOf(idOf('hi'))?.from).toBe('ann');
+  expect(bob.exchange.routeOf(idOf('hi'))?.from).toBe('ann');
   bob.restart();
   cat.link(bob, { isPal: false });
-  expect(bob.exchange.wayOf(idOf('hi'))).toMatchObject({ from: undefined });
+  expect(bob.exchange.routeOf(idOf('hi'))).toMatchObject({ from: undefined });
 });
 
 test('a node without links has no next turn to wait for', () => {

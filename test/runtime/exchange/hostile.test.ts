@@ -1,8 +1,8 @@
 /** A peer that breaks the protocol. It may cost its own link, and honest peers nothing. */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { MAX_PLACES } from '../../../src/runtime/exchange/peer.ts';
-import { FrameReader, FrameWriter, OFFER, WANT } from '../../../src/runtime/exchange/wire.ts';
+import { MAX_IN_FLIGHT } from '../../../src/runtime/exchange/peer.ts';
+import { RumorFrameReader, RumorFrameWriter, OFFER, WANT } from '../../../src/runtime/exchange/wire.ts';
 import { HALF_ID_BYTES } from '../../../src/base/ids.ts';
 import { settle, TestPeer } from './support/pair.ts';
 
@@ -31,7 +31,7 @@ test('hostile frames make `heard` and `answered` throw nothing but RangeError, a
       const base = eve.frames[frame % Math.max(eve.frames.length, 1)] ?? bob.frames[frame % bob.frames.length]!;
       const hostile = base.slice(0, cutAt ?? undefined);
       for (const [at, value] of bytes) if (hostile.length > 0) hostile[at % hostile.length] = value;
-      for (const as of ['heard', 'answered'] as const) {
+      for (const as of ['receive', 'receiveReply'] as const) {
         try {
           bob.exchange[as](bob.peerOf(eve), hostile, bob.nowMs);
         } catch (error) {
@@ -52,7 +52,7 @@ test('hostile frames make `heard` and `answered` throw nothing but RangeError, a
 
 /** Frames with a record for each of these invented rumors. */
 function framesOf(kind: number, count: number): readonly Uint8Array[] {
-  const writer = new FrameWriter();
+  const writer = new RumorFrameWriter();
   const frames: Uint8Array[] = [];
   for (let i = 1; i <= count; i += 1) {
     const id = new Uint8Array(HALF_ID_BYTES);
@@ -69,15 +69,15 @@ test('records of unknown kinds are skipped by their length, and change nothing',
   const [offer] = framesOf(OFFER, 1) as [Uint8Array];
   const later = Uint8Array.of(6, 9, 9, 9, 3, 0, 0, 0, 1, 2, 3);
   const frame = Uint8Array.of(...later, ...offer, ...later);
-  bob.exchange.heard(bob.peerOf(eve), frame, bob.nowMs);
-  bob.exchange.answered(bob.peerOf(eve), later);
+  bob.exchange.receive(bob.peerOf(eve), frame, bob.nowMs);
+  bob.exchange.receiveReply(bob.peerOf(eve), later);
   bob.turn();
   expect(recordsIn(bob.answers)).toBe(1);
-  expect(() => bob.exchange.heard(bob.peerOf(eve), later.subarray(0, 10), bob.nowMs)).toThrow('malformed frame');
+  expect(() => bob.exchange.receive(bob.peerOf(eve), later.subarray(0, 10), bob.nowMs)).toThrow('malformed frame');
 });
 
 function recordsIn(frames: readonly Uint8Array[]): number {
-  const reader = new FrameReader();
+  const reader = new RumorFrameReader();
   let count = 0;
   for (const frame of frames) for (reader.open(frame); reader.next();) count += 1;
   return count;
@@ -86,20 +86,20 @@ function recordsIn(frames: readonly Uint8Array[]): number {
 test('a peer can offer as many rumors in one turn as it may leave open, and is asked for each', () => {
   const [bob, eve] = [new TestPeer('bob'), new TestPeer('eve')];
   eve.link(bob, { isPal: false });
-  for (const frame of framesOf(OFFER, MAX_PLACES)) bob.exchange.heard(bob.peerOf(eve), frame, bob.nowMs);
+  for (const frame of framesOf(OFFER, MAX_IN_FLIGHT)) bob.exchange.receive(bob.peerOf(eve), frame, bob.nowMs);
   bob.turn();
-  expect(recordsIn(bob.answers)).toBe(MAX_PLACES);
+  expect(recordsIn(bob.answers)).toBe(MAX_IN_FLIGHT);
 });
 
 test('a peer that asks for rumors without end and acknowledges none is cut off', () => {
   const [bob, eve] = [new TestPeer('bob'), new TestPeer('eve')];
   eve.link(bob, { isPal: false });
   const ask = (): void => {
-    for (const frame of framesOf(WANT, MAX_PLACES)) bob.exchange.answered(bob.peerOf(eve), frame);
+    for (const frame of framesOf(WANT, MAX_IN_FLIGHT)) bob.exchange.receiveReply(bob.peerOf(eve), frame);
     bob.turn();
   };
   ask();
   ask();
   expect(ask).toThrow(RangeError);
-  expect(recordsIn(bob.frames)).toBe(MAX_PLACES);
+  expect(recordsIn(bob.frames)).toBe(MAX_IN_FLIGHT);
 });

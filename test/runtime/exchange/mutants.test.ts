@@ -42,7 +42,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   {
     without: 'that rumors on a broken link are sent again',
     file: 'exchange/telling.ts',
-    code: 'if (slot >= 0) rumors.untell(slot, to.column);',
+    code: 'if (slot >= 0) rumors.clearInFlight(slot, to.column);',
   },
   { without: 'that a pal which returns catches up', file: 'exchange/peer.ts', code: 'this.next = this.cursor + 1;' },
   {
@@ -78,7 +78,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   {
     without: 'that acknowledgements wait for offered rumors',
     file: 'exchange/peer.ts',
-    code: 'this.#openPlaces.length > 0 ? this.#openPlaces[0]! - 1 : this.received',
+    code: 'this.#openSequences.length > 0 ? this.#openSequences[0]! - 1 : this.received',
     changed: 'this.received',
   },
   {

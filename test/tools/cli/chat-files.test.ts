@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { ReceivedFiles, textOf } from '../../../src/tools/cli/chat/files.ts';
 import type { Attachment } from '../../../src/groups/files/attachment.ts';
-import type { Room } from '../../../src/node/control/room.ts';
+import type { ChatGroup } from '../../../src/node/control/chat-group.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-saved-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const photo = { file: `${'0'.repeat(64)}-6`, size: 6, name: 'view.jpg', type: 'image/jpeg', key: 'k'.repeat(43) };
 
-function filesOf(find: Room['find'], isHere: (file: Attachment) => boolean = () => true): ReceivedFiles {
-  return new ReceivedFiles({ find, has: (file) => Promise.resolve(isHere(file)) } as Room);
+function filesOf(find: ChatGroup['find'], isHere: (file: Attachment) => boolean = () => true): ReceivedFiles {
+  return new ReceivedFiles({ find, has: (file) => Promise.resolve(isHere(file)) } as ChatGroup);
 }
 
 async function save(files: ReceivedFiles): Promise<readonly string[]> {
@@ -46,7 +46,7 @@ test('a file that could not be saved holds up no other, and is saved the next ti
   const source = join(dir, 'source');
   writeFileSync(source, 'pixels');
   let isLate = true;
-  const find: Room['find'] = ({ name }) =>
+  const find: ChatGroup['find'] = ({ name }) =>
     isLate && name === 'film.mp4' ? Promise.reject(new Error('not here yet')) : Promise.resolve(source);
   const files = filesOf(find);
   files.hear([

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { MemberCommands } from '../../../src/tools/cli/chat/members.ts';
 import { RoleCommands } from '../../../src/tools/cli/chat/roles.ts';
-import { enter } from '../../../src/node/control/room.ts';
+import { enter } from '../../../src/node/control/chat-group.ts';
 import { rankedGroup, rolesAt, startAll, stopAll } from '../../groups/roles/ranked.ts';
 import { Timed } from '../../groups/support/timed.ts';
 import type { Device } from '../../groups/support/timed.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import { firstValueFrom, toArray, take } from 'rxjs';
 import { ask, follow } from '../../../src/tools/cli/client.ts';
-import { controlPath } from '../../../src/node/control/place.ts';
+import { controlPath } from '../../../src/node/control/socket-path.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-client-'));
 mkdirSync(join(dir, 'db'));

@@ -5,9 +5,16 @@
  */
 import type { Seen } from '../../../src/base/agent.ts';
 import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
-import type { Port, Readable } from '../../../src/runtime/exchange/exchange.ts';
+import type { ExchangeIo, RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
 import type { Peer } from '../../../src/runtime/exchange/peer.ts';
-import { FrameReader, FrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../../src/runtime/exchange/wire.ts';
+import {
+  RumorFrameReader,
+  RumorFrameWriter,
+  OFFER,
+  recordOf,
+  RUMOR,
+  WANT,
+} from '../../../src/runtime/exchange/wire.ts';
 import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { Agenda } from '../../../src/tools/sim/agenda.ts';
@@ -15,7 +22,7 @@ import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';
 import type { GossipEffect, Input, Timer } from '../../../src/wrapper/core/messages.ts';
-import type { RestoredRumor } from '../../../src/wrapper/core/passing.ts';
+import type { RestoredRumor } from '../../../src/wrapper/core/proxy-passing.ts';
 import { BOUNDS, NOW, peerOf, rumorOf } from './names.ts';
 
 type Out = GossipEffect<string>;
@@ -44,7 +51,7 @@ export interface NetOptions {
 /** Large enough to be offered before it is sent. */
 const BODY_BYTES = 100;
 
-const reader = new FrameReader();
+const reader = new RumorFrameReader();
 
 /** All nodes and the clock. */
 export class ModelNet {
@@ -107,13 +114,13 @@ export class ModelNet {
   }
 }
 
-interface ModelRumor extends Readable {
+interface ModelRumor extends RelayTerms {
   readonly id: RumorId;
   readonly hops: number;
 }
 
 /** One node: its core, its exchange, its disk and its timers. */
-export class ModelNode implements Port<ModelRumor> {
+export class ModelNode implements ExchangeIo<ModelRumor> {
   readonly id: PeerId;
   readonly pals = new Set<PeerId>();
   readonly blackHole: boolean;
@@ -158,19 +165,19 @@ export class ModelNode implements Port<ModelRumor> {
 
   linkLost(id: PeerId): void {
     const peer = this.exchange.peer(id, true);
-    if (peer.isTold) this.input({ type: 'SubscriberLeft', peer: id });
-    this.exchange.stopTelling(peer, this.#net.nowMs);
-    this.exchange.stopHearing(peer, this.#net.nowMs);
+    if (peer.isSubscriber) this.input({ type: 'SubscriberLeft', peer: id });
+    this.exchange.stopSending(peer, this.#net.nowMs);
+    this.exchange.stopReceiving(peer, this.#net.nowMs);
   }
 
   /** A peer asks to hear us. */
   asked(by: PeerId): void {
-    if (this.exchange.peer(by, true).isTold) return;
+    if (this.exchange.peer(by, true).isSubscriber) return;
     if (this.input({ type: 'WatchAsked', peer: by }).some(({ type }) => type === 'Refuse')) return;
-    this.exchange.startTelling(this.exchange.peer(by, true), this.#net.nowMs);
+    this.exchange.startSending(this.exchange.peer(by, true), this.#net.nowMs);
     this.#soon(0);
     const other = this.#net.at(by);
-    other.exchange.startHearing(other.exchange.peer(this.id, true), this.#net.nowMs);
+    other.exchange.startReceiving(other.exchange.peer(this.id, true), this.#net.nowMs);
   }
 
   input(input: In): readonly Out[] {
@@ -183,17 +190,17 @@ export class ModelNode implements Port<ModelRumor> {
   /** Receives a rumor that the test sends in the name of a peer. */
   hears(id: RumorId, hops: number, from: PeerId): void {
     this.#net.at(from).#isImpersonated = true;
-    const writer = new FrameWriter();
+    const writer = new RumorFrameWriter();
     writer.rumor(recordOf(bytesOf(id), bodyOf(id)), hops);
-    this.#receive(from, writer.take(), 'heard');
+    this.#receive(from, writer.take(), 'receive');
   }
 
   /** Receives an offer that the test sends in the name of a peer. */
   isOffered(id: RumorId, hops: number, from: PeerId): void {
     this.#net.at(from).#isImpersonated = true;
-    const writer = new FrameWriter();
+    const writer = new RumorFrameWriter();
     writer.head(OFFER, hops, BODY_BYTES, bytesOf(id));
-    this.#receive(from, writer.take(), 'heard');
+    this.#receive(from, writer.take(), 'receive');
   }
 
   /** Receives a rumor to pass on. */
@@ -334,7 +341,7 @@ export class ModelNode implements Port<ModelRumor> {
   }
 
   #tellers(id: RumorId): readonly PeerId[] {
-    const peers = this.exchange.wayOf(bytesOf(id))?.peers ?? [];
+    const peers = this.exchange.routeOf(bytesOf(id))?.peers ?? [];
     return peers.filter(({ state }) => state === 'had').map(({ peer }) => peer);
   }
 
@@ -363,14 +370,14 @@ export class ModelNode implements Port<ModelRumor> {
     if (delayMs < Infinity) this.#soon(delayMs);
   }
 
-  #receive(from: PeerId, frame: Uint8Array, as: 'heard' | 'answered'): void {
+  #receive(from: PeerId, frame: Uint8Array, as: 'receive' | 'receiveReply'): void {
     // The peer never sent the frame that this answers: the test did.
-    if (as === 'answered' && this.#isImpersonated) return;
+    if (as === 'receiveReply' && this.#isImpersonated) return;
     this.exchange[as](this.exchange.peer(from, true), frame, this.#net.nowMs);
     this.#soon(0);
   }
 
-  #carry(to: Peer, frame: Uint8Array, as: 'heard' | 'answered'): void {
+  #carry(to: Peer, frame: Uint8Array, as: 'receive' | 'receiveReply'): void {
     const [other, copy] = [this.#net.at(to.id as PeerId), frame.slice()];
     const runs = [this.#runs, other.#runs];
     this.#net.later(this.#net.latency(this.id, other.id), () => {
@@ -397,10 +404,10 @@ export class ModelNode implements Port<ModelRumor> {
     return { id, hops, ...this.core.relaying(id, { type: 'valid' }) };
   }
 
-  tell(to: Peer, frame: Uint8Array): boolean {
+  send(to: Peer, frame: Uint8Array): boolean {
     if (this.blackHole) return true;
     this.#note(frame, 'Rumor', 'Offer');
-    this.#carry(to, frame, 'heard');
+    this.#carry(to, frame, 'receive');
     return true;
   }
 
@@ -414,9 +421,9 @@ export class ModelNode implements Port<ModelRumor> {
       });
   }
 
-  answer(to: Peer, frame: Uint8Array): void {
+  reply(to: Peer, frame: Uint8Array): void {
     this.#note(frame, 'Want', 'Ack');
-    this.#carry(to, frame, 'answered');
+    this.#carry(to, frame, 'receiveReply');
   }
 
   deliver({ id, hops }: ModelRumor, _number: number, reach: number, from: Peer | undefined): boolean {
@@ -452,7 +459,7 @@ export class ModelNode implements Port<ModelRumor> {
     throw new Error('the agent is never behind');
   }
 
-  tooMuch(): void {
+  tooManyOffers(): void {
     throw new Error('nobody offers too much');
   }
 }

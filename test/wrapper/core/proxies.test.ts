@@ -4,7 +4,7 @@ import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import { Context } from '../../../src/wrapper/core/context.ts';
-import type { HeldRumor } from '../../../src/wrapper/core/held.ts';
+import type { HeldRumor } from '../../../src/wrapper/core/held-rumors.ts';
 import { MAX_FAILURES, MAX_REMEMBERED, Proxies } from '../../../src/wrapper/core/proxies.ts';
 import { ANN, BOB, NOW, peerOf, rumorOf } from './names.ts';
 
@@ -32,7 +32,7 @@ function proxiesAmong(peers: readonly PeerId[], seed: number | string = 1): Prox
   const context = new Context<string>({ our: ANN, maxHops: 15, given, random: seededRandom(seed) }, given);
   context.nowMs = NOW;
   for (const peer of peers) {
-    context.circle.applyNeighbor('up', peer);
+    context.peers.applyNeighbor('up', peer);
     context.subscribers.set(peer, 1);
   }
   return new Proxies(context);

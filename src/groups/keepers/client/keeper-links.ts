@@ -6,7 +6,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { isPersonName } from '../../../marks/names.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
-import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/port.ts';
+import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/remote-agents.ts';
 import { ShelfLinks } from './shelf-links.ts';
 import type { ShelfEvents } from './shelf-links.ts';
 import { isLetter, POST, RELEASE, TOOK } from '../server/wire.ts';

@@ -2,7 +2,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
-import type { RemoteAgents } from '../../../runtime/broadcast/port.ts';
+import type { RemoteAgents } from '../../../runtime/broadcast/remote-agents.ts';
 import { CLOSE, isShelfState, PUT } from '../server/wire.ts';
 import type { Put, ShelfState } from '../server/wire.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
-import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/port.ts';
+import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-agents.ts';
 import { ShelfLinks } from '../client/shelf-links.ts';
 import { DROP, MEMBERS } from './wire.ts';
 

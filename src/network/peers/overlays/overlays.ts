@@ -4,7 +4,7 @@
  */
 import { elapsedOn } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { topicOf } from '../../../runtime/host/open-topics.ts';
+import { topicOf } from '../../../runtime/host/open-broadcasts.ts';
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';

@@ -4,9 +4,9 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import { Backlog } from '../../../runtime/host/subscriptions/backlog.ts';
+import { FactBacklog } from '../../../runtime/host/subscriptions/backlog.ts';
 import { Subscriber } from '../../../runtime/host/subscriptions/subscriber.ts';
-import type { RemoteWatch, Watcher } from '../../../runtime/broadcast/port.ts';
+import type { RemoteWatch, Watcher } from '../../../runtime/broadcast/remote-agents.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
@@ -286,7 +286,7 @@ export class Router {
   #serve(peer: PeerId, session: Session, watch: WatchMessage): void {
     const { sub, topic, path } = watch;
     const wasRefused = session.refused.delete(sub);
-    session.backlog ??= new Backlog(this.#port.limits.maxQueuedBytes);
+    session.backlog ??= new FactBacklog(this.#port.limits.maxQueuedBytes);
     const subscriber = new Subscriber(
       peer,
       path,

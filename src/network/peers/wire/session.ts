@@ -1,8 +1,8 @@
 /** Everything that is open between us and one peer. State only; the router decides. */
 import type { HearsayError } from '../../../base/errors.ts';
-import type { Backlog } from '../../../runtime/host/subscriptions/backlog.ts';
+import type { FactBacklog } from '../../../runtime/host/subscriptions/backlog.ts';
 import type { Subscriber } from '../../../runtime/host/subscriptions/subscriber.ts';
-import type { Watcher } from '../../../runtime/broadcast/port.ts';
+import type { Watcher } from '../../../runtime/broadcast/remote-agents.ts';
 import type { Message } from './messages.ts';
 
 export type WatchMessage = Extract<Message, { type: 'Watch' }>;
@@ -46,7 +46,7 @@ export class Session {
   /** Watches of the peer that we refused on this link. */
   readonly refused: Map<number, WatchMessage> = new Map();
   /** Facts that wait for the peer to read. Made with its first subscription. */
-  backlog: Backlog | undefined;
+  backlog: FactBacklog | undefined;
   /**
    * Watches of the peer that stand or are still to be answered, also those it left meanwhile: they wait in an agent's
    * queue.

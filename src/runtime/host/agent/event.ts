@@ -9,9 +9,9 @@ import type { Subscriber } from '../subscriptions/subscriber.ts';
 import type { Watch } from '../subscriptions/watches.ts';
 
 /** Called once, when the event is committed, refused or failed. */
-export type Answer = (refused?: string, error?: Error) => void;
+export type EventCallback = (refused?: string, error?: Error) => void;
 
-export type AgentInput = { readonly src: PeerId; readonly answer?: Answer } & (
+export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback } & (
   | { readonly handler: 'onInit' | 'onLoad' }
   | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number }
   | { readonly handler: 'onWatch'; readonly path: string; readonly subscriber: Subscriber }
@@ -50,7 +50,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: Answer } & (
 );
 
 /** An event whose handler has returned. Its messages leave after the commit. */
-export interface Ended {
+export interface EndedEvent {
   readonly event: AgentInput;
   readonly result: Transaction;
   readonly refused: string | undefined;

@@ -25,7 +25,7 @@ import { Bowls } from './bowls.ts';
 import type { BowlsPort } from './bowls.ts';
 import { agentFailed, notRunning, overloaded, tooSlow } from './errors.ts';
 import { handlerOf, callHandler, subscriberOf } from './event.ts';
-import type { AgentInput, Answer, Ended } from './event.ts';
+import type { AgentInput, EventCallback, EndedEvent } from './event.ts';
 import { EventQueue } from './event-queue.ts';
 import { Pause } from './pause.ts';
 import { Streams } from './streams.ts';
@@ -35,7 +35,7 @@ export interface RunnerPort extends BowlsPort {
   /** The agent is about to answer this watch. */
   admit(subscriber: Subscriber): void;
   /** There is something to do: {@link AgentRunner.work} is due soon. */
-  soon(): void;
+  scheduleTurn(): void;
   /**
    * Takes rumors that an event publishes. They leave once the event is on disk.
    * @throws HearsayError when there is no room
@@ -101,18 +101,18 @@ export class AgentRunner {
   }
 
   /** Queues the first event. @returns the timers that were due before the process started, for {@link replayTimer} */
-  start(state: SavedAgent | undefined, answer: Answer): readonly string[] {
+  start(state: SavedAgent | undefined, answer: EventCallback): readonly string[] {
     return this.#start(state, answer, true);
   }
 
-  #start(state: SavedAgent | undefined, answer: Answer, hold: boolean): readonly string[] {
-    const started: Answer = (refused, error) => {
+  #start(state: SavedAgent | undefined, answer: EventCallback, hold: boolean): readonly string[] {
+    const started: EventCallback = (refused, error) => {
       answer(refused, error);
       if (refused === undefined) this.#port.started();
     };
     this.#queue.unshift({ handler: state === undefined ? 'onInit' : 'onLoad', src: this.#port.our, answer: started });
     const overdue = this.#state.startTimers(state, hold);
-    this.#port.soon();
+    this.#port.scheduleTurn();
     return overdue;
   }
 
@@ -147,10 +147,10 @@ export class AgentRunner {
   }
 
   /** Hands over a rumor: at once, if the agent has nothing else to do and the turn has room. */
-  hear(rumor: ReadRumor, reach: number, from: PeerId | undefined, done: (isStuck?: boolean) => void): void {
+  deliverRumor(rumor: ReadRumor, reach: number, from: PeerId | undefined, done: (isStuck?: boolean) => void): void {
     const isFree = this.#queue.length === 0;
     this.#queue.push({ handler: 'onRumor', rumor, reach, from, src: from ?? this.#port.our, run: this.#run, done });
-    if (!isFree || !this.#next()) this.#port.soon();
+    if (!isFree || !this.#next()) this.#port.scheduleTurn();
   }
 
   /** Calls back after the timer's event. */
@@ -169,7 +169,7 @@ export class AgentRunner {
       return await read();
     } finally {
       if (this.#held === barrier) this.#held = undefined;
-      this.#port.soon();
+      this.#port.scheduleTurn();
     }
   }
 
@@ -204,7 +204,7 @@ export class AgentRunner {
 
   #push(event: AgentInput): void {
     this.#queue.push(event);
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   /** Handles queued events, for a while. */
@@ -213,7 +213,7 @@ export class AgentRunner {
     this.#budgetMs = TURN_MS;
     this.#nowMs = this.#port.clock.now();
     while (this.#next());
-    if (this.#queue.length > 0 && this.#budgetMs < 0) this.#port.soon();
+    if (this.#queue.length > 0 && this.#budgetMs < 0) this.#port.scheduleTurn();
   }
 
   /** Gives the store what the events of this turn changed. */
@@ -293,14 +293,14 @@ export class AgentRunner {
             `A promise from \`${this.name}.${handlerOf(event)}\` took longer than limits.handlerTimeoutMs (${handlerTimeoutMs} ms).`,
           ),
         );
-        this.#port.soon();
+        this.#port.scheduleTurn();
       },
       abandoned: (why) => event.answer?.('failed', why),
     });
     const over = (act: () => void): void =>
       end(() => {
         act();
-        this.#port.soon();
+        this.#port.scheduleTurn();
       });
     promise.then(
       (emission) => over(() => this.#complete(event, emission)),
@@ -374,7 +374,7 @@ export class AgentRunner {
     this.#port.report({ type: 'event', event: { name: 'effect-ignored', peer: src, reason } });
   }
 
-  #ended({ event, result, refused, failure, run }: Ended, error: Error | undefined): void {
+  #ended({ event, result, refused, failure, run }: EndedEvent, error: Error | undefined): void {
     if (error !== undefined) {
       if (result.publish.length > 0) this.#port.withdraw(result.publish);
       if (run === this.#run) this.#restart(error);
@@ -383,7 +383,7 @@ export class AgentRunner {
     event.answer?.(refused, failure);
     if (run === this.#run && !this.#stopped) this.#performAll(result, subscriberOf(event));
     this.#port.changed();
-    if (this.#queue.length > 0) this.#port.soon();
+    if (this.#queue.length > 0) this.#port.scheduleTurn();
   }
 
   /** Restarts the agent from its saved values, because those in RAM may never have reached the disk. */
@@ -418,7 +418,7 @@ export class AgentRunner {
     this.#run = run;
     this.#state.reload(state);
     this.#port.reloaded(state);
-    const answer: Answer = (refused, error) => {
+    const answer: EventCallback = (refused, error) => {
       // If the disk failed again, another restart is under way.
       if (refused !== undefined && run === this.#run) this.#giveUp(error ?? refused);
     };
@@ -446,7 +446,7 @@ export class AgentRunner {
     this.#report('failed', src, failure);
     if (this.agent.onFail === undefined || this.#stopped) return;
     this.#queue.unshift({ handler: 'onFail', error: failure, src });
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   #report(name: string, peer: PeerId | undefined, error: Error): void {

@@ -1,15 +1,15 @@
 /**
  * The rumors of one agent: binds its exchange to the store, to the links and to the agent's events. Shell.
  *
- * A rumor's way through a node: {@link AgentRumors.heard} reads a frame. In the same turn {@link AgentRumors.write}
+ * A rumor's way through a node: {@link AgentRumors.receive} reads a frame. In the same turn {@link AgentRumors.write}
  * puts what is new on disk, and {@link AgentRumors.serve} passes it on, then hands it to the agent.
  */
 import type { Effect, PublishEffect, ReadRumor, Report, Seen } from '../../../base/agent.ts';
 import { Alarm } from '../../../base/util/alarm.ts';
 import { Exchange } from '../../exchange/exchange.ts';
 import type { Peer } from '../../exchange/peer.ts';
-import { metricsOf, waitingFor } from '../../exchange/way.ts';
-import type { RumorWay } from '../../exchange/way.ts';
+import { metricsOf, waitingFor } from '../../exchange/rumor-route.ts';
+import type { RumorRoute } from '../../exchange/rumor-route.ts';
 import type { PeerExplanation, Trace } from '../../../base/explanation.ts';
 import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
@@ -19,11 +19,11 @@ import { randomHashKey } from '../../../store/seen/hash-key.ts';
 import type { SavedAgent } from '../../../store/store.ts';
 import { overloaded } from '../agent/errors.ts';
 import type { Subscriber } from '../subscriptions/subscriber.ts';
-import type { RemoteWatch } from '../../broadcast/port.ts';
+import type { RemoteWatch } from '../../broadcast/remote-agents.ts';
 import { ExchangePort } from './exchange-port.ts';
 import type { AgentRumorsPort } from './exchange-port.ts';
-import { CutPeers } from './cut-peers.ts';
-import { Flush } from './flush.ts';
+import { DisconnectedSubscribers } from './disconnected-subscribers.ts';
+import { AckBarrier } from './ack-barrier.ts';
 import { readLog } from './read-log.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
@@ -40,7 +40,7 @@ const RETRY_MS = 1_000;
  * When the journal drops its oldest part, one agent may keep this share of `limits.maxPayloadWindowBytes` of it for its
  * pals (our choice).
  */
-const KEPT_SHARE = 1 / 16;
+const RETAINED_SHARE = 1 / 16;
 /**
  * An agent that starts or stops writes a checkpoint if this many rumors came since the last one (our choice: a start
  * replays fewer in a few ms, and a checkpoint takes up to 832 KiB of the journal).
@@ -55,7 +55,7 @@ const CHECKPOINT_SHARE = 1 / 32;
  * Copies rumors from the part of the journal before `position`: `copying` until none of `numbers` is left, `writing`
  * from the write that has them all.
  */
-interface Rescue {
+interface CopyForward {
   readonly position: number;
   readonly numbers: number[];
   state: 'copying' | 'writing' | 'done';
@@ -69,8 +69,8 @@ export class AgentRumors {
   #published: PublishedReport[] = [];
   /** Waits until the agent is done with rumors up to a number. */
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
-  readonly #flushes = new Set<Flush>();
-  readonly #cut = new CutPeers();
+  readonly #flushes = new Set<AckBarrier>();
+  readonly #disconnected = new DisconnectedSubscribers();
   /** Where each subscription begins in the log. */
   readonly #greetedTo = new WeakMap<Subscriber, number>();
   #savedHanded = 0;
@@ -79,11 +79,11 @@ export class AgentRumors {
   #isReady = false;
   readonly #alarm: Alarm;
   /** Rumors that still have to be copied from the part of the journal that is about to be deleted. */
-  #rescue: Rescue | undefined;
+  #copyForward: CopyForward | undefined;
 
   constructor(port: AgentRumorsPort) {
     this.#port = port;
-    this.#alarm = new Alarm(port.clock, () => port.soon());
+    this.#alarm = new Alarm(port.clock, () => port.scheduleTurn());
     this.#exchangePort = new ExchangePort(port);
     this.#exchange = new Exchange(
       {
@@ -113,7 +113,7 @@ export class AgentRumors {
   started(): void {
     this.#isReady = true;
     this.#checkpoint(CHECKPOINT_AT_REST);
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   /** The agent failed, and has nothing to do with rumors until it is up again. */
@@ -131,7 +131,7 @@ export class AgentRumors {
   /** The disk has lost how far the agent is. */
   emptied(): void {
     this.#savedHanded = -1;
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   stop(): void {
@@ -150,16 +150,19 @@ export class AgentRumors {
    *   just broken
    */
   flush(nudge: (peer: PeerId) => void, done: () => void): () => ReadonlyMap<PeerId, number> {
-    const flush = new Flush(this.#exchange, nudge, done);
+    const flush = new AckBarrier(this.#exchange, nudge, done);
     if (flush.advance()) done();
     else this.#flushes.add(flush);
     return () =>
-      new Map([...this.#cut.recent(this.#port.clock.now()), ...(this.#flushes.delete(flush) ? flush.left : [])]);
+      new Map([
+        ...this.#disconnected.recent(this.#port.clock.now()),
+        ...(this.#flushes.delete(flush) ? flush.left : []),
+      ]);
   }
 
   /** Calls back once the agent is done with every rumor that is here now. Their acknowledgements leave at once. */
   barrier(done: () => void): void {
-    if (this.#exchange.hurry()) this.#port.soon();
+    if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();
     const number = this.#exchange.last;
     if (number <= this.#exchange.handed || !this.#isReady || this.#exchangePort.isStuck) done();
     else this.#barriers.push({ number, done });
@@ -196,7 +199,7 @@ export class AgentRumors {
   answer(subscriber: Subscriber, { id, body, hops }: Extract<Effect, { type: 'answer' }>): void {
     const to = this.#exchange.known(subscriber.peer);
     if (to !== undefined && !this.#exchange.firstAnswer(to, halfOf(id), body, hops)) subscriber.tooSlow();
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   relay({ maxHops, isSilent, isDiscreet, isPublic }: Extract<Effect, { type: 'relay' }>): void {
@@ -206,14 +209,14 @@ export class AgentRumors {
       isDiscreet,
       isPublic: isPublic && this.#port.keepsRumors,
     });
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   /** Tells the app of a publication, once we know whom it was sent to. */
   published(report: PublishedReport): void {
     if (report.rumor.passed) return this.#port.report(report);
     this.#published.push(report);
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   seen(id: RumorId): Seen | undefined {
@@ -228,15 +231,15 @@ export class AgentRumors {
   }
 
   tellers(id: RumorId): readonly PeerId[] {
-    const peers = this.wayOf(id)?.peers ?? [];
+    const peers = this.routeOf(id)?.peers ?? [];
     return peers.filter(({ state }) => state === 'had').map(({ peer }) => peer);
   }
 
   // For people.
 
   /** The way of a rumor; `undefined`: it is not among the newest. @param id at least its first 32 digits */
-  wayOf(id: string): RumorWay | undefined {
-    return this.#exchange.wayOf(halfOf(id));
+  routeOf(id: string): RumorRoute | undefined {
+    return this.#exchange.routeOf(halfOf(id));
   }
 
   /** The peers that get a rumor which waits for a proxy. */
@@ -277,55 +280,55 @@ export class AgentRumors {
   }
 
   /** A peer listens to us. */
-  startTelling(subscriber: Subscriber): void {
+  startSending(subscriber: Subscriber): void {
     const peer = this.#peer(subscriber.peer);
     // Its last subscription counts.
     const before = this.#exchangePort.subscribers.get(peer);
     this.#exchangePort.subscribers.set(peer, subscriber);
     before?.end('replaced');
-    this.#cut.returned(subscriber.peer);
-    this.#exchange.startTelling(peer, this.#port.clock.now(), this.#greetedTo.get(subscriber));
+    this.#disconnected.returned(subscriber.peer);
+    this.#exchange.startSending(peer, this.#port.clock.now(), this.#greetedTo.get(subscriber));
     subscriber.receipts = (frame) => {
-      this.#exchange.answered(peer, frame);
-      this.#port.soon();
+      this.#exchange.receiveReply(peer, frame);
+      this.#port.scheduleTurn();
     };
     subscriber.onDrained = () => {
       this.#exchange.drained(peer);
-      this.#port.soon();
+      this.#port.scheduleTurn();
     };
     subscriber.onEnd((how) => {
       if (this.#exchangePort.subscribers.get(peer) !== subscriber) return;
       this.#exchangePort.subscribers.delete(peer);
-      if (how === 'kicked' && this.#isReady) this.#exchange.disown(peer);
+      if (how === 'kicked' && this.#isReady) this.#exchange.endDurableSubscription(peer);
       const lacking = how === 'cut' ? this.#exchange.unacknowledged(this.#exchange.last).get(peer) : undefined;
-      if (lacking !== undefined) this.#cut.add(subscriber.peer, lacking, this.#port.clock.now());
-      this.#exchange.stopTelling(peer, this.#port.clock.now());
-      this.#port.soon();
+      if (lacking !== undefined) this.#disconnected.add(subscriber.peer, lacking, this.#port.clock.now());
+      this.#exchange.stopSending(peer, this.#port.clock.now());
+      this.#port.scheduleTurn();
     });
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   /** We listen to a peer. */
-  startHearing(id: PeerId, watch: RemoteWatch): void {
+  startReceiving(id: PeerId, watch: RemoteWatch): void {
     const peer = this.#peer(id);
     this.#exchangePort.watches.set(peer, watch);
-    this.#exchange.startHearing(peer, this.#port.clock.now());
+    this.#exchange.startReceiving(peer, this.#port.clock.now());
   }
 
-  stopHearing(id: PeerId, watch: RemoteWatch): void {
+  stopReceiving(id: PeerId, watch: RemoteWatch): void {
     const peer = this.#exchange.known(id);
     if (peer === undefined || this.#exchangePort.watches.get(peer) !== watch) return;
     this.#exchangePort.watches.delete(peer);
-    this.#exchange.stopHearing(peer, this.#port.clock.now());
-    this.#port.soon();
+    this.#exchange.stopReceiving(peer, this.#port.clock.now());
+    this.#port.scheduleTurn();
   }
 
   /** A frame of rumors. @throws RangeError when no honest peer sends it, or there is no room for it */
-  heard(id: PeerId, frame: Uint8Array): void {
+  receive(id: PeerId, frame: Uint8Array): void {
     const peer = this.#exchange.known(id);
     if (peer === undefined) return;
-    this.#port.soon();
-    this.#exchange.heard(peer, frame, this.#port.clock.now());
+    this.#port.scheduleTurn();
+    this.#exchange.receive(peer, frame, this.#port.clock.now());
     if (this.#exchange.isUseless(peer)) this.#port.useless(id);
     const silent = this.#exchange.silentPeers();
     if (silent.length > 0) this.#port.silent(silent.map((each) => each.id as PeerId));
@@ -347,8 +350,8 @@ export class AgentRumors {
     const { name } = this.#port.runner;
     if (rumors.length > 0) {
       // After a failure the same parts are written again, and nothing newer.
-      if (this.#rescue?.state === 'copying' && this.#rescue.numbers.length === 0 && !this.#hasFailed)
-        this.#rescue.state = 'writing';
+      if (this.#copyForward?.state === 'copying' && this.#copyForward.numbers.length === 0 && !this.#hasFailed)
+        this.#copyForward.state = 'writing';
       this.#isWriting = true;
       this.#hasFailed = false;
     }
@@ -374,17 +377,17 @@ export class AgentRumors {
       this.#exchange.wrote(rumorsAt);
       this.#checkpoint(CHECKPOINT_EVERY);
       // Browsers take a while to write, and more may have come meanwhile.
-      if (this.#exchange.hasNews) this.#port.soon();
-      if (this.#rescue?.state === 'writing') {
-        this.#rescue.state = 'done';
-        this.#port.soon();
+      if (this.#exchange.hasUnwritten) this.#port.scheduleTurn();
+      if (this.#copyForward?.state === 'writing') {
+        this.#copyForward.state = 'done';
+        this.#port.scheduleTurn();
       }
       // At once, so that an agent whose event is in the same write knows where its rumor went.
       this.serve();
     } else {
       this.#exchange.failed();
       this.#hasFailed = true;
-      if (this.#rescue?.state === 'writing') this.#rescue.state = 'copying';
+      if (this.#copyForward?.state === 'writing') this.#copyForward.state = 'copying';
       this.#alarm.set(this.#port.clock.now() + RETRY_MS);
     }
   }
@@ -407,7 +410,7 @@ export class AgentRumors {
     }
     this.#exchangePort.reportLag();
     const { handed } = this.#exchange;
-    if (handed !== this.#savedHanded && this.#port.keepsRumors) this.#port.soon();
+    if (handed !== this.#savedHanded && this.#port.keepsRumors) this.#port.scheduleTurn();
     const upTo = this.#exchangePort.isStuck ? Infinity : handed;
     const over = this.#barriers.filter(({ number }) => number <= upTo);
     this.#barriers = this.#barriers.filter(({ number }) => number > upTo);
@@ -419,7 +422,7 @@ export class AgentRumors {
     const sent: PeerId[] = [];
     const refused = [...rumor.refused];
     // With `pass` on, it leaves a little later.
-    const peers = this.wayOf(rumor.id)?.peers ?? (rumor.known ? [] : this.waitingFor());
+    const peers = this.routeOf(rumor.id)?.peers ?? (rumor.known ? [] : this.waitingFor());
     for (const { peer, state } of peers) {
       if (state === 'sent' || state === 'has') sent.push(peer);
       else if (state === 'waiting') refused.push({ peer, reason: 'owed' });
@@ -433,18 +436,18 @@ export class AgentRumors {
    */
   saveBefore(position: number): boolean {
     if (!this.#port.keepsRumors) return true;
-    if (this.#rescue?.position !== position) {
+    if (this.#copyForward?.position !== position) {
       this.#exchange.newFile();
-      this.#rescue = {
+      this.#copyForward = {
         position,
-        numbers: [...this.#exchange.neededBefore(position, this.#port.limits.maxPayloadWindowBytes * KEPT_SHARE)],
+        numbers: [...this.#exchange.neededBefore(position, this.#port.limits.maxPayloadWindowBytes * RETAINED_SHARE)],
         state: 'copying',
       };
-      this.#port.soon();
+      this.#port.scheduleTurn();
     }
-    const { numbers, state } = this.#rescue;
-    while (numbers.length > 0 && this.#exchange.restate(numbers[0]!)) numbers.shift();
-    return state === 'done' || (numbers.length === 0 && !this.#isWriting && !this.#exchange.hasNews);
+    const { numbers, state } = this.#copyForward;
+    while (numbers.length > 0 && this.#exchange.rewrite(numbers[0]!)) numbers.shift();
+    return state === 'done' || (numbers.length === 0 && !this.#isWriting && !this.#exchange.hasUnwritten);
   }
 }
 

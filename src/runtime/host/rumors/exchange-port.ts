@@ -3,34 +3,34 @@
  */
 import type { ReadRumor, Report } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
-import type { Exchange, Port } from '../../exchange/exchange.ts';
+import type { Exchange, ExchangeIo } from '../../exchange/exchange.ts';
 import type { Peer } from '../../exchange/peer.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { Store } from '../../../store/store.ts';
 import type { AgentRunner } from '../agent/runner.ts';
 import type { Subscriber } from '../subscriptions/subscriber.ts';
-import type { RemoteWatch } from '../../broadcast/port.ts';
-import type { Replay } from './replay.ts';
+import type { RemoteWatch } from '../../broadcast/remote-agents.ts';
+import type { CrashLoopGuard } from './crash-loop-guard.ts';
 
 export interface AgentRumorsPort {
   readonly clock: Clock;
   readonly store: Store;
   readonly limits: NodeLimits;
   readonly runner: AgentRunner;
-  readonly replay: Replay;
+  readonly replay: CrashLoopGuard;
   /** If not, they only pass through: nothing of them reaches the disk. */
   readonly keepsRumors: boolean;
   /** Relayed rumors of this size or more are offered first. */
   readonly offerFromBytes: number;
   /** There is something to do: a turn is due soon. */
-  soon(): void;
+  scheduleTurn(): void;
   /** Whether our user added that peer. Pals get what they missed. */
   isTarget(peer: PeerId): boolean;
   /** `count` rumors that we owed a pal are gone. */
   lost(peer: PeerId, count: number): void;
   /** The peer uses up what others need. */
-  tooMuch(peer: PeerId): void;
+  tooManyOffers(peer: PeerId): void;
   /** Most of what the peer sent lately is of no use. */
   useless(peer: PeerId): void;
   /** These pass nothing on, the oldest first. */
@@ -40,7 +40,7 @@ export interface AgentRumorsPort {
   report(report: Report): void;
 }
 
-export class ExchangePort implements Port<ReadRumor> {
+export class ExchangePort implements ExchangeIo<ReadRumor> {
   exchange!: Exchange<ReadRumor>;
   /** Peers that listen to us, and those that we listen to. */
   readonly subscribers: Map<Peer, Subscriber> = new Map();
@@ -85,11 +85,11 @@ export class ExchangePort implements Port<ReadRumor> {
     return undefined;
   }
 
-  tell(to: Peer, frame: Uint8Array): boolean {
+  send(to: Peer, frame: Uint8Array): boolean {
     return this.subscribers.get(to)?.sink.rumors?.(frame) ?? true;
   }
 
-  answer(to: Peer, frame: Uint8Array): void {
+  reply(to: Peer, frame: Uint8Array): void {
     this.watches.get(to)?.receipts(frame);
   }
 
@@ -98,7 +98,7 @@ export class ExchangePort implements Port<ReadRumor> {
     const peer = from?.id as PeerId | undefined;
     if (rumor.report !== undefined && number > this.replayUntil) this.#port.report(rumor.report);
     this.#isDone = this.#isLate = false;
-    if (number > this.replayUntil) runner.hear(rumor, reach, peer, this.#done);
+    if (number > this.replayUntil) runner.deliverRumor(rumor, reach, peer, this.#done);
     else void this.#replay(rumor, number, reach, peer);
     this.#isLate = true;
     return this.#isDone;
@@ -111,7 +111,7 @@ export class ExchangePort implements Port<ReadRumor> {
     if (!this.#isLate) return;
     this.#isLate = false;
     this.exchange.handled();
-    this.#port.soon();
+    this.#port.scheduleTurn();
   };
 
   #stuck(): void {
@@ -120,12 +120,12 @@ export class ExchangePort implements Port<ReadRumor> {
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
-    this.#port.soon();
+    this.#port.scheduleTurn();
   }
 
   #replay(rumor: ReadRumor, number: number, reach: number, peer: PeerId | undefined): Promise<void> {
     const handOver = (over: () => void): void =>
-      this.#port.runner.hear(rumor, reach, peer, (isStuck) => {
+      this.#port.runner.deliverRumor(rumor, reach, peer, (isStuck) => {
         this.#done(isStuck);
         over();
       });
@@ -148,7 +148,7 @@ export class ExchangePort implements Port<ReadRumor> {
     if (!this.#port.keepsRumors) return this.exchange.loaded(number, undefined);
     this.#port.store.readRumor(position, bytes, (record) => {
       this.exchange.loaded(number, record);
-      this.#port.soon();
+      this.#port.scheduleTurn();
     });
   }
 
@@ -177,7 +177,7 @@ export class ExchangePort implements Port<ReadRumor> {
     this.#lagged = 0;
   }
 
-  tooMuch(from: Peer): void {
-    this.#port.tooMuch(from.id as PeerId);
+  tooManyOffers(from: Peer): void {
+    this.#port.tooManyOffers(from.id as PeerId);
   }
 }

@@ -1,14 +1,14 @@
 /** Restores an exchange from the journal: from its newest checkpoint, and from the parts behind that. Shell. */
 import { nextTurn } from '#platform';
-import { CHECKPOINT_HEAD } from '../../exchange/entries.ts';
-import type { Exchange, Readable } from '../../exchange/exchange.ts';
+import { CHECKPOINT_HEAD } from '../../exchange/journal-entries.ts';
+import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
 import type { RumorPart, Store } from '../../../store/store.ts';
 
 /** Parts that are read in one turn of the event loop. Our choice: about a millisecond. */
 const PARTS_AT_ONCE = 256;
 
 /** Without a checkpoint that can be read, it replays all parts. */
-export async function readLog(store: Store, agent: string, exchange: Exchange<Readable>): Promise<void> {
+export async function readLog(store: Store, agent: string, exchange: Exchange<RelayTerms>): Promise<void> {
   const parts = await store.findRumors(agent);
   const read = ({ position, length }: RumorPart): Promise<Uint8Array | undefined> =>
     new Promise((resolve) => store.readRumor(position, length, resolve));

@@ -8,7 +8,7 @@ import type { NodeLimits } from '../../../base/limits.ts';
 import { isReserved } from '../../../marks/paths.ts';
 import type { Done, SavedAgent, Store } from '../../../store/store.ts';
 import { overloaded } from '../agent/errors.ts';
-import type { Ended } from '../agent/event.ts';
+import type { EndedEvent } from '../agent/event.ts';
 import { effectList } from './check-effects.ts';
 import { Commits } from './commits.ts';
 import { SavedView } from '../../broadcast/saved-view.ts';
@@ -41,7 +41,7 @@ export class AgentState {
     state: SavedAgent | undefined,
     port: AgentStatePort,
     fire: (wire: string) => void,
-    ended: (event: Ended, error: Error | undefined) => void,
+    ended: (event: EndedEvent, error: Error | undefined) => void,
   ) {
     const { clock, store, limits, keepsRumors } = port;
     this.#name = name;
@@ -98,7 +98,7 @@ export class AgentState {
   }
 
   /** See {@link Commits.commit}. */
-  commit(ended: Ended): void {
+  commit(ended: EndedEvent): void {
     this.#apply(ended.result);
     this.#commits.commit(ended);
   }

@@ -4,12 +4,12 @@
 import type { CountReport } from '../../../base/agent.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { Remembered, Saved, Store, TimerChange } from '../../../store/store.ts';
-import type { AgentInput, Ended } from '../agent/event.ts';
+import type { AgentInput, EndedEvent } from '../agent/event.ts';
 
 /** The events of one turn, and what they change. */
 interface Batch {
   /** Those that something follows from, and the first one of each run. */
-  readonly events: Ended[];
+  readonly events: EndedEvent[];
   /** The number of all. */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
@@ -26,7 +26,7 @@ export class Commits {
   readonly #store: Store;
   readonly #limits: NodeLimits;
   readonly #keepsRumors: boolean;
-  readonly #ended: (event: Ended, error: Error | undefined) => void;
+  readonly #ended: (event: EndedEvent, error: Error | undefined) => void;
   readonly #report: (report: CountReport) => void;
   /** Takes events until {@link write}. */
   #open: Batch | undefined;
@@ -46,7 +46,7 @@ export class Commits {
     store: Store,
     limits: NodeLimits,
     keepsRumors: boolean,
-    ended: (event: Ended, error: Error | undefined) => void,
+    ended: (event: EndedEvent, error: Error | undefined) => void,
     report: (report: CountReport) => void,
   ) {
     this.#agent = agent;
@@ -67,7 +67,7 @@ export class Commits {
   }
 
   /** Commits an event with the next {@link write}. One without changes only waits for those before it. */
-  commit(ended: Ended): void {
+  commit(ended: EndedEvent): void {
     const isChange = this.#isChange(ended);
     let batch = this.#open ?? (isChange ? undefined : this.#written.at(-1));
     const { event, result, run } = ended;
@@ -84,7 +84,7 @@ export class Commits {
     if (isChange) this.#addChanges(batch, ended);
   }
 
-  #addChanges(batch: Batch, { event, result }: Ended): void {
+  #addChanges(batch: Batch, { event, result }: EndedEvent): void {
     for (const save of result.saves) {
       batch.saves.push(save);
       batch.bytes += save.value?.length ?? 0;
@@ -97,7 +97,7 @@ export class Commits {
     if (event.handler === 'onRumor') batch.remember.push(heardOf(event));
   }
 
-  #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: Ended): boolean {
+  #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: EndedEvent): boolean {
     // The very first event is committed even without changes, so that the next start calls `onLoad`.
     if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
     return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));

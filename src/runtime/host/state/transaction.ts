@@ -70,36 +70,36 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
   for (const effect of effects) {
     switch (effect.type) {
       case 'save':
-        saves = and(saves, {
+        saves = appended(saves, {
           key: effect.key,
           value: effect instanceof CheckedSave ? effect.encode(maxSavedBytes) : encode(effect, maxSavedBytes),
         });
         break;
       case 'forget':
-        saves = and(saves, { key: effect.key, value: undefined });
+        saves = appended(saves, { key: effect.key, value: undefined });
         break;
       case 'wait':
-        timers = and(timers, { wire: effect.wire, atMs: clock.now() + Math.ceil(effect.delayMs) });
+        timers = appended(timers, { wire: effect.wire, atMs: clock.now() + Math.ceil(effect.delayMs) });
         break;
       case 'rest':
-        timers = and(timers, { wire: effect.wire, atMs: undefined });
+        timers = appended(timers, { wire: effect.wire, atMs: undefined });
         break;
       case 'remember':
-        remember = and(remember, effect);
+        remember = appended(remember, effect);
         break;
       case 'publish':
-        publish = and(publish, effect);
+        publish = appended(publish, effect);
         if (effect.had)
-          remember = and(remember, { id: effect.id, hops: effect.hops + 1, delivered: true, relayed: true });
+          remember = appended(remember, { id: effect.id, hops: effect.hops + 1, delivered: true, relayed: true });
         break;
       case 'refuse':
         return { ...NOTHING, refused: effect.reason };
       case 'report':
-        if (effect.report.type === 'counted') counted = and(counted, effect.report);
-        else later = and(later, effect);
+        if (effect.report.type === 'counted') counted = appended(counted, effect.report);
+        else later = appended(later, effect);
         break;
       default:
-        later = and(later, effect);
+        later = appended(later, effect);
     }
   }
   return { saves, timers, remember, publish, later, counted, refused: undefined };
@@ -110,7 +110,7 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
  * of events wait for the disk with one entry in each list. `push` and spreads reserve room for 16 more (measured: 198
  * bytes against 62).
  */
-export function and<T>(list: readonly T[], next: T): readonly T[] {
+export function appended<T>(list: readonly T[], next: T): readonly T[] {
   if (list.length === 0) return [next];
   if (list.length === 1) return [list[0]!, next];
   if (list.length === 2) return [list[0]!, list[1]!, next];

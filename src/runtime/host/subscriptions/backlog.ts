@@ -6,7 +6,7 @@ import type { OutgoingFact } from './outgoing-fact.ts';
 /** RAM for a waiting fact beside its payload: about 500 bytes (measured). */
 const BYTES_EACH = 512;
 
-export class Backlog {
+export class FactBacklog {
   readonly #maxBytes: number;
   #bytes = 0;
 

@@ -2,7 +2,7 @@
  * The subscribers of our agents: peers, other agents on this node, and the app.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { Backlog } from './backlog.ts';
+import { FactBacklog } from './backlog.ts';
 import type { OutgoingFact } from './outgoing-fact.ts';
 
 /** Why a fact was not sent. */
@@ -31,7 +31,7 @@ export class Subscriber {
   readonly peer: PeerId;
   readonly path: string;
   readonly sink: FactSink;
-  readonly #backlog: Backlog;
+  readonly #backlog: FactBacklog;
   #state: 'asked' | 'open' | 'ended' = 'asked';
   /** Facts that wait for room on the link, in order. */
   #waiting: OutgoingFact[] = [];
@@ -45,7 +45,7 @@ export class Subscriber {
   onDrained: () => void = () => undefined;
 
   /** @param backlog needed if the sink can answer `slow-reader` */
-  constructor(peer: PeerId, path: string, sink: FactSink, backlog: Backlog = new Backlog(0)) {
+  constructor(peer: PeerId, path: string, sink: FactSink, backlog: FactBacklog = new FactBacklog(0)) {
     this.peer = peer;
     this.path = path;
     this.sink = sink;

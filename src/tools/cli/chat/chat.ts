@@ -6,9 +6,9 @@ import type { Observable } from 'rxjs';
 import type { HearsayError } from '../../../base/errors.ts';
 import type { GroupEvent, Message, Person } from '../../../groups/group.ts';
 import { namesOthers } from '../../../groups/invites/any-member/link-format.ts';
-import { enter } from '../../../node/control/room.ts';
+import { enter } from '../../../node/control/chat-group.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
-import type { Room, RoomInvite, RoomNews, RoomPeople } from '../../../node/control/room.ts';
+import type { ChatGroup, ChatInvite, ChatUpdate, ChatPeople } from '../../../node/control/chat-group.ts';
 import { createNode } from '../../../node/create-node.ts';
 import { allFriendsText, eventText } from '../../web/group-words.ts';
 import { HOME } from '../arguments.ts';
@@ -91,12 +91,15 @@ function unquoted(path: string): string {
 }
 
 /** A group of a node that is running in another process. */
-async function roomOf(dir: string, place: string, as: string | undefined): Promise<Room> {
-  const entered = (await ask(dir, { do: 'enter', place, as: as ?? null })) as Pick<Room, 'name' | 'me' | 'entered'>;
+async function roomOf(dir: string, place: string, as: string | undefined): Promise<ChatGroup> {
+  const entered = (await ask(dir, { do: 'enter', place, as: as ?? null })) as Pick<
+    ChatGroup,
+    'name' | 'me' | 'entered'
+  >;
   const { name: group } = entered;
   return {
     ...entered,
-    news$: follow(dir, { do: 'listen', group }) as Observable<RoomNews>,
+    news$: follow(dir, { do: 'listen', group }) as Observable<ChatUpdate>,
     send: (text) => ask(dir, { do: 'say', group, text }),
     invite: (options) => ask(dir, { do: 'let-in', group, ...options }) as Promise<string>,
     change: (change) => ask(dir, { do: 'change-group', group, change }) as Promise<readonly string[]>,
@@ -107,7 +110,7 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
 }
 
 class Talk {
-  readonly #room: Room;
+  readonly #room: ChatGroup;
   /** Of the node. */
   readonly #addresses: readonly string[];
   readonly #patienceMs: number;
@@ -131,7 +134,7 @@ class Talk {
 
   /** @param patienceMs how long the first line of a pipe waits for a friend to come online */
   constructor(
-    room: Room,
+    room: ChatGroup,
     addresses: readonly string[],
     patienceMs: number,
     { dir, json }: CommonOptions,
@@ -271,7 +274,7 @@ class Talk {
 
   async #invite(people = 1, isAsked = false, isForGuests = false, isDirect = false): Promise<void> {
     try {
-      const options: RoomInvite = { ...(people !== 1 && { people }), ...(isForGuests && { befriend: false }) };
+      const options: ChatInvite = { ...(people !== 1 && { people }), ...(isForGuests && { befriend: false }) };
       const isAlone = this.#people$.value.length <= 1;
       const shared = isDirect || isAlone ? undefined : await linkForAnyMember(this.#room, options);
       const link = shared ?? (await this.#room.invite(options));
@@ -296,7 +299,7 @@ class Talk {
     }
   }
 
-  #hear(news: RoomNews): void {
+  #hear(news: ChatUpdate): void {
     if (news.type === 'people') return this.#notice(news);
     if (news.type === 'event') return this.#warn(news.event);
     const { from, data } = news;
@@ -321,7 +324,7 @@ class Talk {
   }
 
   /** What stands on the screen stays there. */
-  #correct(news: Extract<RoomNews, Message>): void {
+  #correct(news: Extract<ChatUpdate, Message>): void {
     const { id, name } = news.from;
     // All that a muted person said is gone at once.
     if (this.#people$.value.some((person) => person.id === id && person.muted)) return;
@@ -337,7 +340,7 @@ class Talk {
   }
 
   /** Tells who comes and goes, and whose role has changed. */
-  #notice(news: RoomPeople): void {
+  #notice(news: ChatPeople): void {
     const { people } = news;
     for (const line of this.#roles.hear(news)) if (!this.#members.isLeaving) this.#note(line);
     const before = new Set(this.#people$.value.filter(isHere).map(({ id }) => id));
@@ -371,7 +374,7 @@ class Talk {
 }
 
 /** The command for the same invite, as only this node honours it. */
-function directInvite({ people, befriend }: RoomInvite): string {
+function directInvite({ people, befriend }: ChatInvite): string {
   return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;
 }
 
@@ -393,7 +396,10 @@ function commandFor(place: string, dir: string = HOME): string {
 }
 
 /** @returns `undefined` if the group has no room for such a link, or if it or the running node is too old for one */
-export async function linkForAnyMember(room: Pick<Room, 'invite'>, options: RoomInvite): Promise<string | undefined> {
+export async function linkForAnyMember(
+  room: Pick<ChatGroup, 'invite'>,
+  options: ChatInvite,
+): Promise<string | undefined> {
   try {
     return await room.invite({ ...options, anyMember: true });
   } catch (error) {

@@ -4,7 +4,7 @@ import { join, parse } from 'node:path';
 import { from, lastValueFrom, mergeMap } from 'rxjs';
 import { attachmentsIn } from '../../../groups/files/attachment.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
-import type { Room } from '../../../node/control/room.ts';
+import type { ChatGroup } from '../../../node/control/chat-group.ts';
 import { payloadText } from '../../../base/util/payload-text.ts';
 
 /** Files that `/save` still knows, and names that it tries for each (our choice). */
@@ -25,14 +25,14 @@ export function textOf(data: unknown): string {
 }
 
 export class ReceivedFiles {
-  readonly #room: Room;
+  readonly #room: ChatGroup;
   #unsaved: readonly Attachment[] = [];
   /** The number of files that made room for newer ones since the last `/save`. */
   #forgotten = 0;
   /** Files that a `/save` is waiting for. */
   readonly #awaited = new Set<Attachment>();
 
-  constructor(room: Room) {
+  constructor(room: ChatGroup) {
     this.#room = room;
   }
 

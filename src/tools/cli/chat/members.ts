@@ -1,6 +1,6 @@
 /** The commands of a chat about its members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
 import type { Person } from '../../../groups/group.ts';
-import type { Room } from '../../../node/control/room.ts';
+import type { ChatGroup } from '../../../node/control/chat-group.ts';
 import { unheardText } from '../../web/group-words.ts';
 import { personIn } from './person-in.ts';
 
@@ -9,11 +9,11 @@ const NO_SUCCESSOR = 'Nobody would own the group. Who should own it after you? T
 export class MemberCommands {
   /** True from the moment at which the user has confirmed `/leave`. */
   isLeaving = false;
-  readonly #room: Pick<Room, 'name' | 'change'>;
+  readonly #room: Pick<ChatGroup, 'name' | 'change'>;
   /** The question that the user was asked last. The same command again means yes. */
   #asked: { readonly about: string; readonly isWarned: boolean } | undefined;
 
-  constructor(room: Pick<Room, 'name' | 'change'>) {
+  constructor(room: Pick<ChatGroup, 'name' | 'change'>) {
     this.#room = room;
   }
 

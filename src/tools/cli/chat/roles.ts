@@ -1,6 +1,6 @@
 /** The commands of a chat about roles, and what it says when roles change. */
 import type { Person } from '../../../groups/group.ts';
-import type { Room, RoomPeople } from '../../../node/control/room.ts';
+import type { ChatGroup, ChatPeople } from '../../../node/control/chat-group.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../web/role-words.ts';
 import { TAKE_OVER, unheardReaderText, UPGRADE, UPGRADED } from '../../web/role-words.ts';
 import { ID_DIGITS, personIn } from './person-in.ts';
@@ -10,13 +10,13 @@ export const ROLE_COMMANDS =
 const AGAIN = 'To go ahead, type the same again.';
 
 export class RoleCommands {
-  readonly #room: Pick<Room, 'change'>;
+  readonly #room: Pick<ChatGroup, 'change'>;
   /** `undefined` until the first news. */
-  #last: RoomPeople | undefined;
+  #last: ChatPeople | undefined;
   /** The question that the user was asked last. The same command again means yes. */
   #asked: string | undefined;
 
-  constructor(room: Pick<Room, 'change'>) {
+  constructor(room: Pick<ChatGroup, 'change'>) {
     this.#room = room;
   }
 
@@ -30,7 +30,7 @@ export class RoleCommands {
   }
 
   /** @returns what to tell the user about the differences from the last news */
-  hear(now: RoomPeople): readonly string[] {
+  hear(now: ChatPeople): readonly string[] {
     const [before, { people, roles }] = [this.#last, now];
     this.#last = now;
     if (roles === undefined) return [];

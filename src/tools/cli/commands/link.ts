@@ -7,8 +7,8 @@ import { concatMap, firstValueFrom, from, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { createNode } from '../../../node/create-node.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
-import { Linking } from '../../../node/control/linking.ts';
-import type { LinkAnswer, LinkNews } from '../../../node/control/linking.ts';
+import { DeviceLinkPrompts } from '../../../node/control/device-link-prompts.ts';
+import type { LinkAnswer, DeviceLinkUpdate } from '../../../node/control/device-link-prompts.ts';
 import { hostOption, homeDirOption, jsonOption, portOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask, follow, isRunning } from '../client.ts';
@@ -26,7 +26,7 @@ interface LinkOptions extends CommonOptions {
   readonly hostAlias?: string;
 }
 
-/** {@link Linking} of the node here, or of one in another process. */
+/** {@link DeviceLinkPrompts} of the node here, or of one in another process. */
 interface Linkable {
   readonly addresses: readonly string[];
   open(): Observable<unknown>;
@@ -58,7 +58,9 @@ async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Ter
   const shutdown = new Shutdown(terminal);
   const lines = createInterface({ input: textStream(terminal.input) });
   const asks = (linking: Linkable): Promise<boolean> => {
-    const answered$ = linking.open().pipe(concatMap((news) => hear(news as LinkNews, linking, lines, json, terminal)));
+    const answered$ = linking
+      .open()
+      .pipe(concatMap((news) => hear(news as DeviceLinkUpdate, linking, lines, json, terminal)));
     return firstValueFrom(merge(answered$, from(shutdown.requested).pipe(map(() => false))));
   };
   try {
@@ -73,7 +75,7 @@ async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Ter
     }
     const listens = await listenOptions(hostAlias, 'ws', port);
     await using node = await createNode({ dir, name: await nameIn(dir), ...listens, ...pageForFriends() });
-    const linking = new Linking(node.me);
+    const linking = new DeviceLinkPrompts(node.me);
     const { addresses } = node;
     const own = { addresses, open: () => linking.open(), answer: (answer: LinkAnswer) => linking.answer(answer) };
     if (!(await asks(own))) return;
@@ -89,7 +91,7 @@ async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Ter
 
 /** Emits `true` once a device is in. */
 async function* hear(
-  news: LinkNews,
+  news: DeviceLinkUpdate,
   linking: Linkable,
   lines: Interface,
   json: true | undefined,

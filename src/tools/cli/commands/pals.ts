@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask } from '../client.ts';
-import { isMeantAsLink } from '../../../node/control/place.ts';
+import { isMeantAsLink } from '../../../node/control/socket-path.ts';
 import type { PalRow } from '../../../node/control/request-handler.ts';
 import { wordFor } from '../relation.ts';
 import { note, print, printable } from '../terminal.ts';

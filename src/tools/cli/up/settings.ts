@@ -6,7 +6,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { GOSSIP_CONFIG_MARK } from '../../../marks/paths.ts';
 import { MAX_MEMBERS } from '../../../network/peers/peers.ts';
-import { CONFIG_PATH } from '../../../node/topics/shown-config.ts';
+import { CONFIG_PATH } from '../../../node/topics/admin-config.ts';
 
 export interface UpSettings {
   /** Seconds between random messages, 0 for none. */

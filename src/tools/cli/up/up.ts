@@ -8,7 +8,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { insideOf } from '../../../base/util/facade.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { GossipApp } from '../../../node/app.ts';
-import { controlPath } from '../../../node/control/place.ts';
+import { controlPath } from '../../../node/control/socket-path.ts';
 import { UP } from '../../../node/control/port.ts';
 import type { PageAddress } from '../../../node/control/port.ts';
 import { CONNECT_LIST, friendName } from '../../../node/control/friend-name.ts';

@@ -3,9 +3,9 @@
  * Stands in for wrapper, host and pals. The journal takes everything at once.
  */
 import { Exchange } from '../../../runtime/exchange/exchange.ts';
-import type { Port, Readable } from '../../../runtime/exchange/exchange.ts';
+import type { ExchangeIo, RelayTerms } from '../../../runtime/exchange/exchange.ts';
 import type { Peer } from '../../../runtime/exchange/peer.ts';
-import { FrameReader, LOST, RUMOR } from '../../../runtime/exchange/wire.ts';
+import { RumorFrameReader, LOST, RUMOR } from '../../../runtime/exchange/wire.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
 import { MAX_HOPS } from '../../../wrapper/config.ts';
@@ -40,7 +40,7 @@ export interface Surroundings {
 }
 
 /** A rumor as a node read it. */
-interface HeardRumor extends Readable {
+interface HeardRumor extends RelayTerms {
   readonly rumor: SimulatedRumor;
   readonly hops: number;
 }
@@ -58,9 +58,9 @@ const LOG = {
 /** No secret: nobody here makes up ids. */
 const HASH_KEY = [0x9e3779b1, 1] as const;
 
-const reader = new FrameReader();
+const reader = new RumorFrameReader();
 
-export class Person implements Port<HeardRumor> {
+export class Person implements ExchangeIo<HeardRumor> {
   readonly index: NodeIndex;
   readonly peer: PeerId;
   readonly config: GossipConfig;
@@ -156,7 +156,7 @@ export class Person implements Port<HeardRumor> {
   }
 
   #tellers(id: RumorId): readonly PeerId[] {
-    const peers = this.#exchange.wayOf(this.#world.rumor(id).bytes)?.peers ?? [];
+    const peers = this.#exchange.routeOf(this.#world.rumor(id).bytes)?.peers ?? [];
     return peers.filter(({ state }) => state === 'had').map(({ peer }) => peer);
   }
 
@@ -171,8 +171,8 @@ export class Person implements Port<HeardRumor> {
         );
       other.subscribers.add(this);
       this.sources.add(other);
-      this.#world.send(other, this, () => this.#exchange.startHearing(this.#peerOf(other), this.#world.nowMs));
-      other.#exchange.startTelling(other.#peerOf(this), this.#world.nowMs);
+      this.#world.send(other, this, () => this.#exchange.startReceiving(this.#peerOf(other), this.#world.nowMs));
+      other.#exchange.startSending(other.#peerOf(this), this.#world.nowMs);
       return other.#soon();
     });
   }
@@ -181,9 +181,9 @@ export class Person implements Port<HeardRumor> {
   lose(other: Person): void {
     const peer = this.#exchange.known(other.peer);
     if (peer === undefined) return;
-    if (peer.isTold) this.step({ type: 'SubscriberLeft', peer: other.peer });
-    this.#exchange.stopHearing(peer, this.#world.nowMs);
-    this.#exchange.stopTelling(peer, this.#world.nowMs);
+    if (peer.isSubscriber) this.step({ type: 'SubscriberLeft', peer: other.peer });
+    this.#exchange.stopReceiving(peer, this.#world.nowMs);
+    this.#exchange.stopSending(peer, this.#world.nowMs);
     this.#soon();
   }
 
@@ -277,17 +277,17 @@ export class Person implements Port<HeardRumor> {
     this.#soon(Math.ceil(this.#exchange.serve(this.#world.nowMs)));
   }
 
-  tell({ id }: Peer, frame: Uint8Array): boolean {
+  send({ id }: Peer, frame: Uint8Array): boolean {
     this.#carry(id, frame, (other, copy) => {
       for (reader.open(copy); reader.next();)
         if (reader.kind !== LOST) other.#count(this.#world.rumorAt(copy, reader.idAt), this, reader.kind === RUMOR);
-      other.#exchange.heard(other.#peerOf(this), copy, this.#world.nowMs);
+      other.#exchange.receive(other.#peerOf(this), copy, this.#world.nowMs);
     });
     return true;
   }
 
-  answer({ id }: Peer, frame: Uint8Array): void {
-    this.#carry(id, frame, (other, copy) => other.#exchange.answered(other.#peerOf(this), copy));
+  reply({ id }: Peer, frame: Uint8Array): void {
+    this.#carry(id, frame, (other, copy) => other.#exchange.receiveReply(other.#peerOf(this), copy));
   }
 
   /** Frames are gone after the call, so a copy travels. */
@@ -331,7 +331,7 @@ export class Person implements Port<HeardRumor> {
   lost(): void {}
   missed(): void {}
   lagged(): void {}
-  tooMuch(): void {}
+  tooManyOffers(): void {}
 }
 
 function keyOf(timer: Timer): string {

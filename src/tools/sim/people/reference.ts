@@ -5,7 +5,7 @@
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
-import { Circle } from '../../../wrapper/core/circle.ts';
+import { KnownPeers } from '../../../wrapper/core/known-peers.ts';
 import type { GossipEffect, Input, Timer } from '../../../wrapper/core/messages.ts';
 import type { SimulatedRumor } from './simulated-rumor.ts';
 
@@ -30,7 +30,7 @@ export interface Self {
 
 export class Reference {
   readonly #self: Self;
-  readonly #circle: Circle;
+  readonly #circle: KnownPeers;
   /** Rumors that the agent got, and rumors that were published or relayed. Kept for the whole run. */
   readonly #memory: Set<RumorId> = new Set();
   readonly #shared: Set<RumorId> = new Set();
@@ -41,7 +41,7 @@ export class Reference {
 
   constructor(self: Self) {
     this.#self = self;
-    this.#circle = new Circle(self.our);
+    this.#circle = new KnownPeers(self.our);
   }
 
   step(input: Input<SimulatedRumor>): readonly Effect[] {

@@ -2,7 +2,7 @@
  * `sybils`: attackers join like everybody else, pass on all messages, and stop at once. In the tests of gossipsub 1.1
  * this is the covert flash attack. Pure.
  */
-import { Silence } from '../../../runtime/exchange/silence.ts';
+import { FreeRiderDetector } from '../../../runtime/exchange/free-riders.ts';
 import type { Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { Heap } from '../heap.ts';
@@ -65,7 +65,7 @@ function pickHonest(nodes: number, count: number, random: Random): readonly bool
 }
 
 interface Ears {
-  readonly silence: Silence<NodeIndex>;
+  readonly silence: FreeRiderDetector<NodeIndex>;
   /** Messages of others. */
   heard: number;
   /** How many each neighbour brought, also those that were known. */
@@ -83,7 +83,9 @@ class Floods {
     this.#network = network;
     this.#latencies = latencies;
     this.honest = isHonest.flatMap((yes, node) => (yes ? node : []));
-    this.#ears = new Map(this.honest.map((node) => [node, { silence: new Silence(), heard: 0, brought: new Map() }]));
+    this.#ears = new Map(
+      this.honest.map((node) => [node, { silence: new FreeRiderDetector(), heard: 0, brought: new Map() }]),
+    );
   }
 
   /** @returns how many honest nodes a message reaches, on average */

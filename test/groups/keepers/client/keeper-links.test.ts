@@ -3,7 +3,7 @@ import type { PeerId } from '../../../../src/base/ids.ts';
 import { KeeperLinks } from '../../../../src/groups/keepers/client/keeper-links.ts';
 import type { ShelfEvents } from '../../../../src/groups/keepers/client/shelf-links.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
-import type { RemoteAgents, Watcher } from '../../../../src/runtime/broadcast/port.ts';
+import type { RemoteAgents, Watcher } from '../../../../src/runtime/broadcast/remote-agents.ts';
 
 const [ANN, CAT] = ['a'.repeat(64), 'c'.repeat(64)] as [PeerId, PeerId];
 

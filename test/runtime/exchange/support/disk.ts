@@ -1,6 +1,6 @@
 /** The journal of an exchange in tests: a list of parts. */
-import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/entries.ts';
-import type { Exchange, Readable } from '../../../../src/runtime/exchange/exchange.ts';
+import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/journal-entries.ts';
+import type { Exchange, RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
 
 export interface DiskPart {
   readonly position: number;
@@ -16,7 +16,7 @@ export function isCheckpoint({ part }: DiskPart): boolean {
  * @param usesCheckpoint `false`: it replays all parts, as release 9ff840f does
  * @returns the number of parts that it read
  */
-export function restoreFrom(exchange: Exchange<Readable>, disk: readonly DiskPart[], usesCheckpoint = true): number {
+export function restoreFrom(exchange: Exchange<RelayTerms>, disk: readonly DiskPart[], usesCheckpoint = true): number {
   const spans = disk.map(({ position, part }) => ({ position, length: part.length }));
   const at = usesCheckpoint ? disk.findLastIndex(isCheckpoint) : -1;
   const offset = spans.slice(0, at).reduce((sum, { length }) => sum + length, 0);

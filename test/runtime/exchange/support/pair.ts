@@ -1,17 +1,17 @@
 /** Exchanges for tests that look at single rumors: links deliver at once, and each node has a small disk. */
 import { Exchange } from '../../../../src/runtime/exchange/exchange.ts';
-import type { ExchangeConfig, Port, Readable } from '../../../../src/runtime/exchange/exchange.ts';
+import type { ExchangeConfig, ExchangeIo, RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
 import type { Peer } from '../../../../src/runtime/exchange/peer.ts';
 import { restoreFrom } from './disk.ts';
 import type { DiskPart } from './disk.ts';
 
-interface Heard extends Readable {
+interface Heard extends RelayTerms {
   readonly text: string;
 }
 
 const CONFIG: ExchangeConfig = { maxRumors: 256, maxBytes: 100_000, offerFromBytes: 1_000, maxAnswerBytes: 100_000 };
 
-export class TestPeer implements Port<Heard> {
+export class TestPeer implements ExchangeIo<Heard> {
   readonly name: string;
   exchange: Exchange<Heard>;
   /** Rumors that the app got, in order. */
@@ -44,8 +44,8 @@ export class TestPeer implements Port<Heard> {
     ] as const) {
       const peer = one.exchange.peer(two.name, isPal);
       one.#links.set(two.name, { peer, other: two });
-      one.exchange.startTelling(peer, one.nowMs);
-      one.exchange.startHearing(peer, one.nowMs);
+      one.exchange.startSending(peer, one.nowMs);
+      one.exchange.startReceiving(peer, one.nowMs);
     }
   }
 
@@ -57,8 +57,8 @@ export class TestPeer implements Port<Heard> {
       const link = one.#links.get(two.name);
       one.#links.delete(two.name);
       if (link === undefined) continue;
-      one.exchange.stopHearing(link.peer, one.nowMs);
-      one.exchange.stopTelling(link.peer, one.nowMs);
+      one.exchange.stopReceiving(link.peer, one.nowMs);
+      one.exchange.stopSending(link.peer, one.nowMs);
     }
   }
 
@@ -115,17 +115,17 @@ export class TestPeer implements Port<Heard> {
       : undefined;
   }
 
-  tell(to: Peer, frame: Uint8Array): boolean {
+  send(to: Peer, frame: Uint8Array): boolean {
     this.frames.push(frame.slice());
     const { other } = this.#links.get(to.id)!;
-    other.exchange.heard(other.peerOf(this), frame.slice(), other.nowMs);
+    other.exchange.receive(other.peerOf(this), frame.slice(), other.nowMs);
     return true;
   }
 
-  answer(to: Peer, frame: Uint8Array): void {
+  reply(to: Peer, frame: Uint8Array): void {
     this.answers.push(frame.slice());
     const { other } = this.#links.get(to.id)!;
-    other.exchange.answered(other.peerOf(this), frame.slice());
+    other.exchange.receiveReply(other.peerOf(this), frame.slice());
   }
 
   deliver({ text }: Heard, number: number): boolean {
@@ -151,7 +151,7 @@ export class TestPeer implements Port<Heard> {
     this.events.push('lagged');
   }
 
-  tooMuch(from: Peer): void {
+  tooManyOffers(from: Peer): void {
     this.events.push(`too much of ${from.id}`);
   }
 }

@@ -3,9 +3,9 @@
  * again, sockets and disks fill up, apps and peers are slow. Everything follows from one seed.
  */
 import { Exchange } from '../../../../src/runtime/exchange/exchange.ts';
-import type { ExchangeConfig, Port, Readable } from '../../../../src/runtime/exchange/exchange.ts';
+import type { ExchangeConfig, ExchangeIo, RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
 import type { Peer } from '../../../../src/runtime/exchange/peer.ts';
-import { FrameReader, RUMOR, WANT } from '../../../../src/runtime/exchange/wire.ts';
+import { RumorFrameReader, RUMOR, WANT } from '../../../../src/runtime/exchange/wire.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { Heap } from '../../../../src/tools/sim/heap.ts';
 import { restoreFrom } from './disk.ts';
@@ -69,7 +69,7 @@ const FIRST_MS = 100;
 
 class Killed extends Error {}
 
-interface TestRumor extends Readable {
+interface TestRumor extends RelayTerms {
   readonly body: Uint8Array;
 }
 
@@ -161,7 +161,7 @@ class World {
         const isInReach = distances[i]! <= hops;
         if (isInReach && heard === 0) missing += 1;
         if (heard > 1) twice += 1;
-        const reach = node.exchange.wayOf(Uint8Array.from(id, (c) => c.charCodeAt(0)))?.hops;
+        const reach = node.exchange.routeOf(Uint8Array.from(id, (c) => c.charCodeAt(0)))?.hops;
         if (reach !== (isInReach ? hops - distances[i]! : undefined)) wrongReach += 1;
         if (heard === 0) continue;
         const of = node === away ? copies.away : this.sizes.get(id)! >= LARGE_BYTES ? copies.large : copies.small;
@@ -183,7 +183,7 @@ class World {
 }
 
 /** One node: an exchange, its disk and its app. */
-class TestNode implements Port<TestRumor> {
+class TestNode implements ExchangeIo<TestRumor> {
   readonly name: string;
   readonly links: Link[] = [];
   exchange!: Exchange<TestRumor>;
@@ -343,8 +343,8 @@ class TestNode implements Port<TestRumor> {
     this.#onceDiskIsDone(answer);
   }
 
-  tell(to: Peer, frame: Uint8Array): boolean {
-    this.#carry(to, frame, 'heard');
+  send(to: Peer, frame: Uint8Array): boolean {
+    this.#carry(to, frame, 'receive');
     if (!this.#world.chance(this.#world.scenario.stalls)) return true;
     this.#later(this.#world.below(400), () => {
       this.exchange.drained(to);
@@ -353,11 +353,11 @@ class TestNode implements Port<TestRumor> {
     return false;
   }
 
-  answer(to: Peer, frame: Uint8Array): void {
-    this.#carry(to, frame, 'answered');
+  reply(to: Peer, frame: Uint8Array): void {
+    this.#carry(to, frame, 'receiveReply');
   }
 
-  #carry(to: Peer, frame: Uint8Array, as: 'heard' | 'answered'): void {
+  #carry(to: Peer, frame: Uint8Array, as: 'receive' | 'receiveReply'): void {
     this.#mayDie();
     for (const [link, peer] of this.up) if (peer === to) link.carry(this, frame.slice(), as);
   }
@@ -397,7 +397,7 @@ class TestNode implements Port<TestRumor> {
     // As above.
   }
 
-  tooMuch(from: Peer): void {
+  tooManyOffers(from: Peer): void {
     for (const [link, peer] of this.up) if (peer === from) link.cut();
   }
 }
@@ -422,13 +422,13 @@ class Link {
     b.links.push(this);
   }
 
-  carry(from: TestNode, frame: Uint8Array, as: 'heard' | 'answered'): void {
+  carry(from: TestNode, frame: Uint8Array, as: 'receive' | 'receiveReply'): void {
     if (!this.#isUp) return;
     const { below, nowMs, scenario } = this.#world;
     const side = this.ends[0] === from ? 1 : 0;
     const to = this.ends[side];
     const epoch = this.#epoch;
-    const isSlow = as === 'answered' && hasWants(frame) && this.#world.chance(scenario.slowGivers);
+    const isSlow = as === 'receiveReply' && hasWants(frame) && this.#world.chance(scenario.slowGivers);
     this.#last[side] = Math.max(this.#last[side]!, nowMs + 1 + below(20) + (isSlow ? 3_000 : 0));
     this.#world.after(this.#last[side] - nowMs, () => {
       const peer = to.up.get(this);
@@ -462,22 +462,22 @@ class Link {
       const other = this.ends[0] === end ? this.ends[1] : this.ends[0];
       const peer = end.exchange.peer(other.name, this.#isPal);
       end.up.set(this, peer);
-      if (!this.isOneWay || end === this.ends[0]) end.exchange.startTelling(peer, this.#world.nowMs);
-      if (!this.isOneWay || end === this.ends[1]) end.exchange.startHearing(peer, this.#world.nowMs);
+      if (!this.isOneWay || end === this.ends[0]) end.exchange.startSending(peer, this.#world.nowMs);
+      if (!this.isOneWay || end === this.ends[1]) end.exchange.startReceiving(peer, this.#world.nowMs);
       end.soon(0);
     }
   }
 
   #down(end: TestNode, peer: Peer): void {
     end.up.delete(this);
-    end.exchange.stopHearing(peer, this.#world.nowMs);
-    end.exchange.stopTelling(peer, this.#world.nowMs);
+    end.exchange.stopReceiving(peer, this.#world.nowMs);
+    end.exchange.stopSending(peer, this.#world.nowMs);
     end.soon(0);
   }
 }
 
 function count(to: TestNode, frame: Uint8Array): void {
-  const reader = new FrameReader();
+  const reader = new RumorFrameReader();
   for (reader.open(frame); reader.next();) {
     if (reader.kind !== RUMOR || reader.length === 0) continue;
     const id = key(frame.subarray(reader.idAt));
@@ -486,7 +486,7 @@ function count(to: TestNode, frame: Uint8Array): void {
 }
 
 function hasWants(frame: Uint8Array): boolean {
-  const reader = new FrameReader();
+  const reader = new RumorFrameReader();
   for (reader.open(frame); reader.next();) if (reader.kind === WANT) return true;
   return false;
 }

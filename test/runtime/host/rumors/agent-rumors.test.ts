@@ -5,10 +5,10 @@ import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
 import { fact, save } from '../../../../src/base/agent.ts';
 import type { Agent, Effects } from '../../../../src/base/agent.ts';
-import { FrameReader, OFFER, RUMOR } from '../../../../src/runtime/exchange/wire.ts';
-import { topicOf } from '../../../../src/runtime/host/open-topics.ts';
+import { RumorFrameReader, OFFER, RUMOR } from '../../../../src/runtime/exchange/wire.ts';
+import { topicOf } from '../../../../src/runtime/host/open-broadcasts.ts';
 import { Subscriber } from '../../../../src/runtime/host/subscriptions/subscriber.ts';
-import type { Watcher } from '../../../../src/runtime/broadcast/port.ts';
+import type { Watcher } from '../../../../src/runtime/broadcast/remote-agents.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
 import { RUMORS_PATH } from '../../../../src/marks/paths.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
@@ -34,7 +34,7 @@ async function listening(
   const lone = await loneHost({ level });
   let watcher: Watcher | undefined;
   const friend = { ...lone, acknowledged: 0, sends: (frame: Uint8Array) => watcher?.rumors(frame) };
-  const reader = new FrameReader();
+  const reader = new RumorFrameReader();
   const nothing = (): undefined => undefined;
   lone.host.connect({
     watch: (_peer, _topic, _path, given) => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { firstValueFrom, map, take, toArray } from 'rxjs';
-import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/entries.ts';
+import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/journal-entries.ts';
 import * as today from '../../../../src/index.ts';
 import type { Agent, GossipApp, HearsayNode } from '../../../../src/index.ts';
 import type { NodeLimits } from '../../../../src/base/limits.ts';
@@ -64,7 +64,7 @@ describe('the start of an agent', () => {
 
   const knows = ({ host }: LoneHost, { reports }: LoneHost): boolean => {
     const ids = reports.flatMap((report) => (report.type === 'published' ? report.rumor.id : []));
-    return ids.length > 0 && ids.every((id) => host.rumors('lines')!.wayOf(id) !== undefined);
+    return ids.length > 0 && ids.every((id) => host.rumors('lines')!.routeOf(id) !== undefined);
   };
 
   test.each([

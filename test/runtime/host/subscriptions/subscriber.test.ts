@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { Backlog } from '../../../../src/runtime/host/subscriptions/backlog.ts';
+import { FactBacklog } from '../../../../src/runtime/host/subscriptions/backlog.ts';
 import { OutgoingFact } from '../../../../src/runtime/host/subscriptions/outgoing-fact.ts';
 import { Subscriber, Subscriptions } from '../../../../src/runtime/host/subscriptions/subscriber.ts';
 import type { Unsent } from '../../../../src/runtime/host/subscriptions/subscriber.ts';
@@ -60,7 +60,7 @@ describe('a subscriber whose link is full', () => {
   /** Its link takes `link.room` more facts. */
   function slow(
     peer: PeerId,
-    backlog: Backlog,
+    backlog: FactBacklog,
   ): { one: Subscriber; got: unknown[]; endings: string[]; link: { room: number } } {
     const [got, endings, link]: [unknown[], string[], { room: number }] = [[], [], { room: 0 }];
     const fact = ({ data }: OutgoingFact): Unsent | undefined => {
@@ -75,7 +75,7 @@ describe('a subscriber whose link is full', () => {
   }
 
   test('a slow subscriber gets every fact later, in order', () => {
-    const { one, got, link } = slow(bob, new Backlog(100_000));
+    const { one, got, link } = slow(bob, new FactBacklog(100_000));
     for (const data of [1, 2, 3]) one.give(factOf(data));
     link.room = 2;
     one.give(factOf(4));
@@ -89,7 +89,7 @@ describe('a subscriber whose link is full', () => {
   });
 
   test('a subscription ends when too much waits for its peer, over all its subscriptions', () => {
-    const backlog = new Backlog(10_000);
+    const backlog = new FactBacklog(10_000);
     const [first, second] = [slow(bob, backlog), slow(bob, backlog)];
     const big = new Uint8Array(4_000);
     for (const { one } of [first, second, second, second]) one.give(factOf(big));
@@ -102,7 +102,7 @@ describe('a subscriber whose link is full', () => {
   });
 
   test('a fact that is too large to send does not hold up the next one', () => {
-    const { one, got, link } = slow(bob, new Backlog(100_000));
+    const { one, got, link } = slow(bob, new FactBacklog(100_000));
     const tooLarge = factOf(new Uint8Array(20_000));
     one.give(tooLarge);
     one.give(factOf('next'));

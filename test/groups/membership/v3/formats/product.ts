@@ -16,7 +16,7 @@ import { idOf } from '../../../../../src/groups/messages/log.ts';
 import type { Outcome } from '../../../../../src/groups/core/outcome.ts';
 import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/own-items.ts';
 import { hashOfMessage, Keyring, signed, type Use } from '../../../../../src/groups/keys/seal.ts';
-import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/open-topics.ts';
+import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/open-broadcasts.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';
 import { tipOf } from '../../../../../src/groups/keepers/server/tip.ts';
 import type { Put } from '../../../../../src/groups/keepers/server/wire.ts';

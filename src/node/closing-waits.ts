@@ -1,0 +1,62 @@
+/** The waits of a node that closes or leaves a topic. Each lasts `limits.closeTimeoutMs` at most. */
+import type { Clock } from '../base/clock.ts';
+import type { Host } from '../runtime/host/host.ts';
+import type { PeerId } from '../base/ids.ts';
+
+/** How many rumors each connected peer has not acknowledged. */
+type Unacknowledged = ReadonlyMap<PeerId, number>;
+type Wait = (done: () => void) => void;
+
+export class ClosingWaits {
+  readonly #host: Host;
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  readonly #nudge: (peer: PeerId) => void;
+
+  /** @param nudge sends a barrier to a peer, which then acknowledges at once */
+  constructor(host: Host, clock: Clock, timeoutMs: number, nudge: (peer: PeerId) => void) {
+    this.#host = host;
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+    this.#nudge = nudge;
+  }
+
+  /** Waits until `wait` calls back. */
+  atMost(wait: Wait): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.#clock.after(this.#timeoutMs, resolve);
+      wait(() => {
+        cancel();
+        resolve();
+      });
+    });
+  }
+
+  /** Waits for the queued events of one agent, then for connected peers to acknowledge its rumors. */
+  async flush(name: string): Promise<Unacknowledged> {
+    const left = await this.#flush([name], (done) => this.#host.after(name, done));
+    return left.get(name) ?? new Map();
+  }
+
+  /** The same for several agents, including the events that they cause in each other. @returns by agent */
+  flushAll(names: readonly string[]): Promise<ReadonlyMap<string, Unacknowledged>> {
+    return this.#flush(names, (done) => this.#host.barrier(() => this.#host.barrier(done)));
+  }
+
+  async #flush(names: readonly string[], settle: Wait): Promise<ReadonlyMap<string, Unacknowledged>> {
+    let ends: (readonly [name: string, end: () => Unacknowledged])[] | undefined;
+    const begin = (done: () => void): NonNullable<typeof ends> => {
+      const gossiping = names.filter((name) => this.#host.rumors(name) !== undefined);
+      let open = gossiping.length;
+      if (open === 0) done();
+      const oneDone = (): void => {
+        open -= 1;
+        if (open === 0) done();
+      };
+      return gossiping.map((name) => [name, this.#host.rumors(name)!.flush(this.#nudge, oneDone)]);
+    };
+    await this.atMost((done) => settle(() => (ends ??= begin(done))));
+    ends ??= begin(() => undefined);
+    return new Map(ends.map(([name, end]) => [name, end()]));
+  }
+}

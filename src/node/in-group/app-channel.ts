@@ -1,0 +1,186 @@
+/** One app's view of its group's log: it reads the app's messages, and appends new ones. */
+import type { Bowl, Effects } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { AppLog } from '../../groups/messages/app-log.ts';
+import { waitingIn } from '../../groups/lifecycle/bring-along.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
+import type { GroupShell } from '../../groups/core/group-shell.ts';
+import type { Entry } from '../../groups/messages/log.ts';
+import { protocolOf } from '../../groups/protocol.ts';
+import { refusalOf } from '../../groups/api/refusals.ts';
+import type { Voids } from '../../groups/roles/voids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { rumorId } from '../../marks/rumor-bytes.ts';
+import type { WrappedRun } from '../../wrapper/audiences.ts';
+import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './message.ts';
+import type { AppMessage } from './message.ts';
+import { ownerOf } from './device-owners.ts';
+
+/** A message with its proven author. */
+export interface LoggedMessage extends AppMessage {
+  readonly device: PeerId;
+  /** The person. */
+  readonly by: PeerId;
+}
+
+/** Work that needs an event of the agent. */
+export type Task = (bowl: Bowl) => Effects;
+
+/** The wire on which the agent gets a {@link Task}. */
+export const TASK_WIRE = '/~/group/task';
+
+/** A run whose audience is a group. It tells which events the agent needs to follow the log. */
+export interface GroupRun extends WrappedRun {
+  /** A shared method is on the stack. */
+  readonly isInside: boolean;
+  /** These entries are new in the log. */
+  added(entries: readonly Entry[]): readonly Task[];
+  /** Anything may have changed: entries were revoked, or the log was replaced. */
+  reset(revoked: readonly Entry[]): readonly Task[];
+  /** Resolves once the group has, or has refused, all that the agent has committed. */
+  flush(): Promise<void>;
+  stop(): void;
+}
+
+/** The result of the poke that the agent handles now. */
+export interface Receipt {
+  stored?: Promise<void>;
+}
+
+export class AppChannel {
+  readonly app: string;
+  /** The name under which the app's agent runs on this device. */
+  readonly agent: string;
+  readonly #group: GroupHandle;
+  readonly our: PeerId;
+  /** Queues events for the agent. */
+  readonly queue: (tasks: readonly Task[]) => Promise<void>;
+  receipt: Receipt = {};
+
+  constructor(app: string, agent: string, group: GroupHandle, our: PeerId, queue: AppChannel['queue']) {
+    [this.app, this.agent, this.#group, this.our, this.queue] = [app, agent, group, our, queue];
+  }
+
+  get #shell(): GroupShell {
+    return this.#group.shell!;
+  }
+
+  /** Names the log. It changes when a friend's group takes the place of ours. */
+  get logName(): string {
+    return this.#shell.name;
+  }
+
+  /** The entries of all apps. Each is decoded when somebody looks at more than its number. */
+  get log(): AppLog<Entry> {
+    return this.#shell.apps.log;
+  }
+
+  /** Our user's id in the group. */
+  get me(): PeerId {
+    return this.personOf(this.our);
+  }
+
+  personOf(device: PeerId): PeerId {
+    return ownerOf(this.#shell.members, device);
+  }
+
+  /** The entries that readers wrote. They are in the log, and count nowhere. `undefined` in a group without roles. */
+  get voids(): Voids | undefined {
+    return this.#group.protocol.roles?.voidsOf(this.#shell.members);
+  }
+
+  /** News of an entry may be older than its revocation. */
+  counts(entry: Entry): boolean {
+    return this.log.get(entry.author, entry.number) !== undefined && this.voids?.hides(entry) !== true;
+  }
+
+  /** @returns `undefined` if the entry is void, or belongs to another app */
+  read(entry: Entry): LoggedMessage | undefined {
+    return this.voids?.hides(entry) === true ? undefined : this.readRevoked(entry);
+  }
+
+  readRevoked(entry: Entry): LoggedMessage | undefined {
+    return this.#signed(messageIn(this.app, entry), entry.author);
+  }
+
+  /** Our messages from the group that this one replaced, until they are said again. */
+  waiting(): readonly LoggedMessage[] {
+    return waitingIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
+  }
+
+  /** The newest messages that removals have revoked, and the void ones. */
+  revoked(): readonly LoggedMessage[] {
+    const { apps } = this.#shell;
+    const { voids } = this;
+    const hidden = [...(voids?.ranges.keys() ?? [])].flatMap((device) =>
+      this.log.by(device).filter((one) => voids!.hides(one)),
+    );
+    const removed = apps.revoked.map((signed) => protocolOf(this.#shell).messages.entryOf(signed)!);
+    return [...removed, ...hidden].flatMap((entry) => this.readRevoked(entry) ?? []);
+  }
+
+  /** The id that the app sees. It is the same at every member. */
+  idOf({ by, session, number }: Pick<LoggedMessage, 'by' | 'session' | 'number'>): RumorId {
+    return rumorId(this.app, 'gossip-entry', new TextEncoder().encode(`${by}/${session}/${number}`));
+  }
+
+  /**
+   * Ask before anything changes.
+   * @param bytes of the data, and of others that the log has yet to get
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` for a deleted file,
+   *   `HEARSAY_REFUSED` for a reader
+   */
+  expectWritable(data: unknown, bytes: number): void {
+    const before = this.#shell.apps;
+    if (before.log.bytes + before.unsaidBytes + bytes + ENTRY_OVERHEAD_BYTES > before.maxBytes) this.flush();
+    const [group, { apps, members }] = [this.#group, this.#shell];
+    if (!group.isJoining && !members.isIn(this.our)) throw refusalOf('not-a-member', group.name);
+    if (group.isReader) throw group.refusal('reader');
+    group.files.expectSendable(data);
+    if (apps.log.bytes + bytes + ENTRY_OVERHEAD_BYTES <= apps.maxBytes) return;
+    throw new HearsayError('HEARSAY_TOO_LARGE', {
+      field: 'in',
+      message: `The apps in "${group.name}" have used their ${apps.maxBytes} bytes, and hearsay evicts none of their messages. Go on in a new group, or raise limits.maxSavedBytes at every member: apps get a quarter of it.`,
+      value: apps.log.bytes,
+    });
+  }
+
+  /** As a rule the log has the message when this returns. Resolves once it is on disk. */
+  append(message: AppMessage): Promise<void> {
+    const group = this.#group;
+    const say = (): Promise<void> => group.say(entryContentOf(this.app, message));
+    return group.isJoining ? group.admitted().then(say) : say();
+  }
+
+  /**
+   * As {@link append}, but the messages of one turn share an event of the group, as those of `group.send` do. The log has
+   * the message after a microtask, or after {@link flush}.
+   * @param bytes of its data
+   */
+  appendBatched(message: AppMessage, bytes: number): Promise<void> {
+    if (this.#group.isJoining) return this.append(message);
+    this.#shell.apps.unsaidBytes += bytes + ENTRY_OVERHEAD_BYTES;
+    return this.#group.say(entryContentOf(this.app, message), true);
+  }
+
+  /** Puts the batched messages into the log now. */
+  flush(): void {
+    this.#shell.flush();
+  }
+
+  #signed(message: AppMessage | undefined, device: PeerId): LoggedMessage | undefined {
+    return message && Object.assign(message, { device, by: this.personOf(device) });
+  }
+}
+
+/** @param field something that only apps among friends have */
+export function notInGroups(field: string, why: string): HearsayError {
+  return new HearsayError('HEARSAY_NOT_SUPPORTED', {
+    field,
+    message: `An app in a group has no \`${field}\`: ${why}.`,
+  });
+}
+
+export function noConfig(): HearsayError {
+  return notInGroups('config', 'all members hear and tell each other');
+}

@@ -1,0 +1,34 @@
+/** Connects the invites of a node to its pals agent and its links. */
+import type { Clock } from '../base/clock.ts';
+import type { NodeLimits } from '../base/limits.ts';
+import { Invites } from '../pals/invites.ts';
+import type { PalsPort } from '../pals/pals-port.ts';
+import type { Peers } from '../network/peers/peers.ts';
+import type { Identity } from '../transport/identity.ts';
+
+/** @param name the user's, which may change */
+export function createInvites(
+  pals: PalsPort,
+  peers: Peers,
+  identity: Identity,
+  clock: Clock,
+  limits: NodeLimits,
+  name: () => string | undefined,
+): Invites {
+  return new Invites(
+    pals,
+    {
+      identity,
+      name,
+      now: () => clock.now(),
+      addresses: () => peers.reachableAt(),
+      addressesOf: (peer) => peers.addressesOf(peer),
+      connect: (addresses, peer) => peers.connect(addresses, peer),
+      barrier: (peer) =>
+        new Promise((resolve, reject) =>
+          peers.router.barrier(peer, (error) => (error === undefined ? resolve() : reject(error))),
+        ),
+    },
+    limits,
+  );
+}

@@ -1,0 +1,42 @@
+/** Connects the search in the local network to a node's links and pals. */
+import { makeNearby } from '#nearby';
+import type { Clock } from '../base/clock.ts';
+import type { Nearby } from '../network/nearby/port.ts';
+import type { NodeEvents } from '../network/peers/events.ts';
+import type { Peers } from '../network/peers/peers.ts';
+import { parseAddress, privateNetworkOf } from '../transport/address/address.ts';
+import type { CheckedOptions } from './options.ts';
+
+type Port = Parameters<typeof makeNearby>[0];
+
+export function createNearby(
+  node: Pick<Port, 'id' | 'name'> & { readonly pals: ReturnType<Port['pals']> },
+  options: CheckedOptions,
+  clock: Clock,
+  peers: Peers,
+  events: NodeEvents,
+  run: Port['run'],
+): Nearby {
+  const { nearby, listen } = options;
+  const name = (): string => node.name;
+  const isLocal =
+    listen.length > 0 && listen.every((address) => privateNetworkOf(parseAddress(address).host) === 'loopback');
+  return makeNearby({
+    id: node.id,
+    clock,
+    get name() {
+      return name();
+    },
+    showsPals: nearby === 'pals',
+    host: isLocal ? '127.0.0.1' : '0.0.0.0',
+    pals: () => node.pals,
+    missing: () => peers.missing(),
+    topics: () => peers.overlays.topics,
+    visit: (topic, address) => peers.visit(topic, address),
+    openGate: (address, admits) => peers.openGate(address, admits),
+    meet: (peer, address) => peers.tryAt(peer, address),
+    greet: (address) => peers.greet(address),
+    run,
+    failed: (error) => events.emit({ type: 'nearby-failed', error }),
+  });
+}

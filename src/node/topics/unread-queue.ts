@@ -1,0 +1,48 @@
+/** A queue of unread messages, which drops the oldest ones beyond `limits.maxUnread` and `limits.maxUnreadBytes`. */
+import type { NodeLimits } from '../../base/limits.ts';
+
+export type UnreadLimits = Pick<NodeLimits, 'maxUnread' | 'maxUnreadBytes'>;
+
+export class UnreadQueue<Message> {
+  /** The number of dropped messages. */
+  lost = 0;
+  readonly #limits: UnreadLimits;
+  readonly #bytesOf: (message: Message) => number;
+  readonly #messages: Message[] = [];
+  #bytes = 0;
+  #reported = 0;
+
+  constructor(limits: UnreadLimits, bytesOf: (message: Message) => number) {
+    this.#limits = limits;
+    this.#bytesOf = bytesOf;
+  }
+
+  get length(): number {
+    return this.#messages.length;
+  }
+
+  push(message: Message): void {
+    this.#messages.push(message);
+    this.#bytes += this.#bytesOf(message);
+    const { maxUnread, maxUnreadBytes } = this.#limits;
+    for (; this.length > maxUnread || this.#bytes > maxUnreadBytes; this.lost += 1) this.shift();
+  }
+
+  shift(): Message | undefined {
+    const message = this.#messages.shift();
+    if (message !== undefined) this.#bytes -= this.#bytesOf(message);
+    return message;
+  }
+
+  takeAll(): Message[] {
+    this.#bytes = 0;
+    return this.#messages.splice(0);
+  }
+
+  /** @returns the number of messages dropped since the last call */
+  takeLost(): number {
+    const count = this.lost - this.#reported;
+    this.#reported = this.lost;
+    return count;
+  }
+}

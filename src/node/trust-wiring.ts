@@ -1,0 +1,20 @@
+/** Joins what the pals agent and `node.me` know of whom our user trusts. */
+import type { Trust } from '../base/agent.ts';
+import { APP_TRUST, ME } from '../groups/devices/me-agent.ts';
+import type { MeHandle } from '../groups/devices/me-handle.ts';
+import type { Acquaintance } from '../pals/pals-handle.ts';
+import { trustOf } from '../pals/trust.ts';
+import type { Registers } from '../base/registers.ts';
+
+export function createTrust(
+  peek: (agent: string, path: string) => unknown,
+  known: Acquaintance,
+  me: () => MeHandle | undefined,
+): Trust {
+  return {
+    ...trustOf((path) => peek('pals', path), known),
+    personOf: (peer) => me()?.personOf(peer),
+    choicesOf: (agent) => peek(ME, APP_TRUST + agent) as Registers | undefined,
+    warnings: () => me()?.warnings ?? [],
+  };
+}

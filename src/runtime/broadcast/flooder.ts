@@ -1,0 +1,454 @@
+/**
+ * Spreads messages among those who are online, from neighbour to neighbour. Pure. It speaks as `src/runtime/exchange` does, but
+ * nothing waits for those who are away, and nothing is on disk.
+ *
+ * An author sends a new message whole. Others only offer it, since most neighbours have it from the author. Whoever
+ * lacks it asks one of those who offered it, and then the next. Offers are lazy towards a neighbour that has its own
+ * link to the author: they wait up to a second, so that they share a frame or become unnecessary.
+ *
+ * Receipts travel in the same frames (`receipt-records.ts`). In a busy topic they wait for the next one. In a quiet one
+ * they leave at once, and the author then tells its neighbours who has the message, which cancels their lazy offers.
+ */
+import {
+  ACK,
+  ACK_AT,
+  ACK_DELAY_MS,
+  RumorFrameReader,
+  RumorFrameWriter,
+  HEAD_BYTES,
+  ID_AT,
+  OFFER,
+  recordOf,
+  RUMOR,
+  WANT,
+} from '../exchange/wire.ts';
+import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import type { PeerMetrics } from '../../base/metrics.ts';
+import { Slab } from '../../base/util/slab.ts';
+import {
+  DELIVERED,
+  deliveredBody,
+  MAX_DELIVERED,
+  peersIn,
+  PROMPT,
+  readBody,
+  READS_RECEIPTS,
+  RECEIPT,
+  receiptBody,
+} from './receipt-records.ts';
+import type { RecordBody } from './receipt-records.ts';
+
+/** All calls are synchronous, and bytes are valid until they return. */
+export interface FlooderPort {
+  /**
+   * Reads a new message.
+   * @param id the first half, in hex
+   * @returns whether it may travel on; `undefined` if it is not the message with that id
+   */
+  read(id: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined;
+  /** Reads the new messages of a frame as a batch, in place of {@link read}. @returns its result for each */
+  readAll?(arrivals: readonly ReceivedRecord[], from: PeerId): readonly (boolean | undefined)[];
+  /** Reads the content of a neighbour's Receipt. Without this, no neighbour sends us one. */
+  readReceipt?(from: PeerId, content: Uint8Array): void;
+  /** Sends a frame to a peer that listens to us. @returns `false` if its link is full now */
+  send(to: PeerId, frame: Uint8Array): boolean;
+  /** Sends a frame to a peer that we listen to. */
+  reply(to: PeerId, frame: Uint8Array): void;
+}
+
+/** A received message whose id is new. `record` is a view of the frame. */
+export interface ReceivedRecord {
+  readonly id: string;
+  readonly record: Uint8Array;
+  readonly hops: number;
+}
+
+interface Message {
+  /** `undefined` if it stays here, and once it is too old to be asked for. */
+  record: Uint8Array | undefined;
+  /** How much further those may pass it on who get it from us; -1: it stays here. */
+  readonly hops: number;
+  readonly isOurs: boolean;
+  /** The neighbour that pushed the message without an offer, which only its author does. */
+  readonly author: PeerId | undefined;
+  /** Those who have it, or were told of it. */
+  readonly at: Set<PeerId>;
+  /** For one of ours: the neighbours whose prompt Receipts named it. */
+  confirmed?: Set<PeerId>;
+}
+
+/** A message that we lack. */
+interface Wanted {
+  readonly id: Uint8Array;
+  /** Those who offered it. We have asked the first `asked` of them. */
+  readonly from: PeerId[];
+  asked: number;
+  untilMs: number;
+}
+
+const NO_ID: string = '00'.repeat(HALF_ID_BYTES);
+
+/** A peer that listens to us, or that we listen to. */
+class Neighbour {
+  isTold = false;
+  isHeard = false;
+  /** Its link is full. */
+  isStalled = false;
+  /** For the peer, in order. */
+  news: Message[] = [];
+  /** Authors among our neighbours that this peer has its own link to, judging by the hops of its offers. */
+  readonly hears = new Set<PeerId>();
+  /** The deadline of the lazy offers in {@link news}. */
+  newsDueMs: number = Infinity;
+  /** We sent the peer an Ack with {@link NO_ACKS} on our current subscription. */
+  knowsNoAcks = false;
+  /** The peer's last Ack had {@link NO_ACKS}. Once both flags are set, we stop acknowledging. */
+  needsNoAcks = false;
+  /** The peer's last Ack had {@link READS_RECEIPTS}. */
+  readsReceipts = false;
+  /** The id of the last message that came from the peer. */
+  lastId: string = NO_ID;
+  /** Our Receipt and our Delivered that wait for the peer, by kind, and their deadline. */
+  readonly records = new Map<number, { readonly flags: number; readonly body: Uint8Array }>();
+  recordsDueMs: number = Infinity;
+  /** Ids of messages that it asked for. */
+  asked: Uint8Array[] = [];
+  /** How many messages and offers came from it, and how many of them it knows that we have. */
+  received = 0;
+  acked = 0;
+  ackDueMs: number = Infinity;
+  /** Ids of messages that we are about to ask it for. */
+  wants: Uint8Array[] = [];
+  readonly counts = { told: 0, heard: 0, copies: 0, spared: 0 };
+}
+
+/** Message ids retained for deduplication (our choice). */
+const MAX_MESSAGES = 8_192;
+/**
+ * Records retained to answer Wants and to fill a link that stalled: the newest 256, and up to {@link MAX_QUEUED} while
+ * all together fit into 1 MiB, so that a burst of small messages survives a relay (our choice).
+ */
+const MAX_RECORDS = 256;
+const MAX_RECORD_BYTES: number = 1_024 * 1_024;
+/** Messages that wait for one peer. One that reads more slowly misses the oldest (our choice). */
+const MAX_QUEUED = 2_048;
+/** How long lazy offers wait, and how many may wait for one peer: fewer than keep their record (our choice). */
+const LAZY_MS = 1_000;
+const MAX_LAZY: number = MAX_RECORDS / 4;
+/** How long a Receipt waits for another frame (our choice: half as long as the offers that it can cancel). */
+export const RECEIPT_MS = 500;
+/** A flag in the hops byte of an Ack: its sender needs no Acks. `src/runtime/exchange` needs them, and ignores that byte. */
+const NO_ACKS = 1;
+/** How long we wait for one peer before we ask the next (our choice). */
+const WANT_TIMEOUT_MS = 2_000;
+
+// One of each serves all topics: no frame waits half read or half written.
+const reader = new RumorFrameReader();
+const writer = new RumorFrameWriter();
+
+export class Flooder {
+  readonly #port: FlooderPort;
+  /** By the first half of their ids, in hex. */
+  readonly #messages = new Map<string, Message>();
+  readonly #wanted = new Map<string, Wanted>();
+  readonly #neighbours = new Map<PeerId, Neighbour>();
+  /** Messages with a record, oldest first. */
+  readonly #recent: Message[] = [];
+  #recentBytes = 0;
+  /** For received records, which are evicted in the order in which they came. */
+  readonly #slab = new Slab();
+  #lastReceiptMs = -Infinity;
+
+  constructor(port: FlooderPort) {
+    this.#port = port;
+  }
+
+  get metrics(): readonly PeerMetrics[] {
+    return [...this.#neighbours].map(([peer, { counts, news }]) => ({ peer, ...counts, waiting: news.length }));
+  }
+
+  /** The peer listens to us from now on, or no longer. */
+  setSubscriber(peer: PeerId, isTold: boolean): void {
+    const near = this.#neighbourOf(peer);
+    Object.assign(near, { isTold, isStalled: false, news: [], asked: [], needsNoAcks: false, readsReceipts: false });
+    near.records.clear();
+    this.#forgetIfUnused(peer);
+  }
+
+  /** We listen to the peer from now on, or no longer. */
+  setSubscribedTo(peer: PeerId, isHeard: boolean): void {
+    Object.assign(this.#neighbourOf(peer), {
+      isHeard,
+      received: 0,
+      acked: 0,
+      ackDueMs: Infinity,
+      wants: [],
+      knowsNoAcks: false,
+    });
+    if (!isHeard) for (const { hears } of this.#neighbours.values()) hears.delete(peer);
+    // It may be the one that we wait for.
+    for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
+    this.#forgetIfUnused(peer);
+  }
+
+  /** The peer's link has room again. */
+  drained(peer: PeerId): void {
+    const near = this.#neighbours.get(peer);
+    if (near !== undefined) near.isStalled = false;
+  }
+
+  /** @param hops how many friends may be between us and those who get it */
+  publish(id: Uint8Array, body: Uint8Array, hops: number): void {
+    this.#add(readHex(id, 0, HALF_ID_BYTES), recordOf(id, body), hops, true);
+  }
+
+  /**
+   * Sends a Receipt to a neighbour, in place of any that waits.
+   * @param content up to a few KB
+   * @returns `false` if that peer cannot read one
+   */
+  sendReceipt(to: PeerId, content: Uint8Array, nowMs: number): boolean {
+    const near = this.#neighbours.get(to);
+    if (near?.readsReceipts !== true) return false;
+    const isPrompt = Math.abs(nowMs - this.#lastReceiptMs) >= LAZY_MS;
+    this.#lastReceiptMs = nowMs;
+    near.records.set(RECEIPT, { flags: isPrompt ? PROMPT : 0, body: receiptBody(near.lastId, content) });
+    if (isPrompt) near.recordsDueMs = 0;
+    return true;
+  }
+
+  /** Receipts leave with the next {@link serve}. */
+  hurryReceipts(): void {
+    for (const near of this.#neighbours.values()) near.recordsDueMs = 0;
+  }
+
+  /** Reads news from a peer that we listen to. @throws RangeError when no honest peer sends it */
+  receive(from: PeerId, frame: Uint8Array, nowMs: number): void {
+    const near = this.#neighbours.get(from);
+    if (near?.isHeard !== true) return;
+    const arrivals = new Map<string, ReceivedRecord>();
+    let receipt: RecordBody | undefined;
+    for (reader.open(frame); reader.next(DELIVERED);) {
+      if (reader.kind > ACK) receipt = this.#readRecord(from) ?? receipt;
+      if (reader.kind !== RUMOR && reader.kind !== OFFER) continue;
+      near.received += 1;
+      if (near.needsNoAcks && near.knowsNoAcks) near.acked = near.received;
+      else near.ackDueMs = Math.min(near.ackDueMs, nowMs + ACK_DELAY_MS);
+      const id = readHex(reader.bytes, reader.at + ID_AT, HALF_ID_BYTES);
+      const known = this.#messages.get(id);
+      if (known !== undefined) {
+        near.counts.copies += 1;
+        if (!known.at.has(from)) near.counts.spared += 1;
+        known.at.add(from);
+        if (reader.kind === OFFER) this.#learnRoute(near, known, reader.hops);
+      } else if (arrivals.has(id)) near.counts.copies += 1;
+      else if (reader.kind === OFFER) this.#offered(id, from);
+      else if (reader.length > 0)
+        arrivals.set(id, { id, record: reader.bytes.subarray(reader.at, reader.end), hops: reader.hops });
+      else this.#gone(id);
+    }
+    if (arrivals.size > 0) this.#arrived([...arrivals.values()], from, near);
+    if (receipt !== undefined) this.#port.readReceipt?.(from, receipt.rest);
+  }
+
+  /** Reads what a peer answers that listens to us. @throws RangeError when no honest peer sends it */
+  receiveReply(from: PeerId, frame: Uint8Array): void {
+    const near = this.#neighbours.get(from);
+    for (reader.open(frame); reader.next();) {
+      if (reader.kind === ACK && near !== undefined) {
+        near.needsNoAcks = (reader.hops & NO_ACKS) !== 0;
+        near.readsReceipts = near.isTold && (reader.hops & READS_RECEIPTS) !== 0;
+      }
+      if (reader.kind !== WANT) continue;
+      if (near === undefined || near.asked.length >= MAX_QUEUED) throw new RangeError('wants more than it was offered');
+      near.asked.push(reader.id);
+      // The peer missed a message of that author, so their link may be down.
+      const { author } = this.#messages.get(readHex(reader.bytes, reader.idAt, HALF_ID_BYTES)) ?? {};
+      if (author !== undefined) near.hears.delete(author);
+    }
+  }
+
+  /** Sends to everybody. @returns in how many ms the next call is due, if nothing happens before */
+  serve(nowMs: number): number {
+    let dueMs = this.#wanted.size === 0 ? Infinity : this.#ask(nowMs);
+    for (const [peer, near] of this.#neighbours) {
+      if (near.news.length > 0) near.newsDueMs = Math.min(near.newsDueMs, nowMs + LAZY_MS);
+      if (near.records.size > 0) near.recordsDueMs = Math.min(near.recordsDueMs, nowMs + RECEIPT_MS);
+      if (near.asked.length > 0 || near.recordsDueMs <= nowMs || this.#isDue(near, nowMs)) this.#send(peer, near);
+      if (near.records.size === 0) near.recordsDueMs = Infinity;
+      else if (!near.isStalled) dueMs = Math.min(dueMs, near.recordsDueMs);
+      if (near.news.length === 0) near.newsDueMs = Infinity;
+      else if (!near.isStalled) dueMs = Math.min(dueMs, near.newsDueMs);
+      if (near.wants.length > 0 || near.ackDueMs <= nowMs || near.received - near.acked >= ACK_AT)
+        this.#reply(peer, near, nowMs);
+      dueMs = Math.min(dueMs, near.ackDueMs);
+    }
+    // Evict after sending, or the first messages of a burst would never leave.
+    while (this.#recent.length > MAX_RECORDS && this.#recentBytes > MAX_RECORD_BYTES) this.#evictRecord();
+    return Math.max(0, dueMs - nowMs);
+  }
+
+  #isDue({ news, newsDueMs, hears }: Neighbour, nowMs: number): boolean {
+    if (news.length === 0) return false;
+    if (newsDueMs <= nowMs || news.length >= MAX_LAZY) return true;
+    return news.some(({ author }) => author === undefined || !hears.has(author));
+  }
+
+  /** An offer with as many hops as ours shows that the peer also got the message straight from its author. */
+  #learnRoute(near: Neighbour, { author, hops }: Message, offeredHops: number): void {
+    if (author !== undefined && offeredHops === hops && this.#neighbours.get(author)?.isHeard === true)
+      near.hears.add(author);
+  }
+
+  /** Reads the Receipt or the Delivered at which the reader stands. @returns a Receipt */
+  #readRecord(from: PeerId): RecordBody | undefined {
+    const body = readBody(reader.bytes.subarray(reader.end - reader.length, reader.end));
+    const message = this.#messages.get(body.id);
+    if (reader.kind === DELIVERED) {
+      if (message?.author === from) for (const peer of peersIn(body)) this.#cancelOffer(message, peer, from);
+      return undefined;
+    }
+    if (reader.hops === PROMPT && message?.isOurs === true) this.#confirm(body.id, message, from);
+    return body;
+  }
+
+  /** Once every neighbour who sends Receipts has one of our messages, they need not offer it to each other. */
+  #confirm(id: string, message: Message, by: PeerId): void {
+    const confirmed = (message.confirmed ??= new Set());
+    const peers = [...this.#neighbours].flatMap(([peer, { readsReceipts }]) => (readsReceipts ? peer : []));
+    if (peers.length < 2 || peers.length > MAX_DELIVERED || !peers.includes(by) || confirmed.has(by)) return;
+    confirmed.add(by);
+    if (!peers.every((peer) => confirmed.has(peer))) return;
+    const body = deliveredBody(id, peers);
+    for (const near of peers.map((peer) => this.#neighbourOf(peer))) {
+      near.records.set(DELIVERED, { flags: 0, body });
+      near.recordsDueMs = 0;
+    }
+  }
+
+  #cancelOffer(message: Message, peer: PeerId, author: PeerId): void {
+    const near = this.#neighbours.get(peer);
+    if (near === undefined) return;
+    near.news = near.news.filter((one) => one !== message);
+    near.hears.add(author);
+  }
+
+  #neighbourOf(peer: PeerId): Neighbour {
+    const near = this.#neighbours.get(peer) ?? new Neighbour();
+    this.#neighbours.set(peer, near);
+    return near;
+  }
+
+  #forgetIfUnused(peer: PeerId): void {
+    const { isTold, isHeard } = this.#neighbourOf(peer);
+    if (!isTold && !isHeard) this.#neighbours.delete(peer);
+  }
+
+  /** The peer no longer has a message that we asked for. */
+  #gone(id: string): void {
+    const wanted = this.#wanted.get(id);
+    if (wanted !== undefined) wanted.untilMs = 0;
+  }
+
+  #arrived(arrivals: readonly ReceivedRecord[], from: PeerId, near: Neighbour): void {
+    const verdicts =
+      this.#port.readAll?.(arrivals, from) ??
+      arrivals.map(({ id, record, hops }) => this.#port.read(id, record.subarray(HEAD_BYTES), from, hops));
+    for (const [i, { id, record, hops }] of arrivals.entries()) {
+      const [travels, wanted] = [verdicts[i], this.#wanted.get(id)];
+      if (travels === undefined) continue;
+      near.counts.heard += 1;
+      near.lastId = id;
+      this.#wanted.delete(id);
+      this.#add(id, record, travels ? hops - 1 : -1, false, [from, ...(wanted?.from ?? [])]);
+    }
+  }
+
+  #add(id: string, record: Uint8Array, hops: number, isOurs: boolean, at: readonly PeerId[] = []): void {
+    const author = at.length === 1 ? at[0] : undefined;
+    const kept = hops < 0 ? undefined : isOurs ? record : this.#slab.copy(record);
+    const message: Message = { record: kept, hops, isOurs, author, at: new Set(at) };
+    this.#messages.set(id, message);
+    // Many at once, since each look for the oldest key of a map passes all that were deleted.
+    if (this.#messages.size > MAX_MESSAGES + MAX_RECORDS) keepNewest(this.#messages, MAX_MESSAGES);
+    if (hops < 0) return;
+    this.#recentBytes += record.length;
+    if (this.#recent.push(message) > MAX_QUEUED) this.#evictRecord();
+    for (const [peer, { isTold, news }] of this.#neighbours)
+      if (isTold && !message.at.has(peer) && news.push(message) > MAX_QUEUED) news.shift();
+  }
+
+  #evictRecord(): void {
+    const oldest = this.#recent.shift()!;
+    this.#recentBytes -= oldest.record!.length;
+    oldest.record = undefined;
+  }
+
+  #offered(id: string, from: PeerId): void {
+    const wanted = this.#wanted.get(id) ?? { id: reader.id, from: [], asked: 0, untilMs: 0 };
+    if (!wanted.from.includes(from)) wanted.from.push(from);
+    this.#wanted.set(id, wanted);
+    keepNewest(this.#wanted, MAX_MESSAGES);
+  }
+
+  /** Asks the next peer for each message that did not come. @returns when to look again */
+  #ask(nowMs: number): number {
+    let dueMs = Infinity;
+    for (const [id, wanted] of this.#wanted) {
+      if (nowMs >= wanted.untilMs) {
+        const next = wanted.from[wanted.asked];
+        if (next === undefined) this.#wanted.delete(id);
+        else this.#neighbours.get(next)?.wants.push(wanted.id);
+        wanted.asked += 1;
+        wanted.untilMs = nowMs + WANT_TIMEOUT_MS;
+      }
+      dueMs = Math.min(dueMs, wanted.untilMs);
+    }
+    return dueMs;
+  }
+
+  #send(to: PeerId, near: Neighbour): void {
+    while (!near.isStalled && near.asked.length > 0) {
+      const id = near.asked.shift()!;
+      const { record, hops = 0 } = this.#messages.get(readHex(id, 0, HALF_ID_BYTES)) ?? {};
+      this.#makeRoom(to, near, record?.length ?? HEAD_BYTES);
+      if (record === undefined) writer.head(RUMOR, 0, 0, id);
+      else writer.rumor(record, hops);
+    }
+    while (!near.isStalled && near.news.length > 0) {
+      const { record, hops, isOurs, at } = near.news.shift()!;
+      if (record === undefined || at.has(to)) continue;
+      at.add(to);
+      near.counts.told += 1;
+      this.#makeRoom(to, near, isOurs ? record.length : HEAD_BYTES);
+      if (isOurs) writer.rumor(record, hops);
+      else writer.head(OFFER, hops, record.length, record, ID_AT);
+    }
+    for (const [kind, { flags, body }] of near.isStalled ? [] : near.records) {
+      this.#makeRoom(to, near, HEAD_BYTES + body.length);
+      writer.other(kind | (flags << 8), body);
+      near.records.delete(kind);
+    }
+    if (!writer.isEmpty) near.isStalled = !this.#port.send(to, writer.take());
+  }
+
+  #makeRoom(to: PeerId, near: Neighbour, bytes: number): void {
+    if (!writer.hasRoom(bytes)) near.isStalled = !this.#port.send(to, writer.take());
+  }
+
+  /** Asks for messages, and acknowledges others. Not those that we may still ask for: then it would not give them. */
+  #reply(to: PeerId, near: Neighbour, nowMs: number): void {
+    for (const id of near.wants.splice(0)) {
+      if (!writer.hasRoom(HEAD_BYTES)) this.#port.reply(to, writer.take());
+      writer.head(WANT, 0, 0, id);
+    }
+    const isWaiting = [...this.#wanted.values()].some(({ from }) => from.includes(to));
+    near.ackDueMs = isWaiting ? nowMs + ACK_DELAY_MS : Infinity;
+    const flags = NO_ACKS | (this.#port.readReceipt === undefined ? 0 : READS_RECEIPTS);
+    if (!isWaiting) writer.count(ACK | (flags << 8), (near.acked = near.received));
+    near.knowsNoAcks ||= !isWaiting;
+    if (!writer.isEmpty) this.#port.reply(to, writer.take());
+  }
+}

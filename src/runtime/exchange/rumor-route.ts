@@ -1,0 +1,97 @@
+/**
+ * The way of one rumor through this node, for people: which peers have it, and why others do not. Pure.
+ */
+import type { PeerExplanation, WhyNot } from '../../base/explanation.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { PeerMetrics } from '../../base/metrics.ts';
+import type { Peer } from './peer.ts';
+import type { TopicPeers } from './peers.ts';
+import { Hold } from './rumor-table.ts';
+import type { RumorTable } from './rumor-table.ts';
+
+export interface RumorRoute {
+  /** We published it. */
+  readonly isOurs: boolean;
+  /** The peer that brought it; `undefined`: ourselves, or no longer known. */
+  readonly from: PeerId | undefined;
+  /** When it came, in ms since 1970. */
+  readonly at: number;
+  /** How far it may still go from here. */
+  readonly hops: number;
+  /** Why it goes no further, whoever asks. */
+  readonly stops: WhyNot | undefined;
+  /** The peers that have it, and all that listen to us or did when they left. */
+  readonly peers: readonly PeerExplanation[];
+}
+
+/** @param isSilent nothing leaves this node */
+export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicPeers, isSilent: boolean): RumorRoute {
+  const [reach, source] = [rumors.reach[slot]!, rumors.source[slot]!];
+  const stops =
+    rumors.hold[slot] === Hold.stays ? 'invalid' : reach === 0 ? 'no-hops' : isSilent ? 'silent' : undefined;
+  const found: PeerExplanation[] = [];
+  for (const peer of peers.all()) {
+    const state = stateAt(peer, slot, rumors) ?? next(peer, slot, rumors, stops);
+    if (state !== undefined) found.push({ peer: peer.id as PeerId, ...state });
+  }
+  return {
+    isOurs: source === 0,
+    from: peers.senderOf(source)?.id as PeerId | undefined,
+    at: rumors.seconds[slot]! * 1_000,
+    hops: reach,
+    stops,
+    peers: found,
+  };
+}
+
+/** The peers that get a rumor which waits for a proxy. */
+export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
+  const listeners = [...peers.all()].filter(({ isSubscriber: isTold, isDurable: isOwed }) => isTold || isOwed);
+  return listeners.map(({ id, isSubscriber: isTold }) => ({
+    peer: id as PeerId,
+    state: isTold ? 'waiting' : 'away',
+    reason: 'passing',
+  }));
+}
+
+/** What we and each peer told each other. */
+export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
+  return [...peers.all()].map((peer) => {
+    const { id, told, heard, copies, spared } = peer;
+    return { peer: id as PeerId, told, heard, copies, spared, waiting: peers.waitingFor(peer) };
+  });
+}
+
+type PeerState = Omit<PeerExplanation, 'peer'>;
+
+/** `undefined`: the peer does not have it. */
+function stateAt(
+  { column, restoredTo, since }: Peer,
+  slot: number,
+  rumors: RumorTable<unknown>,
+): PeerState | undefined {
+  const told = rumors.toldOf(slot, column);
+  const hops = told === 0 ? {} : { hops: told - 1 };
+  if (rumors.isReceivedFrom(slot, column) || rumors.source[slot] === column + 1) return { state: 'had', ...hops };
+  if (told > 0) return { state: rumors.isSettled(slot, column) ? 'has' : 'sent', ...hops };
+  // Of the time before a restart, the journal only knows how far the peer was.
+  const number = rumors.numbers[slot]!;
+  return number > since && number <= restoredTo && rumors.reach[slot]! > 0 && rumors.hold[slot] === Hold.none
+    ? { state: 'has' }
+    : undefined;
+}
+
+/** What happens next between a rumor and a peer that does not have it. `undefined`: the peer does not listen to us. */
+function next(
+  { isSubscriber: isTold, isDurable: isOwed, since, hasRoom }: Peer,
+  slot: number,
+  rumors: RumorTable<unknown>,
+  stops: WhyNot | undefined,
+): PeerState | undefined {
+  if (!isTold && !isOwed) return undefined;
+  if (stops !== undefined) return { state: 'refused', reason: stops };
+  if (rumors.numbers[slot]! <= since) return { state: 'refused', reason: 'came-later' };
+  if (!isTold) return { state: 'away' };
+  if (rumors.hold[slot] === Hold.waits) return { state: 'waiting', reason: 'passing' };
+  return hasRoom ? { state: 'waiting' } : { state: 'waiting', reason: 'no-room' };
+}

@@ -1,0 +1,304 @@
+/**
+ * The sending half of the exchange: sends news to subscribers, gives them the rumors they ask for, and reads their
+ * acknowledgements. Pure.
+ */
+import type { RumorLog } from './log.ts';
+import { MAX_IN_FLIGHT } from './peer.ts';
+import type { Peer } from './peer.ts';
+import { Hold } from './rumor-table.ts';
+import type { RumorTable } from './rumor-table.ts';
+import {
+  ACK,
+  RumorFrameReader,
+  RumorFrameWriter,
+  HEAD_BYTES,
+  ID_AT,
+  LOST,
+  OFFER,
+  recordOf,
+  RUMOR,
+  WANT,
+} from './wire.ts';
+
+export interface SenderConfig {
+  /** Relayed rumors of this size or more are offered first. */
+  readonly offerFromBytes: number;
+  /** First answers that may wait for one subscriber. */
+  readonly maxAnswerBytes: number;
+}
+
+/** The node's side of sending. Frames are valid until the call returns. */
+export interface SenderPort {
+  /** Sends news to a subscriber. @returns `false`: its socket is full. Once it is not, call `Exchange.drained` */
+  send(to: Peer, frame: Uint8Array): boolean;
+  /** The log no longer has `count` rumors that a pal was owed. */
+  lost(to: Peer, count: number): void;
+}
+
+/**
+ * Called for each step of a rumor: a peer brought it, we sent or offered it, it is on the peer's disk.
+ * @param id valid until the call returns
+ */
+export type Tracer = (
+  step: 'came' | 'went' | 'arrived',
+  id: Uint8Array,
+  peer: Peer,
+  hops: number,
+  isCopy: boolean,
+) => void;
+
+/**
+ * A missed rumor is offered, since another peer may have sent it meanwhile. A smaller one is sent, because an offer
+ * costs as much.
+ */
+const TINY_BYTES = 64;
+
+/** Where anybody may hear us, a new subscriber also gets the rumors of this time (our choice). */
+const RECENT_SECONDS = 600;
+/**
+ * The most of them that others have been told of (our choice), so that a peer that subscribes over and over costs
+ * little.
+ */
+const MAX_RECENT = 256;
+const MAX_RECENT_BYTES: number = 256 * 1024;
+
+// One of each serves all topics: no frame waits half read or half written.
+const reader = new RumorFrameReader();
+const writer = new RumorFrameWriter();
+
+export class RumorSender {
+  /** The newest rumor when subscribers were last served. */
+  served = 0;
+  /** See `Exchange.trace`. */
+  trace: Tracer | undefined;
+  /** The newest rumor that subscribers could know of before this turn. */
+  #known = 0;
+  /** The same, with this turn. */
+  #knownNow = 0;
+  readonly #log: RumorLog<unknown>;
+  readonly #rumors: RumorTable<unknown>;
+  readonly #config: SenderConfig;
+  readonly #port: SenderPort;
+
+  constructor(log: RumorLog<unknown>, config: SenderConfig, port: SenderPort) {
+    this.#log = log;
+    this.#rumors = log.rumors;
+    this.#config = config;
+    this.#port = port;
+  }
+
+  /** The journal is read. */
+  restored(): void {
+    this.served = this.#known = this.#knownNow = this.#rumors.last;
+  }
+
+  /** It subscribes. @param greetedTo it gets at least the rumors behind this number */
+  start(to: Peer, nowMs: number, greetedTo: number): void {
+    if (!to.isSubscriber && !to.isDurable) to.since = to.cursor = Math.min(greetedTo, this.#beforeRecent(nowMs));
+    this.stop(to);
+    to.startSending();
+    to.isDurable = to.isPal;
+  }
+
+  /** Its subscription ended. Rumors on their way may not have arrived, and are sent again. */
+  stop(to: Peer): void {
+    const rumors = this.#rumors;
+    to.isSubscriber = false;
+    to.forgetAnswers();
+    for (; to.acked < to.sent; to.acked += 1) {
+      const slot = rumors.slotOf(to.numberAt(to.acked));
+      if (slot >= 0) rumors.clearInFlight(slot, to.column);
+    }
+  }
+
+  /**
+   * A new subscriber that is owed nothing begins behind this number. Where anybody may hear us, that is before the
+   * latest rumors: perhaps nobody was there to get them, or the only subscriber left before it passed them on.
+   */
+  #beforeRecent(nowMs: number): number {
+    const { last, capacity, seconds, sizes } = this.#rumors;
+    const oldest = this.#log.isPublic ? Math.max(this.#log.privateTo, last - capacity) : last;
+    let [count, bytes] = [0, 0];
+    const isToldAgain = (number: number): boolean => {
+      const slot = this.#rumors.slotOf(number);
+      if (slot < 0) return true;
+      if (seconds[slot]! < nowMs / 1_000 - RECENT_SECONDS) return false;
+      if (number > this.#known) return true;
+      count += 1;
+      bytes += sizes[slot]!;
+      return count <= MAX_RECENT && bytes <= MAX_RECENT_BYTES;
+    };
+    let before = last;
+    while (before > oldest && isToldAgain(before)) before -= 1;
+    return before;
+  }
+
+  /** @returns `false` if too much waits for the subscriber */
+  firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
+    const slot = this.#rumors.find(id, 0);
+    if (!to.isSubscriber || (slot >= 0 && this.#rumors.toldOf(slot, to.column) > hops)) return true;
+    const record = recordOf(id, body);
+    if (to.answerBytes + record.length > this.#config.maxAnswerBytes) return false;
+    to.answerBytes += record.length;
+    to.answers.push({ record, hops });
+    return true;
+  }
+
+  /** Reads a subscriber's answer in place. @throws RangeError when no honest peer sends it */
+  receiveReply(from: Peer, frame: Uint8Array): void {
+    for (reader.open(frame); reader.next();) {
+      if (reader.kind === ACK) this.#onAck(from, reader.length);
+      else if (reader.kind === WANT) this.#onWant(from, reader);
+      else throw new RangeError('news in an answer');
+    }
+  }
+
+  /** Writes news to a subscriber, as far as there is room. Call {@link endTurn} once all had their turn. */
+  sendTo(to: Peer): void {
+    this.#knownNow = this.#log.written;
+    if (to.lost > 0) {
+      writer.count(LOST, to.lost);
+      this.#port.lost(to, to.lost);
+      to.lost = 0;
+    }
+    if (to.asked.length + to.askedIds.length > 0) this.#sendWanted(to);
+    if (to.answers.length > 0) this.#sendFirstAnswers(to);
+    this.#sendLog(to);
+    if (!writer.isEmpty) this.#flushFrame(to);
+  }
+
+  endTurn(): void {
+    this.served = this.#log.written;
+    this.#known = this.#knownNow;
+  }
+
+  /** Sends rumors that just came, that the subscriber missed, or whose reach grew. */
+  #sendLog(to: Peer): void {
+    const rumors = this.#rumors;
+    for (
+      let number = rumors.from(to.next);
+      number <= this.#log.written && to.hasRoom;
+      number = rumors.from(number + 1)
+    ) {
+      to.next = number + 1;
+      const slot = rumors.slotOf(number);
+      const told = rumors.toldOf(slot, to.column);
+      if (told >= rumors.reach[slot]! || rumors.hold[slot] !== Hold.none) continue;
+      if (told === 0) to.told += 1;
+      const record = told === 0 && this.#isSentWhole(number, slot) ? rumors.records[slot] : undefined;
+      if (record !== undefined) this.#writeRumor(to, number, slot, record);
+      else this.#writeHead(to, number, slot, OFFER);
+    }
+  }
+
+  /**
+   * Whether to send the body at once. A large rumor is offered first, unless it is ours and nobody else can have it.
+   */
+  #isSentWhole(number: number, slot: number): boolean {
+    if (number > this.#known && this.#rumors.source[slot] === 0) return true;
+    return this.#rumors.sizes[slot]! < (number > this.served ? this.#config.offerFromBytes : TINY_BYTES);
+  }
+
+  /** Sends the rumors that the subscriber asked for, in order. */
+  #sendWanted(to: Peer): void {
+    let given = 0;
+    for (; given < to.askedIds.length && to.hasRoomForWanted; given += 1)
+      this.#sendWantedAnswer(to, to.askedIds[given]!);
+    to.askedIds.splice(0, given);
+    given = 0;
+    for (; given < to.asked.length && to.hasRoomForWanted; given += 1) {
+      const number = to.asked[given]!;
+      const slot = this.#rumors.slotOf(number);
+      const record = slot < 0 ? null : this.#log.read(slot);
+      if (record === undefined) break;
+      if (record !== null) this.#writeRumor(to, number, slot, record);
+      else if (slot >= 0) this.#writeHead(to, number, slot, RUMOR);
+    }
+    to.asked.splice(0, given);
+  }
+
+  /** Sends a first answer, or says that the rumor is gone. */
+  #sendWantedAnswer(to: Peer, id: Uint8Array): void {
+    const answer = to.offeredAnswer(id);
+    if (!writer.hasRoom(answer?.record.length ?? HEAD_BYTES)) this.#flushFrame(to);
+    if (answer === undefined) writer.head(RUMOR, 0, 0, id);
+    else writer.rumor(answer.record, answer.hops);
+    to.addInFlight(0, 0);
+  }
+
+  #sendFirstAnswers(to: Peer): void {
+    let told = 0;
+    for (; told < to.answers.length && to.hasRoom; told += 1) {
+      const answer = to.answers[told]!;
+      const { record, hops } = answer;
+      if (!writer.hasRoom(record.length)) this.#flushFrame(to);
+      if (record.length < TINY_BYTES) {
+        writer.rumor(record, hops);
+        to.answerBytes -= record.length;
+      } else {
+        writer.head(OFFER, hops, record.length, record, ID_AT);
+        to.offerAnswer(answer);
+      }
+      to.addInFlight(0, 0);
+    }
+    to.answers.splice(0, told);
+  }
+
+  #writeRumor(to: Peer, number: number, slot: number, record: Uint8Array): void {
+    const reach = this.#rumors.reach[slot]!;
+    if (!writer.hasRoom(record.length)) this.#flushFrame(to);
+    writer.rumor(record, reach - 1);
+    this.#noteSent(to, number, slot, reach);
+  }
+
+  /** An Offer, or a Rumor that is gone. */
+  #writeHead(to: Peer, number: number, slot: number, kind: number): void {
+    const reach = this.#rumors.reach[slot]!;
+    if (!writer.hasRoom(HEAD_BYTES)) this.#flushFrame(to);
+    writer.head(kind, reach - 1, kind === OFFER ? this.#rumors.sizes[slot]! : 0, this.#rumors.idOf(slot));
+    this.#noteSent(to, number, slot, reach);
+  }
+
+  #noteSent(to: Peer, number: number, slot: number, reach: number): void {
+    // A rumor that was offered before it is given goes once.
+    if (this.trace !== undefined && this.#rumors.toldOf(slot, to.column) !== reach)
+      this.trace('went', this.#rumors.idOf(slot), to, reach - 1, false);
+    to.addInFlight(number, reach);
+    this.#rumors.markInFlight(slot, to.column, reach);
+  }
+
+  #flushFrame(to: Peer): void {
+    to.isStalled = !this.#port.send(to, writer.take());
+  }
+
+  /** A rumor that we did not offer is not given: the peer may not have it, or has it already. */
+  #onWant(from: Peer, record: RumorFrameReader): void {
+    if (from.asked.length + from.askedIds.length >= MAX_IN_FLIGHT)
+      throw new RangeError('wants more than it was offered');
+    const slot = this.#rumors.find(record.bytes, record.idAt);
+    if (slot >= 0 && !this.#rumors.isSettled(slot, from.column)) from.asked.push(this.#rumors.numbers[slot]!);
+    else from.askedIds.push(record.id);
+  }
+
+  #onAck(from: Peer, count: number): void {
+    const rumors = this.#rumors;
+    const acked = from.acked + ((count - from.acked) >>> 0);
+    if (acked > from.sent) throw new RangeError('acknowledges what was not sent');
+    for (; from.acked < acked; from.acked += 1) {
+      const slot = rumors.slotOf(from.numberAt(from.acked));
+      if (slot < 0) continue;
+      if (this.trace !== undefined && !rumors.isSettled(slot, from.column))
+        this.trace('arrived', rumors.idOf(slot), from, 0, false);
+      rumors.settle(slot, from.column, from.toldAt(from.acked));
+    }
+    from.dropAnswered();
+    for (let number = rumors.from(from.cursor + 1); ; number = rumors.from(number + 1)) {
+      const isSettled = number < from.next && this.#isDone(from, rumors.slotOf(number));
+      if (!isSettled) return void (from.cursor = Math.max(from.cursor, Math.min(number, from.next) - 1));
+    }
+  }
+
+  #isDone({ column }: Peer, slot: number): boolean {
+    return this.#rumors.hold[slot] !== Hold.waits && this.#rumors.isSettled(slot, column);
+  }
+}

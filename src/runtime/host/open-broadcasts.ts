@@ -1,0 +1,130 @@
+/** The topics that are open without an agent, each with what is saved under its name. */
+import { Buffer } from '#platform';
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { lazily } from '../../base/util/lazily.ts';
+import type { RemoteAgents } from '../broadcast/remote-agents.ts';
+import type { Broadcast, BroadcastEvents } from '../broadcast/broadcast.ts';
+import type { DurableValues, DurableValuesEvents } from '../broadcast/durable-values.ts';
+import { notRunning } from './agent/errors.ts';
+import type { HostPort } from './host-port.ts';
+import type { TurnScheduler } from './turn-scheduler.ts';
+
+const load = /* @__PURE__ */ lazily(() => import('../broadcast/broadcast-chunk.ts'));
+
+/** The overlays of topics. */
+export interface OverlayMembership {
+  /** Loads the code that {@link join} needs. */
+  load?(): Promise<void>;
+  /** @returns leaves it */
+  join(name: string, role: 'member', changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
+  /** A peer with a link seems to be in the topic. @param topic its name on the wire */
+  memberAt?(topic: string, peer: PeerId): void;
+  /** That neighbour is to give its place to another one. */
+  dismiss(name: string, peer: PeerId): void;
+  /** The first of these neighbours that takes a place from others is to give it away. */
+  replaceOne(name: string, peers: readonly PeerId[]): void;
+}
+
+export class OpenBroadcasts {
+  readonly #port: HostPort;
+  readonly #turns: TurnScheduler;
+  /** By their names on the wire. */
+  readonly #open = new Map<string, { readonly topic: Broadcast; readonly values: DurableValues }>();
+  #peers!: RemoteAgents;
+  #overlays!: OverlayMembership;
+
+  constructor(port: HostPort, turns: TurnScheduler) {
+    this.#port = port;
+    this.#turns = turns;
+  }
+
+  connect(peers: RemoteAgents, overlays: OverlayMembership): void {
+    this.#peers = peers;
+    this.#overlays = overlays;
+  }
+
+  /** @param isWanted asked once everything is read: the topic may have been stopped meanwhile */
+  async open(
+    name: string,
+    begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,
+    isWanted: () => boolean,
+  ): Promise<Broadcast> {
+    const host = this.#port;
+    const { our, clock, store, limits, networkId } = host;
+    const soon = (): void => this.#turns.schedule(topic);
+    const [{ Broadcast, DurableValues }] = await Promise.all([load(), this.#overlays.load?.()]);
+    const values = await DurableValues.read(name, { store, clock, limits, scheduleTurn: soon });
+    if (!isWanted()) throw notRunning(name);
+    const events = begin(values);
+    const report = (eventName: string, error: Error): void =>
+      this.#port.report(name, { type: 'event', event: { name: eventName, reason: error.message, error } });
+    values.events = {
+      reloaded: (cause) => {
+        report('store-failed', cause);
+        events.reloaded(cause);
+      },
+      gaveUp: (error) => {
+        report('stopped', error);
+        events.gaveUp(error);
+        this.#port.stopped?.(name, error);
+      },
+    };
+    const place = topicOf(networkId, name);
+    const topic: Broadcast = new Broadcast(
+      name,
+      {
+        our,
+        clock,
+        limits,
+        peers: this.#peers,
+        wireName: place,
+        isPal: (peer) => host.pals().isNear(peer),
+        pals: () => host.pals().known.keys(),
+        join: (changed) => this.#overlays.join(name, 'member', changed),
+        seek: (peer) => this.#overlays.memberAt?.(place, peer),
+        scheduleTurn: soon,
+        app: host.app?.(name),
+        report: (each) => this.#port.report(name, each),
+      },
+      events,
+    );
+    this.#open.set(place, { topic, values });
+    topic.start();
+    return topic;
+  }
+
+  get wireNames(): Iterable<string> {
+    return this.#open.keys();
+  }
+
+  get names(): readonly string[] {
+    return [...this.#open.values()].map(({ topic }) => topic.name);
+  }
+
+  /** @param place the name on the wire */
+  at(place: string | undefined): Broadcast | undefined {
+    return place === undefined ? undefined : this.#open.get(place)?.topic;
+  }
+
+  close(place: string): void {
+    const open = this.#open.get(place);
+    this.#open.delete(place);
+    open?.topic.close();
+    open?.values.close();
+  }
+
+  get values(): Iterable<DurableValues> {
+    return [...this.#open.values()].map(({ values }) => values);
+  }
+
+  /** A peer became a pal in one direction, or is it no longer. */
+  palChanged(peer: PeerId): void {
+    for (const { topic } of this.#open.values()) topic.review(peer);
+  }
+}
+
+/** The name of an agent's topic on the wire, in hex. It is hashed, so that strangers do not learn which agents run. */
+export function topicOf(networkId: string, name: string): string {
+  return primitives().sha256Hex(Buffer.from(`hearsay/1 topic\0${networkId}\0${name}`, 'utf8'));
+}

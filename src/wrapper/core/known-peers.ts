@@ -1,0 +1,81 @@
+/**
+ * The peers we know, and which of them the policy lets us hear and tell. Pure.
+ */
+import type { Trust } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Whos } from '../config.ts';
+import type { NeighborChange, PalChange, PalsList } from './messages.ts';
+
+type ListName = PalsList | 'neighbors';
+
+/** Why our `tell` does not allow a peer. */
+export type Refusal = 'blocked' | 'not-a-pal' | 'not-mutual' | 'no-label';
+
+/** The lists never contain ourselves. `maxPals` bounds targets and leeches, the topic's overlay bounds neighbours. */
+export class KnownPeers {
+  readonly #our: PeerId;
+  readonly #trust: Trust | undefined;
+  readonly #lists: Readonly<Record<ListName, Set<PeerId>>> = {
+    targets: new Set(),
+    leeches: new Set(),
+    neighbors: new Set(),
+  };
+
+  constructor(our: PeerId, trust?: Trust) {
+    this.#our = our;
+    this.#trust = trust;
+  }
+
+  apply(change: PalChange, peer: PeerId): void {
+    this.#set(
+      change === 'meet' || change === 'part' ? 'targets' : 'leeches',
+      peer,
+      change === 'meet' || change === 'near',
+    );
+  }
+
+  applyNeighbor(change: NeighborChange, peer: PeerId): void {
+    this.#set('neighbors', peer, change === 'up');
+  }
+
+  /** Empties a list. @returns the peers that were on it */
+  clear(list: ListName): readonly PeerId[] {
+    const peers = [...this.#lists[list]];
+    this.#lists[list].clear();
+    return peers;
+  }
+
+  everybody(): readonly PeerId[] {
+    return [...new Set(Object.values(this.#lists).flatMap((list) => [...list]))];
+  }
+
+  /** `anybody`: targets, leeches and neighbours. */
+  mayHear(whos: Whos, peer: PeerId): boolean {
+    const isKnown = whos !== 'anybody' || Object.values(this.#lists).some((list) => list.has(peer));
+    return isKnown && this.mayTell(whos, peer);
+  }
+
+  /** `anybody`: every peer that asks. */
+  mayTell(whos: Whos, peer: PeerId): boolean {
+    return this.refusal(whos, peer) === undefined;
+  }
+
+  /** Why we may not tell the peer. A block counts more than any policy. */
+  refusal(whos: Whos, peer: PeerId): Refusal | undefined {
+    const { targets, leeches } = this.#lists;
+    if (this.#trust?.isBlocked(peer) === true) return 'blocked';
+    if (whos === 'anybody' || (whos === 'pals' && leeches.has(peer))) return undefined;
+    if (!targets.has(peer)) return 'not-a-pal';
+    if (typeof whos === 'object') return this.#trust?.hasLabel(peer, whos.label) === true ? undefined : 'no-label';
+    return whos === 'mutuals' && !leeches.has(peer) ? 'not-mutual' : undefined;
+  }
+
+  isPal(whos: 'targets' | 'mutuals', peer: PeerId): boolean {
+    return this.#lists.targets.has(peer) && (whos === 'targets' || this.#lists.leeches.has(peer));
+  }
+
+  #set(list: ListName, peer: PeerId, isOn: boolean): void {
+    if (isOn && peer !== this.#our) this.#lists[list].add(peer);
+    else this.#lists[list].delete(peer);
+  }
+}

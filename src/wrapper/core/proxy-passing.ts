@@ -1,0 +1,260 @@
+/**
+ * Passing: holds rumors, sends them through proxies, and makes sure that they are published. Pure. See
+ * test/rules.md#passing.
+ *
+ * We hold a rumor until we know that others have it. A proxy's acknowledgement proves nothing, and a copy from the
+ * proxy little if it has few hops left. When the embargo ends, every node that still holds the rumor publishes it, so
+ * no rumor is lost. Until then we answer as if we had never seen it.
+ */
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { Context } from './context.ts';
+import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './delays.ts';
+import { HeldRumors } from './held-rumors.ts';
+import type { HeldLimits, HeldRumor, HeldRoute } from './held-rumors.ts';
+import { Proxies } from './proxies.ts';
+
+/** A held rumor from disk. */
+export type RestoredRumor<Body> = Pick<
+  HeldRumor<Body>,
+  'id' | 'body' | 'bytes' | 'deadlineMs' | 'hops' | 'successor' | 'delivered'
+>;
+
+/** A rumor to pass. `from`: ourselves for our own. */
+export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'>;
+
+export class ProxyPassing<Body> {
+  readonly #context: Context<Body>;
+  readonly #limits: HeldLimits;
+  readonly #held: HeldRumors<Body>;
+  readonly proxies: Proxies<Body>;
+
+  constructor(context: Context<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
+    this.#context = context;
+    this.#limits = limits;
+    this.#held = new HeldRumors(limits);
+    this.proxies = new Proxies(context);
+    const { our } = context;
+    for (const rumor of [...restored].sort((a, b) => a.deadlineMs - b.deadlineMs)) {
+      this.#held.add({
+        ...rumor,
+        from: our,
+        tried: new Set(rumor.successor === undefined ? [] : [rumor.successor]),
+        leaving: false,
+        isToPass: false,
+      });
+    }
+  }
+
+  has(id: RumorId): boolean {
+    return this.#held.get(id) !== undefined;
+  }
+
+  routeOf(id: RumorId): HeldRoute | undefined {
+    const rumor = this.#held.get(id);
+    return (
+      rumor && {
+        hops: rumor.hops + 1,
+        from: rumor.from === this.#context.our ? undefined : rumor.from,
+        proxy: rumor.successor,
+      }
+    );
+  }
+
+  /**
+   * Whether the peer may have us hold one more rumor. If not, it finds another proxy. Otherwise it could make us
+   * publish others by filling our places.
+   */
+  admits(from: PeerId, bytes: number): boolean {
+    return this.#held.admits(from, bytes);
+  }
+
+  isDelivered(id: RumorId): boolean {
+    return this.#held.get(id)?.delivered === true;
+  }
+
+  /** After a restart the embargoes continue, with enough time for subscribers to come back. */
+  started(): void {
+    const { nowMs } = this.#context;
+    for (const rumor of this.#held.all()) {
+      rumor.deadlineMs = Math.max(rumor.deadlineMs, nowMs + EMBARGO_MIN_MS);
+      this.#setEmbargo(rumor.id, rumor.deadlineMs);
+    }
+    // The limits may be lower now.
+    this.#makeRoom(0);
+  }
+
+  /**
+   * Holds a rumor. After a random wait it goes to a proxy, or to all. If we hold it already, it came back in a loop,
+   * and takes another way.
+   * @param isBeingDelivered the agent is about to get it, and {@link delivered} follows
+   * @returns whether a proxy gets it first
+   */
+  take(given: Passed<Body>, isBeingDelivered = false): boolean {
+    const { our, nowMs, random } = this.#context;
+    const held = this.#held.get(given.id);
+    if (held !== undefined) {
+      this.#again(held, given);
+      return held.isToPass;
+    }
+    if (given.bytes > this.#limits.maxHeldBytes) {
+      this.#publish({ ...given, delivered: given.delivered || isBeingDelivered });
+      return false;
+    }
+    this.#makeRoom(given.bytes);
+    const { id, from } = given;
+    const rumor: HeldRumor<Body> = {
+      ...given,
+      deadlineMs: nowMs + embargoMs(random),
+      successor: undefined,
+      tried: new Set(from === our ? [] : [from]),
+      leaving: false,
+      isToPass: false,
+    };
+    this.#held.add(rumor);
+    this.#save(rumor);
+    rumor.delivered ||= isBeingDelivered;
+    this.#setEmbargo(id, rumor.deadlineMs);
+    this.#leaveLater(rumor);
+    return rumor.isToPass && this.proxies.hasAny;
+  }
+
+  /**
+   * A published copy came, so we no longer hold the rumor. If the proxy sent it with less than half of the hops, we
+   * still do: perhaps nobody else got it. With more hops, our relaying it is enough (our choice: if we asked for all of
+   * the hops, one author in ten would publish the rumor, too; with half, one in 200).
+   */
+  publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
+    const rumor = this.#held.get(id);
+    if (rumor === undefined || (rumor.successor === from && hops * 2 < rumor.hops)) return;
+    this.#arrived(rumor);
+  }
+
+  /** The agent got a rumor that we hold. */
+  delivered(id: RumorId): void {
+    const rumor = this.#held.get(id);
+    if (rumor !== undefined) this.#save(rumor);
+  }
+
+  /** See test/rules.md#w14. An acknowledgement only shows that the proxy is there, not that it published. */
+  answered(id: RumorId, peer: PeerId, refused: boolean): void {
+    if (!refused) return this.proxies.responded(peer);
+    this.proxies.missed(peer);
+    const rumor = this.#held.get(id);
+    if (rumor === undefined || rumor.successor !== peer) return;
+    rumor.successor = undefined;
+    this.#leaveLater(rumor);
+  }
+
+  /** Its random wait is over. Does nothing if it was not waiting. */
+  due(id: RumorId): void {
+    const rumor = this.#held.get(id);
+    if (rumor?.leaving !== true) return;
+    rumor.leaving = false;
+    const { config, subscribers } = this.#context;
+    const proxy = config.pass === false ? undefined : this.proxies.next(rumor);
+    if (proxy === undefined) {
+      // Without subscribers, as right after a start, it would be lost. They have until the embargo ends.
+      if (subscribers.size > 0) this.#release(rumor);
+      return;
+    }
+    rumor.successor = proxy;
+    rumor.tried.add(proxy);
+    this.#save(rumor);
+    this.#context.emit({ type: 'Pass', id, to: proxy, hops: rumor.hops, body: rumor.body });
+  }
+
+  /** @param tellers the peers that told us of the rumor meanwhile */
+  embargoEnded(id: RumorId, tellers: readonly PeerId[]): void {
+    const rumor = this.#held.get(id);
+    if (rumor === undefined) return;
+    // A timer can be early, by a little or because the clock was set back. In the second case we publish: nothing may
+    // be held forever.
+    const leftMs = rumor.deadlineMs - this.#context.nowMs;
+    if (leftMs > 0 && leftMs <= EMBARGO_MAX_MS) return this.#setEmbargo(id, rumor.deadlineMs);
+    if (tellers.some((peer) => peer !== rumor.successor)) return this.#arrived(rumor);
+    if (rumor.successor !== undefined && tellers.length === 0) this.proxies.failed(rumor.successor);
+    this.#release(rumor);
+  }
+
+  /** Other peers have the rumor. */
+  #arrived({ id, successor }: HeldRumor<Body>): void {
+    if (successor !== undefined) this.proxies.succeeded(successor);
+    this.#drop(id);
+  }
+
+  #again(rumor: HeldRumor<Body>, { from, hops }: Passed<Body>): void {
+    // Our agent published a rumor that is already on its way.
+    if (from === this.#context.our) {
+      rumor.delivered = true;
+      return;
+    }
+    rumor.from = from;
+    rumor.hops = Math.max(rumor.hops, hops);
+    rumor.tried.add(from);
+    // As for a new one, so that the time of our answer does not show that we had it.
+    this.#save(rumor);
+    this.#leaveLater(rumor);
+  }
+
+  #makeRoom(bytes: number): void {
+    const { our } = this.#context;
+    for (
+      let next = this.#held.surplus(our);
+      next !== undefined && !this.#held.fits(bytes);
+      next = this.#held.surplus(our)
+    )
+      this.#release(next);
+  }
+
+  #release(rumor: HeldRumor<Body>): void {
+    this.#drop(rumor.id);
+    this.#publish(rumor);
+  }
+
+  #publish({ id, hops, body, from, delivered }: Passed<Body>): void {
+    const { config } = this.#context;
+    if (config.hops > 0)
+      return this.#context.emit({ type: 'Publish', id, hops, body, from, had: delivered, isHidden: true });
+    this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
+    if (!delivered) this.#context.emit({ type: 'Deliver', id, from, body });
+  }
+
+  #drop(id: RumorId): void {
+    this.#held.delete(id);
+    this.#context.emit({ type: 'ForgetHeld', id });
+    this.#context.emit({ type: 'CancelTimer', timer: { of: 'embargo', id } });
+  }
+
+  /**
+   * The disk does not show whose rumor it is. So under a stem, `delivered` is never saved, and after a restart our own
+   * rumor is delivered to us.
+   */
+  #save({ id, hops, successor, deadlineMs, delivered, body }: HeldRumor<Body>): void {
+    this.#context.emit({
+      type: 'SaveHeld',
+      id,
+      hops,
+      successor,
+      deadlineMs,
+      delivered: delivered && this.#context.config.pass !== 'stem',
+      body,
+    });
+  }
+
+  #leaveLater(rumor: HeldRumor<Body>): void {
+    if (rumor.leaving) return;
+    rumor.leaving = true;
+    // Now, so that we can tell our user.
+    rumor.isToPass = this.proxies.toss();
+    this.#context.emit({
+      type: 'SetTimer',
+      timer: { of: 'leave', id: rumor.id },
+      delayMs: leaveMs(this.#context.random),
+    });
+  }
+
+  #setEmbargo(id: RumorId, deadlineMs: number): void {
+    const delayMs = Math.min(EMBARGO_MAX_MS, Math.max(0, deadlineMs - this.#context.nowMs));
+    this.#context.emit({ type: 'SetTimer', timer: { of: 'embargo', id }, delayMs });
+  }
+}

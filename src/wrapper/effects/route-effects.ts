@@ -1,0 +1,154 @@
+/**
+ * Sorts the wrapped agent's effects: most pass unchanged, some are inputs for the core. See
+ * test/rules.md#what-the-inner-agent-returns. Throws for mistakes before the core takes a step, because a step cannot
+ * be undone.
+ */
+import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { EncodeBehind, MarkCodec } from '../../marks/define-marks.ts';
+import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/paths.ts';
+import { encodeRumor, rumorAround, rumorId } from '../../marks/rumor-bytes.ts';
+import { configChange } from '../config.ts';
+import type { GossipConfig } from '../config.ts';
+import type { Input } from '../core/messages.ts';
+import type { Body } from '../rumor/body.ts';
+import { Greeting } from './greeting.ts';
+
+/** Replaces an effect of the wrapped agent: an effect for the host, or an input for the core. */
+export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
+
+/** The settings that always come from the code. */
+export interface StaticSettings {
+  readonly marks: MarkCodec;
+  readonly encodeBehind: EncodeBehind | undefined;
+  readonly maxHops: number;
+  /** The config that the code gives. */
+  readonly given: GossipConfig;
+  /** The least `hops` with which `pass` may be on. */
+  readonly hopsToPass: number;
+  readonly pinConfig: boolean;
+  /** The app relies on proven authors, so `pass` has to stay off. */
+  readonly needsAuthors: boolean;
+}
+
+/**
+ * @param current the config in effect, which the effects may change
+ * @param serving the new subscriber that the effects answer
+ * @throws HearsayError `HEARSAY_BAD_EFFECT` for a reserved name that the agent may not use, `HEARSAY_BAD_CONFIG`, and
+ *   the errors of `marks.encode`
+ */
+export function routeEffects(
+  effects: readonly Effect[],
+  code: StaticSettings,
+  current: GossipConfig,
+  bowl: Bowl,
+  serving: PeerId | undefined,
+): readonly RoutedEffect[] {
+  let config = current;
+  const orders: RoutedEffect[] = [];
+  const greeting = serving === undefined ? undefined : new Greeting(serving, bowl);
+  for (const effect of effects) {
+    if (effect.type !== 'fact') {
+      const name = namesIn(effect).find(isReserved);
+      if (name !== undefined)
+        throw new HearsayError('HEARSAY_BAD_EFFECT', {
+          field: `${bowl.agent}: ${effect.type}`,
+          rule: 'to use no reserved name (/~/)',
+          value: name,
+        });
+      orders.push({ effect });
+      continue;
+    }
+    if (effect.paths.length === 0 && greeting !== undefined) {
+      const input = greeting.add(() => ownBody(effect, code.marks, bowl), effect.hops === 0);
+      if (input !== undefined) orders.push({ input });
+      continue;
+    }
+    for (const order of routeFact(effect, code, config, bowl)) {
+      orders.push(order);
+      // A later change has to fit the config that this one leaves.
+      if ('input' in order && order.input.type === 'Configured') config = { ...config, ...order.input.change };
+    }
+  }
+  const report = greeting?.report();
+  return report === undefined ? orders : [...orders, { effect: report }];
+}
+
+function routeFact(
+  effect: FactEffect,
+  code: StaticSettings,
+  config: GossipConfig,
+  bowl: Bowl,
+): readonly RoutedEffect[] {
+  const { paths } = effect;
+  const reserved = paths.filter(isReserved);
+  if (reserved.length === 0) return [{ effect }];
+  const ordinary = paths.filter((path) => !isReserved(path));
+  const input = { input: reservedFact(effect, reserved, code, config, bowl) };
+  return ordinary.length === 0 ? [input] : [{ effect: { ...effect, paths: ordinary } }, input];
+}
+
+function reservedFact(
+  effect: FactEffect,
+  reserved: readonly Path[],
+  code: StaticSettings,
+  config: GossipConfig,
+  bowl: Bowl,
+): Input<Body> {
+  const bad = (rule: string, value: unknown): HearsayError =>
+    new HearsayError('HEARSAY_BAD_EFFECT', { field: `${bowl.agent}: fact`, rule, value });
+  if (reserved.length > 1) throw bad('to have at most one reserved path', reserved.join(' '));
+  switch (reserved[0]) {
+    case SOURCE_PATH:
+      return publication(effect, code, config, bowl);
+    case CONFIG_PATH:
+      if (effect.mark !== GOSSIP_CONFIG_MARK)
+        throw bad(`on ${CONFIG_PATH} to have the mark ${GOSSIP_CONFIG_MARK}`, effect.mark);
+      return {
+        type: 'Configured',
+        change: configChange(effect.data, code.maxHops, config, code.given, code.hopsToPass),
+      };
+    default:
+      throw bad(`to have as its reserved path ${SOURCE_PATH} or ${CONFIG_PATH}`, reserved[0]);
+  }
+}
+
+/** Whether a handler returned a message to publish and nothing else, as most do. Then there is nothing to check. */
+export function isPublication(effects: Effects, { marks }: StaticSettings): effects is FactEffect {
+  if (typeof effects !== 'object' || effects === null) return false;
+  const { type, paths, mark, hops } = effects as Partial<FactEffect>;
+  const isOnlySource = type === 'fact' && Array.isArray(paths) && paths.length === 1 && paths[0] === SOURCE_PATH;
+  return isOnlySource && hops === undefined && marks.has(mark!);
+}
+
+/** @param config in effect when it is published */
+export function publication(effect: FactEffect, code: StaticSettings, { pass }: GossipConfig, bowl: Bowl): Input<Body> {
+  // A message that waits for a proxy stays here for long.
+  const { id, body } = ownBody(effect, code.marks, bowl, pass === false ? code.encodeBehind : undefined);
+  const bytes = body.bytes.length;
+  const { hops } = effect;
+  return hops === undefined ? { type: 'Published', id, body, bytes } : { type: 'Published', id, body, bytes, hops };
+}
+
+/** @param encodeBehind encodes into lent memory. `undefined` if the message may stay here for long */
+function ownBody(
+  { mark, data }: FactEffect,
+  marks: MarkCodec,
+  bowl: Bowl,
+  encodeBehind?: EncodeBehind,
+): { readonly id: RumorId; readonly body: Required<Body> } {
+  const { maxPayloadBytes } = bowl.limits;
+  const { bytes, payload } =
+    encodeBehind === undefined
+      ? encodeRumor(mark, marks.encode(mark, data, maxPayloadBytes, bowl))
+      : rumorAround(mark, (ahead) => encodeBehind(ahead, mark, data, maxPayloadBytes, bowl));
+  return { id: rumorId(bowl.agent, mark, payload), body: { shown: { mark, data }, bytes } };
+}
+
+/** The wires, keys and paths in which an effect could use a reserved name. */
+function namesIn(effect: Exclude<Effect, FactEffect>): readonly string[] {
+  if ('wire' in effect) return [effect.wire];
+  if ('key' in effect) return [effect.key];
+  return 'paths' in effect ? effect.paths : [];
+}

@@ -1,0 +1,39 @@
+/**
+ * Sequences work that may or may not return a promise. `await` would do the same, but would let other code see a
+ * synchronous object in the middle of a replay, and would pause its agent at every call.
+ */
+
+/** A result, or the promise of one. */
+export type MaybePromise<T = void> = T | Promise<T>;
+
+export function andThen<T, U>(step: MaybePromise<T>, next: (value: T) => MaybePromise<U>): MaybePromise<U> {
+  return isPending(step) ? Promise.resolve(step).then(next) : next(step);
+}
+
+/** `try` and `catch`, for a throw and for a rejection. */
+export function attempt<T>(run: () => MaybePromise<T>, recover: (error: unknown) => MaybePromise<T>): MaybePromise<T> {
+  try {
+    const step = run();
+    return isPending(step) ? Promise.resolve(step).catch(recover) : step;
+  } catch (error) {
+    return recover(error);
+  }
+}
+
+/** Visits each item once the visit before it is done. */
+export function inSequence<T>(
+  items: readonly T[],
+  visit: (item: T, index: number) => MaybePromise,
+  first = 0,
+): MaybePromise {
+  for (let index = first; index < items.length; index += 1) {
+    const step = visit(items[index]!, index);
+    if (isPending(step)) return andThen(step, () => inSequence(items, visit, index + 1));
+  }
+  return undefined;
+}
+
+/** By shape, because a method may return a promise of another realm or library. */
+function isPending<T>(step: MaybePromise<T>): step is Promise<T> {
+  return typeof (step as Partial<Promise<T>> | null | undefined)?.then === 'function';
+}
