@@ -64,7 +64,7 @@ const ELSEWHERE = {
     ['Schemas that look alike and share one object of a group', 'groups/api/schema-faces.ts MAX_SCHEMAS'],
     [
       'Values of one depth that are tested one by one for whether a schema needs them',
-      'marks/check-to-send.ts MAX_SINGLY',
+      'marks/outgoing-data.ts MAX_SINGLY',
     ],
     ['Groups that were left offline, and whose goodbye waits', 'groups/invites/directory-agent.ts MAX_FAREWELLS'],
     ['Groups that were left, and whose goodbye a device remembers', 'groups/invites/directory-agent.ts MAX_PASTS'],
@@ -118,7 +118,7 @@ const ELSEWHERE = {
     ['People for one invite', 'pals/invite-table.ts MAX_PEOPLE'],
     [
       'How long it works, by default and at most',
-      'pals/invite.ts INVITE_LIFE_MS',
+      'pals/invite-link.ts INVITE_LIFE_MS',
       'pals/invites.ts MAX_INVITE_LIFE_MS',
     ],
     [
@@ -159,7 +159,7 @@ const ELSEWHERE = {
     ],
   ],
   Gossip: [
-    ['Blocked devices', 'pals/blocks.ts MAX_BLOCKED'],
+    ['Blocked devices', 'pals/block-list.ts MAX_BLOCKED'],
     ['Subscribers that an app recognises as returning', 'wrapper/saved/known-subscribers.ts MAX_KNOWN_SUBSCRIBERS'],
     [
       'Calls of an object between two snapshots, and newest calls that a snapshot leaves out',

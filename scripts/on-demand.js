@@ -17,7 +17,7 @@ export const WITH_NODE = [
   'src/base/util/alarm.ts',
   'src/runtime/exchange/wire.ts',
   'src/groups/keepers/server/tip.ts',
-  'src/marks/rumor-bytes.ts',
+  'src/marks/rumor-format.ts',
 ];
 
 /**

@@ -34,7 +34,7 @@ const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/to
 );
 const { seededRandom } = /** @type {typeof import('../../src/base/random.ts')} */ (await built('base/random'));
 const { openStore } = /** @type {typeof import('../../src/store/open-store.ts')} */ (await built('store/open-store'));
-const { encodeRumor, rumorId } = /** @type {typeof import('../../src/marks/rumor-bytes.ts')} */ (
+const { encodeRumor, rumorId } = /** @type {typeof import('../../src/marks/rumor-format.ts')} */ (
   await built('marks/rumor-bytes')
 );
 

@@ -31,11 +31,11 @@ export function verifyAgent(peer: PeerId, agent: string, message: Uint8Array, si
 }
 
 /** What stands before each message that the agent signs. */
-export function beforeSigned(agent: string): Uint8Array {
+export function signaturePrefix(agent: string): Uint8Array {
   const name = encoder.encode(agent);
   return concat([DOMAIN, Uint8Array.of(name.length), name]);
 }
 
 function signedBytes(agent: string, message: Uint8Array): Uint8Array {
-  return concat([beforeSigned(agent), message]);
+  return concat([signaturePrefix(agent), message]);
 }

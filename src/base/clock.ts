@@ -46,7 +46,7 @@ export const systemClock: Clock = {
 };
 
 /** @returns a clock of ms since this call. It never goes back, though the wall clock may */
-export function elapsedOn(clock: Pick<Clock, 'now'>): () => number {
+export function monotonicClock(clock: Pick<Clock, 'now'>): () => number {
   let [lastMs, elapsedMs] = [clock.now(), 0];
   return () => {
     const nowMs = clock.now();

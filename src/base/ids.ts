@@ -40,7 +40,7 @@ export function isRumorId(value: unknown): value is RumorId {
 }
 
 /** Brands a hash that we computed ourselves, without checking it: 64 lower-case hex digits. */
-export function madeRumorId(hash: string): RumorId {
+export function uncheckedRumorId(hash: string): RumorId {
   lastRumor = hash;
   return hash as RumorId;
 }

@@ -2,7 +2,7 @@
  * How much a node holds, accepts and waits for. Users set the bounds in {@link Limits}; the others are fixed, and only
  * tests change them. Pure.
  */
-import { expectObject } from './arguments.ts';
+import { expectObject } from './argument-checks.ts';
 import { expect } from './errors.ts';
 
 const KIB = 1024;

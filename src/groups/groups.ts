@@ -1,12 +1,12 @@
 /** `node.group` and `node.accept`. */
 import { isCodeLocal, nextTurn } from '#platform';
-import { flagsOf } from '../base/arguments.ts';
+import { flagsOf } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
-import { faceOf } from '../base/util/facade.ts';
+import { facadeOf } from '../base/util/facade.ts';
 import type { PeerId } from '../base/ids.ts';
-import { lazily } from '../base/util/lazily.ts';
+import { lazily } from '../base/util/lazy-import.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
-import { parseInvite } from '../pals/invite.ts';
+import { parseInvite } from '../pals/invite-link.ts';
 import { credentialsOf } from './keys/credentials.ts';
 import type { Welcome } from './invites/directory-agent.ts';
 import { Directory } from './invites/directory.ts';
@@ -115,7 +115,7 @@ export class Groups {
     const hasLinks = ({ shell }: AnyHandle): boolean =>
       shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
     const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
-    port.invites.beforeTakeBack = (which) =>
+    port.invites.beforeRevoke = (which) =>
       isNoted() || this.running.handles.some(hasLinks)
         ? this.#loadLinks().then(({ own }) => own.takeBack(which))
         : undefined;
@@ -195,7 +195,7 @@ export class Groups {
       await earlier;
       if (!this.running.isEnding(handle)) {
         handle.use(options);
-        const face = faceOf<Group>(handle, GROUP);
+        const face = facadeOf<Group>(handle, GROUP);
         if (schemaCode === undefined) return face as Group<T>;
         const faces = this.#faces.get(handle) ?? new schemaCode.SchemaFaces();
         this.#faces.set(handle, faces);

@@ -4,7 +4,7 @@
  * and compares versions for the code that runs before any group has loaded.
  */
 import type { PeerId } from '../base/ids.ts';
-import { lazily } from '../base/util/lazily.ts';
+import { lazily } from '../base/util/lazy-import.ts';
 import type { Credentials } from './keys/credentials.ts';
 import type * as EarlierRules from './membership/earlier-rules-code.ts';
 import { DETACHED_MESSAGES } from './messages/erasure/detached-messages.ts';

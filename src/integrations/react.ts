@@ -1,7 +1,7 @@
 /** `hearsay/react`: hooks that show apps, groups, their files, and what members share. */
 import { useCallback, useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import type { Observable } from 'rxjs';
-import { expectFunction, expectMethods } from '../base/arguments.ts';
+import { expectFunction, expectMethods } from '../base/argument-checks.ts';
 import type { Attachment } from '../groups/files/attachment.ts';
 import type { Group, Message, Person } from '../groups/group.ts';
 

@@ -1,7 +1,7 @@
 /** `defineAgent`: an agent that declares its pokes and peeks, so that both its handlers and its app are typed. */
 import { refuse } from '../base/agent.ts';
 import type { Agent, Bowl, Effects, Mark, MarkedData, Path } from '../base/agent.ts';
-import { expectObject } from '../base/arguments.ts';
+import { expectObject } from '../base/argument-checks.ts';
 import { expect, HearsayError } from '../base/errors.ts';
 import { isMark } from './names.ts';
 import { isSchema, validate } from './schema.ts';

@@ -22,19 +22,19 @@ export function isName(name: unknown): name is string {
  * Control characters, halves of characters, ends of lines, and marks that turn the direction of whatever stands around
  * them. By number, since engines differ in what they know of younger characters, and all members have to agree.
  */
-const UNFIT = /[\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]/u;
-const ALL_UNFIT = new RegExp(UNFIT, 'gu');
+const UNSAFE = /[\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]/u;
+const ALL_UNSAFE = new RegExp(UNSAFE, 'gu');
 /** Characters without a shape: spaces and joiners. */
-const SHAPELESS = /^[\s\u00ad\u061c\u180e\u200b-\u200f\u2060-\u2064\ufeff]*$/;
+const INVISIBLE = /^[\s\u00ad\u061c\u180e\u200b-\u200f\u2060-\u2064\ufeff]*$/;
 
 /** Whether people can be called that: 1 to 64 bytes on one line, with something to see. */
 export function isPersonName(value: unknown): value is string {
-  return isName(value) && !UNFIT.test(value) && !SHAPELESS.test(value);
+  return isName(value) && !UNSAFE.test(value) && !INVISIBLE.test(value);
 }
 
 /** Replaces what could act on a terminal, or on the text around it. Names that people can have stay whole. */
 export function oneLine(text: string, instead: string): string {
-  return text.replace(ALL_UNFIT, instead);
+  return text.replace(ALL_UNSAFE, instead);
 }
 
 /** Whether an app may define this mark. */

@@ -3,7 +3,7 @@
  * and allocates nothing for lengths that are only claimed. Every payload that it accepts encodes to the same bytes
  * again.
  */
-import { KnownTexts } from './known-texts.ts';
+import { TextCache } from './text-cache.ts';
 import { fromHalf, HALF_NAN, toHalf } from './payload-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-format.ts';
 
@@ -69,7 +69,7 @@ const SHORT_TEXT_BYTES = 32;
 const SHORT_BYTES = 32;
 
 /** An app's objects have the same few keys. */
-const keys = /* @__PURE__ */ new KnownTexts(decodeText);
+const keys = /* @__PURE__ */ new TextCache(decodeText);
 
 /** The least argument that needs 1, 2, 4 or 8 bytes. Smaller ones have a shorter form. */
 const LEAST_ARGUMENT = [24, 2 ** 8, 2 ** 16, 2 ** 32] as const;

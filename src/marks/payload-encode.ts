@@ -42,7 +42,7 @@ export function encodePayload(
   maxBytes: number = HARD_MAX_PAYLOAD_BYTES,
   around: number = 0,
 ): Uint8Array {
-  return written(value, maxBytes, MAX_DEPTH - around, 0, copyOf);
+  return encodeWith(value, maxBytes, MAX_DEPTH - around, 0, copyOf);
 }
 
 const outgoing = new Slab();
@@ -53,12 +53,12 @@ const published = new Slab();
  * is lent: whoever has copied the result may give it back (lent-bytes.ts).
  * @throws HearsayError as {@link encodePayload} does
  */
-export function encodeBehind(ahead: number, value: unknown, maxBytes: number): Uint8Array {
-  return written(value, maxBytes, MAX_DEPTH, ahead, lentCopyOf);
+export function encodeWithHeadroom(ahead: number, value: unknown, maxBytes: number): Uint8Array {
+  return encodeWith(value, maxBytes, MAX_DEPTH, ahead, lentCopyOf);
 }
 
 /** @param take gets the result, valid until it returns. If it is lent, `take` may keep it */
-function written(
+function encodeWith(
   value: unknown,
   maxBytes: number,
   maxDepth: number,
@@ -144,15 +144,15 @@ class Writer {
   #bytes = this.#reusedBytes;
   #length = 0;
   /** Free bytes in front. */
-  #ahead = 0;
+  #headroom = 0;
   #maxBytes = 0;
   #maxDepth = 0;
   /** The containers around the current value. */
-  readonly #above: object[] = [];
+  readonly #ancestors: object[] = [];
   /** The keys and indexes that lead to it. */
   readonly #path: (string | number)[] = [];
 
-  /** See {@link written}. */
+  /** See {@link encodeWith}. */
   encode(
     value: unknown,
     maxBytes: number,
@@ -162,7 +162,7 @@ class Writer {
   ): Uint8Array {
     this.#view = this.#reused;
     this.#bytes = this.#reusedBytes;
-    this.#length = this.#ahead = ahead;
+    this.#length = this.#headroom = ahead;
     this.#maxBytes = maxBytes + ahead;
     this.#maxDepth = maxDepth;
     this.#item(value);
@@ -189,9 +189,9 @@ class Writer {
   }
 
   #container(value: object): void {
-    if (this.#above.includes(value)) this.#refuse('not to contain itself', 'a cycle');
-    if (this.#above.length === this.#maxDepth) this.#refuse(`to nest at most ${this.#maxDepth} deep`, 'more');
-    this.#above.push(value);
+    if (this.#ancestors.includes(value)) this.#refuse('not to contain itself', 'a cycle');
+    if (this.#ancestors.length === this.#maxDepth) this.#refuse(`to nest at most ${this.#maxDepth} deep`, 'more');
+    this.#ancestors.push(value);
     if (Array.isArray(value)) this.#array(value);
     else if (isPlain(value)) this.#map(value);
     else
@@ -199,7 +199,7 @@ class Writer {
         'to be plain data: null, a boolean, number, string, Uint8Array, array or plain object',
         kindOf(value),
       );
-    this.#above.pop();
+    this.#ancestors.pop();
   }
 
   #array(items: readonly unknown[]): void {
@@ -252,7 +252,7 @@ class Writer {
     }
     const argument = value < 0n ? -1n - value : value;
     if (argument > MAX_UINT64) this.#refuse('to fit 64 bits', 'a larger bigint');
-    const at = this.#room(9);
+    const at = this.#reserve(9);
     this.#view.setUint8(at, (value < 0n ? MAJOR.negative : MAJOR.unsigned) | 27);
     this.#view.setBigUint64(at + 1, argument);
   }
@@ -260,15 +260,15 @@ class Writer {
   #float(value: number): void {
     const half = toHalf(value);
     if (half !== undefined) {
-      const at = this.#room(3);
+      const at = this.#reserve(3);
       this.#view.setUint8(at, SIMPLE.half);
       this.#view.setUint16(at + 1, half);
     } else if (Math.fround(value) === value) {
-      const at = this.#room(5);
+      const at = this.#reserve(5);
       this.#view.setUint8(at, SIMPLE.single);
       this.#view.setFloat32(at + 1, value);
     } else {
-      const at = this.#room(9);
+      const at = this.#reserve(9);
       this.#view.setUint8(at, SIMPLE.double);
       this.#view.setFloat64(at + 1, value);
     }
@@ -290,12 +290,12 @@ class Writer {
 
   #raw(major: number, bytes: Uint8Array): void {
     this.#head(major, bytes.length);
-    const at = this.#room(bytes.length);
+    const at = this.#reserve(bytes.length);
     this.#bytes.set(bytes, at);
   }
 
   #byte(byte: number): void {
-    const at = this.#room(1);
+    const at = this.#reserve(1);
     this.#bytes[at] = byte;
   }
 
@@ -303,25 +303,25 @@ class Writer {
   #head(major: number, argument: number): void {
     if (argument < 24) return this.#byte(major | argument);
     if (argument < 2 ** 8) {
-      const at = this.#room(2);
+      const at = this.#reserve(2);
       this.#view.setUint16(at, ((major | 24) << 8) | argument);
     } else if (argument < 2 ** 16) {
-      const at = this.#room(3);
+      const at = this.#reserve(3);
       this.#view.setUint8(at, major | 25);
       this.#view.setUint16(at + 1, argument);
     } else if (argument < 2 ** 32) {
-      const at = this.#room(5);
+      const at = this.#reserve(5);
       this.#view.setUint8(at, major | 26);
       this.#view.setUint32(at + 1, argument);
     } else {
-      const at = this.#room(9);
+      const at = this.#reserve(9);
       this.#view.setUint8(at, major | 27);
       this.#view.setBigUint64(at + 1, BigInt(argument));
     }
   }
 
   /** Makes room for more bytes. @returns where they begin */
-  #room(bytes: number): number {
+  #reserve(bytes: number): number {
     const at = this.#length;
     const needed = at + bytes;
     if (needed > this.#maxBytes) this.#tooLarge(needed);
@@ -340,8 +340,8 @@ class Writer {
   #tooLarge(bytes: number): never {
     throw new HearsayError('HEARSAY_TOO_LARGE', {
       field: 'data',
-      rule: `to take at most ${this.#maxBytes - this.#ahead} bytes`,
-      value: `at least ${bytes - this.#ahead} bytes`,
+      rule: `to take at most ${this.#maxBytes - this.#headroom} bytes`,
+      value: `at least ${bytes - this.#headroom} bytes`,
     });
   }
 

@@ -1,6 +1,6 @@
 /** Loads everything that a node needs when the first one starts, so that importing the package stays cheap. */
 import { isBytes } from '../base/util/is-bytes.ts';
-import { lazily } from '../base/util/lazily.ts';
+import { lazily } from '../base/util/lazy-import.ts';
 import type { HearsayNode } from './hearsay-node.ts';
 import type { NodeOptions } from './options.ts';
 

@@ -1,5 +1,5 @@
 /** Says how a message came to an app, and why some peers did not get it. Pure: the rooms that decided it tell us. */
-import type { Explanation, PeerExplanation, WhyNot } from '../base/explanation.ts';
+import type { Explanation, PeerExplanation, WhyNot } from '../base/delivery-explanation.ts';
 import type { AgentRumors } from '../runtime/host/rumors/agent-rumors.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { HeldRoute } from '../wrapper/core/held-rumors.ts';

@@ -1,6 +1,6 @@
 /** The options of `createNode`. They are checked once, and every error names its option. */
-import { Buffer, isLasting } from '#platform';
-import { expectMethods, expectObject, nameInUse } from '../base/arguments.ts';
+import { Buffer, hasDurableStorage } from '#platform';
+import { expectMethods, expectObject, nameInUse } from '../base/argument-checks.ts';
 import type { Carry } from '../network/relay/carrier.ts';
 import type { Clock } from '../base/clock.ts';
 import { primitives } from '../base/crypto/index.ts';
@@ -229,7 +229,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     discover = true,
     [relayField]: carry = 'pals',
     direct = true,
-    [storeField]: keep = isLasting,
+    [storeField]: keep = hasDurableStorage,
     nearby = false,
     groupProtocol = 3,
   } = given;

@@ -1,9 +1,9 @@
 /** Reads and restores the seen-set of one agent as a stream, to move it to another machine. */
 import { bufferCount, concatMap, defer, from, lastValueFrom, reduce } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { expectMethods } from '../base/arguments.ts';
+import { expectMethods } from '../base/argument-checks.ts';
 import { expect } from '../base/errors.ts';
-import { lazily } from '../base/util/lazily.ts';
+import { lazily } from '../base/util/lazy-import.ts';
 import type { SeenEntry, Store } from '../store/store.ts';
 
 /** The seen-set of one agent. Get it with `node.seen(name)`. */

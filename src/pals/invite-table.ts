@@ -29,7 +29,7 @@ export interface SavedInvite {
 }
 
 /** Invites that have all of this. */
-export interface Which {
+export interface InviteFilter {
   readonly token?: Uint8Array | undefined;
   readonly group?: string | undefined;
   /** One of these peers has used it. */
@@ -37,7 +37,7 @@ export interface Which {
 }
 
 /** The form of the first versions, for friends alone. */
-interface EarlierInvite {
+interface LegacyInvite {
   readonly expiresMs: number;
   readonly used: boolean;
 }
@@ -80,7 +80,7 @@ function keyOf(saved: ReadonlyMap<string, unknown>, token: Uint8Array): string {
 }
 
 function readInvite(saved: unknown): SavedInvite {
-  const invite = saved as SavedInvite | EarlierInvite;
+  const invite = saved as SavedInvite | LegacyInvite;
   return 'used' in invite ? { expiresMs: invite.expiresMs, people: invite.used ? 0 : 1, by: [] } : invite;
 }
 
@@ -131,7 +131,7 @@ export function useInvite(
  */
 export function endInvites(
   saved: ReadonlyMap<string, unknown>,
-  { token, group, by }: Which,
+  { token, group, by }: InviteFilter,
   isLeft: boolean,
 ): readonly Effect[] {
   const only = token && keyOf(saved, token);

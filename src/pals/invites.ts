@@ -8,14 +8,14 @@ import { readHex } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import type { Identity } from '../transport/identity.ts';
-import { RETRY_FOR_MS } from './core/register.ts';
+import { RETRY_FOR_MS } from './core/gestures.ts';
 import type { PalsEvent } from './core/types.ts';
-import { createInvite, INVITE_LIFE_MS, parseInvite } from './invite.ts';
+import { createInvite, INVITE_LIFE_MS, parseInvite } from './invite-link.ts';
 import { MAX_PEOPLE, tokenHash } from './invite-table.ts';
-import type { SavedInvite, Which } from './invite-table.ts';
-import type { InviteOptions as InviteContent, Purpose } from './invite.ts';
+import type { SavedInvite, InviteFilter } from './invite-table.ts';
+import type { InviteContent, InvitePurpose } from './invite-link.ts';
 import { TOKEN_BYTES } from './messages.ts';
-import type { Command, RedeemAnswer } from './messages.ts';
+import type { PalsCommand, RedeemAnswer } from './messages.ts';
 import { commandPals } from './pals-port.ts';
 import type { PalsPort } from './pals-port.ts';
 
@@ -60,7 +60,7 @@ export class Invites {
   readonly port: InvitePort;
   readonly #limits: NodeLimits;
   /** Set by the node's groups, which have to end a link that any member can honour before the table forgets it. */
-  beforeTakeBack: ((which: Which) => Promise<void> | undefined) | undefined;
+  beforeRevoke: ((which: InviteFilter) => Promise<void> | undefined) | undefined;
   /** Set by the node's groups: whether our user has lost the right to invite people to that group. */
   isBarred: ((group: string) => boolean) | undefined;
 
@@ -82,7 +82,7 @@ export class Invites {
 
   /** @returns the link. See `node.pals.invite` */
   async make(
-    options: InviteOptions & Pick<SavedInvite, 'group' | 'isOwn'> & { readonly for?: Purpose | undefined },
+    options: InviteOptions & Pick<SavedInvite, 'group' | 'isOwn'> & { readonly for?: InvitePurpose | undefined },
   ): Promise<string> {
     const { ttlMs = INVITE_LIFE_MS, people = 1, group, isOwn = false } = options;
     expectCount('ttlMs', ttlMs, MAX_INVITE_LIFE_MS);
@@ -111,16 +111,16 @@ export class Invites {
 
   /** See `node.pals.placesLeft`. */
   placesLeft(link: string): number {
-    const token = this.#ours(link);
+    const token = this.#ownToken(link);
     const { people, by, expiresMs, group, isOwn }: SavedInvite = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
     if (typeof group === 'string' && isOwn !== true && this.isBarred?.(group) === true) return 0;
     return expiresMs > this.port.now() ? Math.max(0, people - by.length) : 0;
   }
 
   /** See `node.pals.uninvite`. @param others the invites to take back without a link */
-  async takeBack(link: string | undefined, others: Which = {}): Promise<void> {
-    const which = link === undefined ? others : { token: this.#ours(link) };
-    await this.beforeTakeBack?.(which);
+  async revoke(link: string | undefined, others: InviteFilter = {}): Promise<void> {
+    const which = link === undefined ? others : { token: this.#ownToken(link) };
+    await this.beforeRevoke?.(which);
     await this.#end(which, false);
   }
 
@@ -129,12 +129,12 @@ export class Invites {
     return this.#end({ group }, true);
   }
 
-  #end(which: Which, isLeft: boolean): Promise<void> {
+  #end(which: InviteFilter, isLeft: boolean): Promise<void> {
     return this.command({ type: 'end', which, isLeft });
   }
 
   /** @returns the token @throws HearsayError `HEARSAY_BAD_INVITE` for the link of another node */
-  #ours(link: string): Uint8Array {
+  #ownToken(link: string): Uint8Array {
     const { inviter, token } = parseInvite(link, 0);
     if (inviter === this.port.identity.id) return token;
     throw new HearsayError('HEARSAY_BAD_INVITE', {
@@ -196,7 +196,7 @@ export class Invites {
   }
 
   /** For the friend graph, too. */
-  command(command: Command): Promise<void> {
+  command(command: PalsCommand): Promise<void> {
     return commandPals(this.#app, command, this.#limits);
   }
 }

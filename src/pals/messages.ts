@@ -6,8 +6,8 @@ import * as z from 'zod/mini';
 import { isPeerId } from '../base/ids.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { Gesture, Hello, SentGesture } from './core/register.ts';
-import type { SavedInvite, Which } from './invite-table.ts';
+import type { Gesture, Hello, SentGesture } from './core/gestures.ts';
+import type { SavedInvite, InviteFilter } from './invite-table.ts';
 
 /** The name of the agent on every node. */
 export const PALS = 'pals';
@@ -32,7 +32,7 @@ export interface RedeemAnswer {
   readonly refused: string | null;
 }
 
-export type Command =
+export type PalsCommand =
   | { readonly type: 'meet' | 'part'; readonly peer: PeerId; readonly lists: readonly string[] }
   | { readonly type: 'block' | 'unblock'; readonly devices: readonly PeerId[] }
   /** Drops the people who have these devices. */
@@ -40,7 +40,7 @@ export type Command =
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
   /** See `endInvites`. */
-  | { readonly type: 'end'; readonly which: Which; readonly isLeft: boolean }
+  | { readonly type: 'end'; readonly which: InviteFilter; readonly isLeft: boolean }
   | { readonly type: 'redeem' | 'redeem-as-guest'; readonly peer: PeerId; readonly token: Uint8Array };
 
 const peer = z.custom<PeerId>(isPeerId);
@@ -62,9 +62,9 @@ const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal(['meet', 'part']), peer, lists }),
   z.strictObject({ type: z.literal(['block', 'unblock', 'unfriend']), devices: z.array(peer) }),
   z.strictObject({ type: z.literal('invite'), invites }),
-  z.strictObject({ type: z.literal('end'), which: z.custom<Which>(), isLeft: z.boolean() }),
+  z.strictObject({ type: z.literal('end'), which: z.custom<InviteFilter>(), isLeft: z.boolean() }),
   z.strictObject({ type: z.literal(['redeem', 'redeem-as-guest']), peer, token }),
-]) satisfies z.ZodMiniType<Command, unknown>;
+]) satisfies z.ZodMiniType<PalsCommand, unknown>;
 
 export function readGesture(data: unknown): SentGesture | undefined {
   return gesture.safeParse(data).data;
@@ -78,6 +78,6 @@ export function readRedeem(data: unknown): { readonly token: Uint8Array } | unde
   return redeem.safeParse(data).data;
 }
 
-export function readCommand(data: unknown): Command | undefined {
+export function readCommand(data: unknown): PalsCommand | undefined {
   return command.safeParse(data).data;
 }

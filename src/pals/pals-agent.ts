@@ -10,8 +10,8 @@ import { isPeerId } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import type { Random } from '../base/random.ts';
-import { block, blockedIn, isBlockedIn, unblock } from './blocks.ts';
-import { Pals } from './core/core.ts';
+import { block, blockedIn, isBlockedIn, unblock } from './block-list.ts';
+import { PalsCore } from './core/pals-core.ts';
 import type { PalsEvent, PalsInput } from './core/types.ts';
 import { addInvites, endInvites, inviteOf, invitesIn, tokenHash, useInvite } from './invite-table.ts';
 import {
@@ -27,7 +27,7 @@ import {
   REDEEM,
   REDEEM_ANSWER,
 } from './messages.ts';
-import type { Command, RedeemAnswer } from './messages.ts';
+import type { PalsCommand, RedeemAnswer } from './messages.ts';
 import { savedPals, toEffect } from './pals-effects.ts';
 
 export interface PalsAgentOptions {
@@ -55,7 +55,7 @@ const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
 export class PalsAgent implements Agent {
   readonly open: Required<Agent>['open'] = { pokes: [GESTURE, HELLO, REDEEM] };
   readonly #options: PalsAgentOptions;
-  #core: Pals | undefined;
+  #core: PalsCore | undefined;
   #run: object | undefined;
 
   constructor(options: PalsAgentOptions) {
@@ -159,7 +159,7 @@ export class PalsAgent implements Agent {
     return [leave(LINKS, bowl.our, 'links'), ...this.onInit(bowl)];
   }
 
-  #command(command: Command, bowl: Bowl): readonly Effect[] {
+  #command(command: PalsCommand, bowl: Bowl): readonly Effect[] {
     switch (command.type) {
       case 'meet':
         return this.#step({ type: 'Meet', peer: command.peer, lists: command.lists }, bowl);
@@ -237,11 +237,11 @@ export class PalsAgent implements Agent {
   }
 
   /** The core of this run. The first event after a start makes it from the saved records. */
-  #graph(bowl: Bowl): Pals {
+  #graph(bowl: Bowl): PalsCore {
     if (this.#core === undefined || this.#run !== bowl.run) {
       const { incarnation, random, limits, devicesOf } = this.#options;
       const { maxPals, maxLinks } = limits;
-      this.#core = new Pals(
+      this.#core = new PalsCore(
         { self: bowl.our, incarnation, random, maxPals, maxLinks, devicesOf },
         savedPals(bowl.saved),
       );

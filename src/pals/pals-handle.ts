@@ -1,6 +1,6 @@
 /** `node.pals`: the API of the friend graph, on top of the pals agent. */
 import { concat, map, merge, Observable, Subject } from 'rxjs';
-import { expectText, optionsOf } from '../base/arguments.ts';
+import { expectText, optionsOf } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
 import { peerId } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
@@ -29,7 +29,7 @@ export interface BlockChange {
 }
 
 /** What the rest of the node knows of friends. */
-export interface Acquaintance {
+export interface PeopleLookup {
   /** All devices of whoever has this one, as that person signed it. */
   devicesOf(peer: PeerId): readonly PeerId[];
   /** The devices of a friend who has removed the first one, whose id still names the person. */
@@ -41,7 +41,7 @@ export interface Acquaintance {
   trustChanged?(block?: BlockChange): void;
 }
 
-const NO_MORE: Acquaintance = { devicesOf: (peer) => [peer], isOurs: () => false, nameOf: () => undefined };
+const NO_LOOKUP: PeopleLookup = { devicesOf: (peer) => [peer], isOurs: () => false, nameOf: () => undefined };
 
 /**
  * The friends of a node's user, as `node.pals`. A **target** is a peer that you added, a **leeche** one that added you,
@@ -62,10 +62,10 @@ export class PalsHandle {
   readonly changes$: Observable<PalsEvent>;
   readonly #app: PalsPort;
   readonly #invites: Invites;
-  readonly #known: Acquaintance;
+  readonly #known: PeopleLookup;
   readonly #labelled = new Subject<void>();
 
-  constructor(app: PalsPort, invites: Invites, known: Acquaintance = NO_MORE) {
+  constructor(app: PalsPort, invites: Invites, known: PeopleLookup = NO_LOOKUP) {
     this.#app = app;
     this.#invites = invites;
     this.#known = known;
@@ -233,7 +233,7 @@ export class PalsHandle {
    * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that another node made
    */
   uninvite(link?: string): Promise<void> {
-    return this.#invites.takeBack(link);
+    return this.#invites.revoke(link);
   }
 
   /**

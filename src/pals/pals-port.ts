@@ -3,10 +3,10 @@ import type { Observable } from 'rxjs';
 import type { MarkedData } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
 import type { NodeLimits } from '../base/limits.ts';
-import { MAX_BLOCKED } from './blocks.ts';
+import { MAX_BLOCKED } from './block-list.ts';
 import { MAX_LISTS_PER_PAL } from './core/lists.ts';
 import { COMMAND } from './messages.ts';
-import type { Command } from './messages.ts';
+import type { PalsCommand } from './messages.ts';
 
 /** The running pals agent. An `App` fits. */
 export interface PalsPort {
@@ -17,7 +17,7 @@ export interface PalsPort {
 }
 
 /** @throws HearsayError `HEARSAY_OVERLOADED` past a limit, `HEARSAY_REFUSED` */
-export async function commandPals(app: PalsPort, command: Command, { maxPals }: NodeLimits): Promise<void> {
+export async function commandPals(app: PalsPort, command: PalsCommand, { maxPals }: NodeLimits): Promise<void> {
   try {
     await app.poke(COMMAND, command);
   } catch (cause) {

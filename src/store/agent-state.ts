@@ -4,7 +4,7 @@
 import { batchesOf, damage, double, checkedValue, readDouble, put, VIEW } from './database/database.ts';
 import { withChecksum } from './database/checksum.ts';
 import type { Database, Operation } from './database/database.ts';
-import { AgentPart, agentEnd, agentKey, agentOf, agentPart, isKeyOf } from './database/layout.ts';
+import { AgentPart, agentEnd, agentKey, agentOf, agentPart, isKeyOf } from './database/key-layout.ts';
 import { nameOf } from './journal/write-behind.ts';
 import type { SavedAgent } from './store.ts';
 
@@ -12,7 +12,7 @@ const MAX_NUMBER = 255;
 /** Bytes that are fetched at once. Our choice: a thousand messages of a group. */
 export const READ_BYTES: number = 1024 * 1024;
 /** Our choice: the most that one agent may save, by default. What is past it is read again. */
-const MAX_FOUND_BYTES: number = 64 * 1024 * 1024;
+const MAX_PRELOADED_BYTES: number = 64 * 1024 * 1024;
 
 /**
  * The ids' log knows agents by number: 1 to 255, in the order in which they first ran. 0 stands for all later agents,
@@ -73,9 +73,9 @@ export class AgentNumbers {
  * The states of all agents as the start of the node found them. Most agents start right after it, and need not be read
  * a second time.
  */
-export class FoundStates {
+export class PreloadedStates {
   readonly #numbers: AgentNumbers;
-  readonly #states = new Map<string, FoundState>();
+  readonly #states = new Map<string, PreloadedState>();
   #bytes = 0;
   /** The agent of the last key. Its keys lie side by side, and reading its name takes longer than all else. */
   #last = { agent: '', has: (_key: Uint8Array): boolean => false };
@@ -91,17 +91,17 @@ export class FoundStates {
     const { part, name } = agentPart(agent, key);
     if (part === AgentPart.ran && value !== undefined) this.#numbers.read(agent, value);
     const known = this.#states.get(agent);
-    if (known === undefined && this.#bytes > MAX_FOUND_BYTES) return;
+    if (known === undefined && this.#bytes > MAX_PRELOADED_BYTES) return;
     const state = known ?? newState();
     this.#states.set(agent, state);
     this.#bytes += key.length + (value?.length ?? 0);
     apply(state, part, name, value);
     // One that is not whole is no use.
-    if (this.#bytes > MAX_FOUND_BYTES) this.#states.delete(agent);
+    if (this.#bytes > MAX_PRELOADED_BYTES) this.#states.delete(agent);
   }
 
   /** Call it also when the agent changes. @returns `undefined` if the disk knows better */
-  take(agent: string): FoundState | undefined {
+  take(agent: string): PreloadedState | undefined {
     const state = this.#states.get(agent);
     this.#states.delete(agent);
     return state;
@@ -132,7 +132,7 @@ export async function readAgentState(
 }
 
 /** @returns `undefined` if the agent never ran here */
-export function savedAgent({ ran, ...saved }: FoundState): SavedAgent | undefined {
+export function savedAgent({ ran, ...saved }: PreloadedState): SavedAgent | undefined {
   return ran ? saved : undefined;
 }
 
@@ -152,18 +152,18 @@ export async function readAgentValues(
   });
 }
 
-interface FoundState {
+interface PreloadedState {
   ran: boolean;
   readonly saved: Map<string, Uint8Array>;
   readonly timers: Map<string, number>;
   handed: number;
 }
 
-function newState(): FoundState {
+function newState(): PreloadedState {
   return { ran: false, saved: new Map(), timers: new Map(), handed: 0 };
 }
 
-function apply(state: FoundState, part: number, name: string, value: Uint8Array | undefined): void {
+function apply(state: PreloadedState, part: number, name: string, value: Uint8Array | undefined): void {
   const { saved, timers } = state;
   if (value === undefined) return void (part === AgentPart.saved ? saved : timers).delete(name);
   if (part === AgentPart.saved) return void saved.set(name, value);

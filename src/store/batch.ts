@@ -9,10 +9,10 @@ import { agentOperations } from './agent-state.ts';
 import type { AgentChanges, AgentNumbers } from './agent-state.ts';
 import { put } from './database/database.ts';
 import type { Operation } from './database/database.ts';
-import { valueKey } from './database/layout.ts';
+import { valueKey } from './database/key-layout.ts';
 import type { JournalRecord } from './journal/record.ts';
-import { ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/packing.ts';
-import type { Changes, Done, Remembered } from './store.ts';
+import { ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/id-record.ts';
+import type { EventChanges, CommitCallback, Remembered } from './store.ts';
 
 export interface BatchPort {
   readonly numbers: AgentNumbers;
@@ -34,7 +34,7 @@ export class Batch {
   /** The agent that was changed last, since most of a batch is one agent's. */
   #last: AgentChanges | undefined;
   /** `place`: where the change's rumors are in `#rumors`. */
-  readonly #dones: { readonly done: Done; readonly place: number | undefined }[] = [];
+  readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
   readonly #rumors: JournalRecord['rumors'][number][] = [];
   /** Node-wide values. */
   readonly values: Map<string, Uint8Array> = new Map();
@@ -48,17 +48,20 @@ export class Batch {
   }
 
   get isEmpty(): boolean {
-    return this.#dones.length + this.values.size === 0;
+    return this.#callbacks.length + this.values.size === 0;
   }
 
-  add({ agent, saves = NONE, timers = NONE, remember = NONE, handed, rumors = NONE }: Changes, done: Done): void {
+  add(
+    { agent, saves = NONE, timers = NONE, remember = NONE, handed, rumors = NONE }: EventChanges,
+    done: CommitCallback,
+  ): void {
     const mine = this.#of(agent);
     for (const { key, value } of saves) mine.saved.set(key, value);
     for (const { wire, atMs } of timers) mine.timers.set(wire, atMs);
     if (handed !== undefined) mine.handed = handed;
     const place = rumors.length > 0 ? this.#rumors.push({ agent, parts: rumors }) - 1 : undefined;
     if (remember.length > 0) this.#remember(remember, mine.number);
-    this.#dones.push({ done, place });
+    this.#callbacks.push({ done, place });
   }
 
   #remember(entries: readonly Remembered[], agent: number): void {
@@ -83,7 +86,7 @@ export class Batch {
   /** Calls all `done`s. @param rumorsAt the positions that the journal returned */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {
     if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
-    for (const { done, place } of this.#dones) {
+    for (const { done, place } of this.#callbacks) {
       try {
         done(error, place === undefined ? undefined : rumorsAt[place]);
       } catch (thrown) {
@@ -97,7 +100,7 @@ export class Batch {
   }
 
   get size(): number {
-    return this.#dones.length;
+    return this.#callbacks.length;
   }
 
   #operations(): Operation[] {

@@ -8,9 +8,16 @@ import type { Turn } from '#platform';
 import type { Seen } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
 import type { RumorId } from '../base/ids.ts';
-import { lazily } from '../base/util/lazily.ts';
+import { lazily } from '../base/util/lazy-import.ts';
 import type { NodeLimits } from '../base/limits.ts';
-import { AgentNumbers, FoundStates, READ_BYTES, readAgentState, readAgentValues, savedAgent } from './agent-state.ts';
+import {
+  AgentNumbers,
+  PreloadedStates,
+  READ_BYTES,
+  readAgentState,
+  readAgentValues,
+  savedAgent,
+} from './agent-state.ts';
 import { batchesOf, damage, checkedValue, readDouble, readChecked, storeError } from './database/database.ts';
 import type { Database, Operation } from './database/database.ts';
 import {
@@ -24,27 +31,27 @@ import {
   schemaBytes,
   valueKey,
   VALUES_RANGES,
-} from './database/layout.ts';
+} from './database/key-layout.ts';
 import type { OpenedDatabase } from './database/open-database.ts';
 import { Batch, notWritten } from './batch.ts';
 import type { Journal } from './journal/journal.ts';
-import type { JournalRecord, RecordReader } from './journal/record.ts';
+import type { JournalRecord, JournalVisitor } from './journal/record.ts';
 import { CHECKPOINT_KEY, nameOf, RUMORS_KEY, WriteBehind } from './journal/write-behind.ts';
-import { Compaction } from './log/compaction.ts';
-import type { Notes } from './log/compaction.ts';
-import { DiskSpace } from './log/disk-space.ts';
-import { PackedLog } from './log/log.ts';
-import { Sequence } from './log/sequence.ts';
+import { Compaction } from './seen-log/compaction.ts';
+import type { CompactionState } from './seen-log/compaction.ts';
+import { DiskSpace } from './database/disk-space.ts';
+import { SeenLog } from './seen-log/seen-log.ts';
+import { Sequence } from './seen-log/sequence.ts';
 import type { Purger } from './purge/purger.ts';
 import { randomHashKey } from './seen/hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';
-import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/packing.ts';
+import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/id-record.ts';
 import { SeenSet } from './seen/seen-set.ts';
-import { Sources } from './seen/sources.ts';
-import type { Changes, Done, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
+import { SourceTags } from './seen/source-tags.ts';
+import type { EventChanges, CommitCallback, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
 
 /** How long agents may take to start without being read again. Our choice: ten times as long as a slow start. */
-const FOUND_MS = 30_000;
+const PRELOAD_LIFETIME_MS = 30_000;
 const NO_IDS = new Uint8Array(0);
 /** Key of the node-wide value that lists the agents whose erased values may still be in the files, in JSON. */
 const UNPURGED = '~unpurged';
@@ -56,23 +63,23 @@ export class LevelStore implements Store {
   emptied: () => void = () => undefined;
   readonly #database: OpenedDatabase;
   readonly #isSynced: boolean;
-  readonly #sources: Sources;
+  readonly #sources: SourceTags;
   readonly #seen: SeenSet;
   readonly #numbers: AgentNumbers = new AgentNumbers();
-  readonly #states: FoundStates = new FoundStates(this.#numbers);
-  #forgetting: ReturnType<typeof setTimeout> | undefined;
+  readonly #states: PreloadedStates = new PreloadedStates(this.#numbers);
+  #preloadTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #sequence: Sequence;
-  readonly #ids: PackedLog;
+  readonly #ids: SeenLog;
   readonly #space: DiskSpace;
   readonly #compaction: Compaction;
   readonly #journal: Journal;
-  #behind!: WriteBehind;
+  #writeBehind!: WriteBehind;
   /** The parts that {@link load} found, until their agent starts. If it starts again, the journal is searched. */
-  readonly #found = new Map<string, RumorPart[]>();
+  readonly #foundRumors = new Map<string, RumorPart[]>();
   readonly #hasRead = new Set<string>();
   /** Where the first record of the journal begins that has rumors. */
   #rumorsFrom = Infinity;
-  #open: Batch;
+  #openBatch: Batch;
   #writing: Batch | undefined;
   #scheduled: Turn | undefined;
   #closing: Promise<void> | undefined;
@@ -90,17 +97,17 @@ export class LevelStore implements Store {
     limits: NodeLimits,
     now: () => number,
     isSynced: boolean,
-    notes: Notes | undefined,
+    notes: CompactionState | undefined,
   ) {
     const { db, sourcesSecret } = database;
     this.incarnation = database.incarnation;
     this.#database = database;
     this.#isSynced = isSynced;
-    this.#sources = new Sources(sourcesSecret);
+    this.#sources = new SourceTags(sourcesSecret);
     this.#seen = new SeenSet(limits.maxSeen, randomHashKey(), notes?.ids ?? 0);
     this.#sequence = new Sequence(now);
     this.#space = new DiskSpace(db, logKey(LOG_START));
-    this.#ids = new PackedLog(db, this.#space, () => this.#behind.failed());
+    this.#ids = new SeenLog(db, this.#space, () => this.#writeBehind.failed());
     this.#compaction = new Compaction(
       {
         db,
@@ -109,7 +116,7 @@ export class LevelStore implements Store {
         sequence: this.#sequence,
         limits,
         now,
-        put: (key, value) => this.#open.values.set(key, value),
+        put: (key, value) => this.#openBatch.values.set(key, value),
       },
       notes,
     );
@@ -117,7 +124,7 @@ export class LevelStore implements Store {
     this.#secret = new DataView(sourcesSecret.buffer, sourcesSecret.byteOffset).getUint32(0);
     const recover = database.recover && ((): Promise<void> => this.#recover());
     this.#journal = database.makeJournal(limits.maxPayloadWindowBytes, isSynced, this.#secret, recover);
-    this.#open = this.#newBatch();
+    this.#openBatch = this.#newBatch();
   }
 
   /**
@@ -131,7 +138,7 @@ export class LevelStore implements Store {
     for await (const [at, value] of this.#ids.entries()) {
       if (!isPackedIds(value)) throw damage(`a batch of ids has ${value.length} bytes`);
       this.#remember(value, at.bucket);
-      this.#sequence.passed(at);
+      this.#sequence.advancePast(at);
       this.#compaction.added(value.length / ID_RECORD_BYTES);
     }
     const checkpoint = await readPosition(db, CHECKPOINT_KEY);
@@ -142,7 +149,7 @@ export class LevelStore implements Store {
       await this.#ids.idle();
       await this.#recover();
     };
-    this.#behind = new WriteBehind(
+    this.#writeBehind = new WriteBehind(
       {
         db,
         isSynced: this.#isSynced,
@@ -155,16 +162,16 @@ export class LevelStore implements Store {
       from,
     );
     const damaged = await this.#loadJournal(checkpoint, from, needed).catch(async (error: unknown) => {
-      this.#behind.stop();
+      this.#writeBehind.stop();
       await this.#journal.close();
       throw error;
     });
-    await this.#behind.flush();
-    await this.#forgetJournal();
+    await this.#writeBehind.flush();
+    await this.#trimJournal();
     const unpurged = await this.readMeta(UNPURGED);
     if (unpurged) for (const agent of JSON.parse(new TextDecoder().decode(unpurged)) as string[]) this.#purge(agent);
     this.#compaction.start();
-    this.#forgetting = unref(setTimeout(() => this.#states.clear(), FOUND_MS));
+    this.#preloadTimer = unref(setTimeout(() => this.#states.clear(), PRELOAD_LIFETIME_MS));
     return damaged;
   }
 
@@ -192,14 +199,14 @@ export class LevelStore implements Store {
     this.#seen.merge(entry, this.#sources.tagOf(entry.from), this.#sequence.bucket());
   }
 
-  append(changes: Changes, done: Done): void {
+  append(changes: EventChanges, done: CommitCallback): void {
     if (this.#closing !== undefined) {
       void this.flush().then(() => done(closed()));
       return;
     }
     this.#states.take(changes.agent);
     // Its ids are in RAM at once, and stay there if the write fails: this process did get the rumor.
-    this.#open.add(changes, done);
+    this.#openBatch.add(changes, done);
     if (changes.isErasure === true) this.#purge(changes.agent);
     this.#schedule();
   }
@@ -208,14 +215,14 @@ export class LevelStore implements Store {
   #purge(agent: string): void {
     const unpurged = this.#unpurged.set(agent, {});
     const saveUnpurged = (): void =>
-      void this.#open.values.set(UNPURGED, new TextEncoder().encode(JSON.stringify([...unpurged.keys()])));
+      void this.#openBatch.values.set(UNPURGED, new TextEncoder().encode(JSON.stringify([...unpurged.keys()])));
     saveUnpurged();
     this.#purger ??= loadPurger().then(
       (code) =>
         new code.Purger({
           db: this.#database.db,
           journal: this.#journal,
-          behind: this.#behind,
+          behind: this.#writeBehind,
           ids: this.#ids,
           secret: this.#secret,
           now: this.#now,
@@ -231,10 +238,10 @@ export class LevelStore implements Store {
   commit(): void {
     cancelTurn(this.#scheduled);
     this.#scheduled = undefined;
-    if (this.#writing !== undefined || this.#open.isEmpty) return;
-    const batch = this.#open;
-    this.#open = this.#newBatch();
-    if (this.#behind.isStuck) return this.#failed(batch, new Error('the database takes nothing'));
+    if (this.#writing !== undefined || this.#openBatch.isEmpty) return;
+    const batch = this.#openBatch;
+    this.#openBatch = this.#newBatch();
+    if (this.#writeBehind.isStuck) return this.#failed(batch, new Error('the database takes nothing'));
     this.#writing = batch;
     const record = batch.record();
     if (record.rumors.length > 0) this.#rumorsFrom = Math.min(this.#rumorsFrom, this.#journal.end);
@@ -243,13 +250,13 @@ export class LevelStore implements Store {
       if (error !== undefined) return this.#failed(batch, error);
       this.#wrote(batch, record, rumorsAt);
       this.#refill();
-      if (!this.#open.isEmpty) this.#schedule();
+      if (!this.#openBatch.isEmpty) this.#schedule();
     });
   }
 
   /** One at a time, since the journal and the database may both have failed. */
   #recover(): Promise<void> {
-    const { recover, refill } = this.#database;
+    const { recover, restoreHeader: refill } = this.#database;
     this.#recovering ??= (async (): Promise<void> => {
       await recover?.();
       this.#isEmptied ||= await refill();
@@ -269,7 +276,7 @@ export class LevelStore implements Store {
   }
 
   flush(): Promise<void> {
-    const last = this.#open.isEmpty ? this.#writing : this.#open;
+    const last = this.#openBatch.isEmpty ? this.#writing : this.#openBatch;
     if (last === undefined) return Promise.resolve();
     this.#schedule();
     return new Promise((resolve) => last.waiting.push(resolve));
@@ -278,7 +285,7 @@ export class LevelStore implements Store {
   writeMeta(key: string, value: Uint8Array): void {
     if (this.#closing !== undefined) throw closed();
     this.#values.set(key, value);
-    this.#open.values.set(key, value);
+    this.#openBatch.values.set(key, value);
     this.#schedule();
   }
 
@@ -288,12 +295,12 @@ export class LevelStore implements Store {
 
   async raiseSchema(): Promise<void> {
     if (this.#closing !== undefined) throw closed();
-    await this.#behind.writeNow({ type: 'put', key: SCHEMA_KEY, value: schemaBytes(NEWEST_SCHEMA) });
+    await this.#writeBehind.writeNow({ type: 'put', key: SCHEMA_KEY, value: schemaBytes(NEWEST_SCHEMA) });
     this.#database.schema = NEWEST_SCHEMA;
   }
 
   async readMeta(key: string): Promise<Uint8Array | undefined> {
-    const pending = this.#open.values.get(key) ?? this.#writing?.values.get(key);
+    const pending = this.#openBatch.values.get(key) ?? this.#writing?.values.get(key);
     if (pending !== undefined) return pending.length === 0 ? undefined : pending;
     const at = valueKey(key);
     const found = await this.#read(async (later) => {
@@ -322,7 +329,7 @@ export class LevelStore implements Store {
   async *replay(agent: string): AsyncGenerator<SeenEntry> {
     await this.flush();
     if (this.#closing !== undefined) throw closed();
-    await this.#behind.flush();
+    await this.#writeBehind.flush();
     const number = this.#numbers.find(agent);
     if (number === undefined) return;
     const yielded = new IdRing(Math.max(this.#seen.size, 1), randomHashKey(), () => ({}));
@@ -339,8 +346,8 @@ export class LevelStore implements Store {
 
   async findRumors(agent: string): Promise<readonly RumorPart[]> {
     await this.flush();
-    const parts = this.#hasRead.has(agent) ? await this.#scanRumors(agent) : this.#found.get(agent);
-    this.#found.delete(agent);
+    const parts = this.#hasRead.has(agent) ? await this.#scanRumors(agent) : this.#foundRumors.get(agent);
+    this.#foundRumors.delete(agent);
     this.#hasRead.add(agent);
     return parts ?? [];
   }
@@ -350,7 +357,7 @@ export class LevelStore implements Store {
   }
 
   async dropRumors(before: number): Promise<boolean> {
-    const mayDrop = (await this.#behind.sync()) >= before;
+    const mayDrop = (await this.#writeBehind.sync()) >= before;
     if (mayDrop) this.#journal.dropBefore(before);
     if (mayDrop) this.#rumorsFrom = Math.max(this.#rumorsFrom, before);
     return mayDrop;
@@ -362,14 +369,14 @@ export class LevelStore implements Store {
   }
 
   async #close(): Promise<void> {
-    clearTimeout(this.#forgetting);
+    clearTimeout(this.#preloadTimer);
     this.#compaction.stop();
-    this.#compaction.writeNotes();
+    this.#compaction.saveState();
     await this.flush();
     await (await this.#purger)?.close();
     // Values that the disk did not take. There is no next batch.
-    this.#open = this.#newBatch();
-    await this.#behind.close();
+    this.#openBatch = this.#newBatch();
+    await this.#writeBehind.close();
     await this.#ids.idle();
     await this.#space.stop();
     await this.#journal.close();
@@ -397,7 +404,7 @@ export class LevelStore implements Store {
   }
 
   #wrote(batch: Batch, { operations, ids }: JournalRecord, rumorsAt: readonly number[]): void {
-    this.#behind.add(operations, ids, this.#journal.end);
+    this.#writeBehind.add(operations, ids, this.#journal.end);
     batch.settle(undefined, rumorsAt);
   }
 
@@ -406,9 +413,9 @@ export class LevelStore implements Store {
    * are no reason to try again at once, or a full disk would keep us busy.
    */
   #failed(batch: Batch, cause: Error): void {
-    const next = this.#open;
-    this.#open = this.#newBatch();
-    for (const { values } of [batch, next]) for (const [key, value] of values) this.#open.values.set(key, value);
+    const next = this.#openBatch;
+    this.#openBatch = this.#newBatch();
+    for (const { values } of [batch, next]) for (const [key, value] of values) this.#openBatch.values.set(key, value);
     const error = notWritten(batch.size + next.size, cause);
     batch.settle(error, []);
     next.settle(error, []);
@@ -435,33 +442,33 @@ export class LevelStore implements Store {
    * @returns how many bytes are damaged
    */
   async #loadJournal(checkpoint: number, from: number, needed: number): Promise<number> {
-    const changes = (position: number): Omit<RecordReader, 'rumors'> => ({
+    const changes = (position: number): Omit<JournalVisitor, 'rumors'> => ({
       operation: (operation) => {
         const own = ownOperation(operation);
         this.#loadValue(own.key, own.type === 'put' ? own.value : undefined);
-        this.#behind.add([own], NO_IDS, position);
+        this.#writeBehind.add([own], NO_IDS, position);
       },
       ids: (records) => {
         this.#remember(records);
-        this.#behind.add([], records, position);
+        this.#writeBehind.add([], records, position);
       },
     });
-    const reader = (position: number): RecordReader => {
-      const rumors: RecordReader['rumors'] = (agent, part, offset) => {
-        const parts = this.#found.get(agent) ?? [];
+    const reader = (position: number): JournalVisitor => {
+      const rumors: JournalVisitor['rumors'] = (agent, part, offset) => {
+        const parts = this.#foundRumors.get(agent) ?? [];
         addPart(parts, part, position + offset);
-        this.#found.set(agent, parts);
+        this.#foundRumors.set(agent, parts);
         this.#rumorsFrom = Math.min(this.#rumorsFrom, position);
       };
       return position < from ? { rumors } : { rumors, ...changes(position) };
     };
     const damaged = await this.#journal.open(checkpoint, reader, needed);
-    this.#behind.add([], NO_IDS, this.#journal.end);
+    this.#writeBehind.add([], NO_IDS, this.#journal.end);
     return damaged;
   }
 
   /** Once the database has all changes, the journal is only there for rumors. The next start need not read the rest. */
-  async #forgetJournal(): Promise<void> {
+  async #trimJournal(): Promise<void> {
     const { end, oldestEnd = Infinity } = this.#journal;
     const needed = Math.min(end, this.#rumorsFrom);
     if (needed >= oldestEnd) await this.dropRumors(needed);
@@ -469,7 +476,7 @@ export class LevelStore implements Store {
 
   async #scanRumors(agent: string): Promise<readonly RumorPart[]> {
     const found: RumorPart[] = [];
-    const reader = (position: number): RecordReader => ({
+    const reader = (position: number): JournalVisitor => ({
       rumors: (name, part, offset) => {
         if (name === agent) addPart(found, part, position + offset);
       },
@@ -481,7 +488,7 @@ export class LevelStore implements Store {
   async #read<T>(read: (later: ReadonlyMap<string, Operation>) => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) throw closed();
     try {
-      return await this.#behind.read(read);
+      return await this.#writeBehind.read(read);
     } catch (error) {
       throw this.#closing === undefined ? storeError(error) : closed();
     }

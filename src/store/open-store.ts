@@ -3,15 +3,15 @@
  */
 import { findTorn } from '#database';
 import { expect, HearsayError } from '../base/errors.ts';
-import { lazily } from '../base/util/lazily.ts';
+import { lazily } from '../base/util/lazy-import.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { isDamage, rootCause, storeError } from './database/database.ts';
 import { openDatabase } from './database/open-database.ts';
-import type { StorePlace } from './database/open-database.ts';
-import { rescued } from './database/rescue.ts';
-import type { Rescue } from './database/rescue.ts';
+import type { StoreLocation } from './database/open-database.ts';
+import { rescued } from './database/rescue-report.ts';
+import type { Rescue } from './database/rescue-report.ts';
 import { LevelStore } from './level-store.ts';
-import { readNotes } from './log/compaction.ts';
+import { readCompactionState } from './seen-log/compaction.ts';
 import { MAX_IDS } from './seen/id-ring.ts';
 import type { Store } from './store.ts';
 
@@ -40,7 +40,7 @@ export interface StoreOptions {
  *   `HEARSAY_BAD_CONFIG`
  */
 export async function openStore(
-  place: StorePlace,
+  place: StoreLocation,
   limits: NodeLimits,
   now: () => number,
   options: StoreOptions = {},
@@ -83,7 +83,7 @@ async function damageIn(dir: string, error: unknown): Promise<string | undefined
 }
 
 async function loadStore(
-  place: StorePlace,
+  place: StoreLocation,
   limits: NodeLimits,
   now: () => number,
   options: StoreOptions,
@@ -93,7 +93,13 @@ async function loadStore(
     options.damaged?.(rescued({ found, outcome: 'repaired', lost: [lost], kept: undefined }));
   let store: LevelStore;
   try {
-    store = new LevelStore(database, limits, now, options.durability === 'power', await readNotes(database.db));
+    store = new LevelStore(
+      database,
+      limits,
+      now,
+      options.durability === 'power',
+      await readCompactionState(database.db),
+    );
     const damaged = await store.load((cause) => options.damaged?.(refusedBy(cause)));
     if (damaged > 0)
       repaired(`${damaged} damaged bytes in the journal`, 'some rumors, and perhaps some of the last commits');

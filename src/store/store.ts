@@ -6,10 +6,10 @@ import type { Seen } from '../base/agent.ts';
 import type { PeerId, RumorId } from '../base/ids.ts';
 
 /** Everything that one event changed. Either all of it reaches the disk, or nothing. */
-export interface Changes {
+export interface EventChanges {
   /** The agent whose state this is. */
   readonly agent: string;
-  readonly saves?: readonly Saved[];
+  readonly saves?: readonly ValueChange[];
   /**
    * All values that the agent has overwritten or deleted, with these saves or earlier, must leave the disk's files.
    * That happens a little later, see purge/purger.ts.
@@ -24,7 +24,7 @@ export interface Changes {
 }
 
 /** `value` is CBOR, made by `encodePayload`. `undefined` deletes the key. */
-export interface Saved {
+export interface ValueChange {
   readonly key: string;
   readonly value: Uint8Array | undefined;
 }
@@ -76,7 +76,7 @@ export interface RumorPart {
  * @param error `HEARSAY_STORE_FAILED` or `HEARSAY_CLOSED`; `undefined` if everything is on disk
  * @param rumorsAt the position of the `rumors`
  */
-export type Done = (error?: Error, rumorsAt?: number) => void;
+export type CommitCallback = (error?: Error, rumorsAt?: number) => void;
 
 /**
  * After closing, reads from disk, `writeMeta` and the `done` of `append` get `HEARSAY_CLOSED`. Reads from RAM still
@@ -145,7 +145,7 @@ export interface Store {
    * The caller bounds how much waits, by counting the missing `done` calls. It must not change `saves` and `rumors`
    * until then.
    */
-  append(changes: Changes, done: Done): void;
+  append(changes: EventChanges, done: CommitCallback): void;
   /**
    * Writes the batch now, not at the end of this turn. In a node's own directory it is on disk when this returns,
    * unless it has more than 1 MiB or `durability` is `power`.

@@ -3,7 +3,7 @@
  * An unread connection buffers without limit, so senders have to watch `bufferedBytes`.
  */
 import { nextTurn } from '#platform';
-import { expectFunction, expectKey, optionsOf } from '../base/arguments.ts';
+import { expectFunction, expectKey, optionsOf } from '../base/argument-checks.ts';
 import { assert, HearsayError } from '../base/errors.ts';
 import { parseAddress } from './address/address.ts';
 import { doorPathIn } from './address/door.ts';

@@ -3,9 +3,9 @@
  */
 import { fact } from '../base/agent.ts';
 import type { Bowl, Effect } from '../base/agent.ts';
-import { expectObject } from '../base/arguments.ts';
+import { expectObject } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
-import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../marks/paths.ts';
+import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../marks/reserved-paths.ts';
 import type { GossipConfig } from './config.ts';
 
 /**

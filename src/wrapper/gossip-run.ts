@@ -12,7 +12,7 @@ import {
   SOURCE_PATH,
   TRUST_WIRE,
   isReserved,
-} from '../marks/paths.ts';
+} from '../marks/reserved-paths.ts';
 import { configChange, expectNoPass, fromSaved, toSaved } from './config.ts';
 import type { GossipConfig } from './config.ts';
 import { FORBIDDEN } from './core/audience.ts';
@@ -28,7 +28,7 @@ import type { StaticSettings } from './effects/route-effects.ts';
 import type { Body, ShownData } from './rumor/body.ts';
 import { Intake } from './rumor/intake.ts';
 import type { ReceivedRumor } from './rumor/intake.ts';
-import { GOSSIP_RUMOR } from '../marks/rumor-bytes.ts';
+import { GOSSIP_RUMOR } from '../marks/rumor-format.ts';
 import { Choices } from './saved/config-choices.ts';
 import { readHeld } from './saved/held-entries.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { isPeerId, isRumorId, madeRumorId, readHex } from '../../src/base/ids.ts';
+import { isPeerId, isRumorId, uncheckedRumorId, readHex } from '../../src/base/ids.ts';
 
 const HEX_64 = /^[0-9a-f]{64}$/;
 
@@ -43,7 +43,7 @@ describe.each([
 });
 
 test('madeRumorId makes its hash a rumor id, and no other text', () => {
-  const made = madeRumorId('12'.repeat(32));
+  const made = uncheckedRumorId('12'.repeat(32));
   expect([isRumorId(made), isRumorId('12'.repeat(31)), isRumorId('x'.repeat(64))]).toEqual([true, false, false]);
 });
 

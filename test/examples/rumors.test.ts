@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { parseInvite } from '../../src/pals/invite.ts';
+import { parseInvite } from '../../src/pals/invite-link.ts';
 import { spawnModule } from '../support/child.ts';
 import type { Running } from '../support/child.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { isPersonName } from '../../src/marks/names.ts';
-import { plainNameOf } from '../../src/marks/plain-names.ts';
+import { v1NameOf } from '../../src/marks/v1-names.ts';
 import { character } from '../support/character.ts';
 
 /** The rule of the first version. Its answer depends on the engine's Unicode tables. */
@@ -56,14 +56,14 @@ describe('the plain form of a name', () => {
     ['Zoë 李 ශ්රී 😀', 'Zoë 李 ශ්රී 😀'],
     [' Ann', ' Ann'],
   ])('of %s is %s', (name, plain) => {
-    expect(plainNameOf(name, 'ab12')).toBe(plain);
+    expect(v1NameOf(name, 'ab12')).toBe(plain);
   });
 
   test('has only characters that every engine knows', () => {
     const unknown = [];
     for (let point = 0x20; point < 0x11_0000; point += 1) {
       const character = String.fromCodePoint(point);
-      if (/\p{C}/u.test(character) && plainNameOf(character, '') !== '') unknown.push(point.toString(16));
+      if (/\p{C}/u.test(character) && v1NameOf(character, '') !== '') unknown.push(point.toString(16));
     }
     expect(unknown).toEqual([]);
   });
@@ -72,8 +72,8 @@ describe('the plain form of a name', () => {
     const names = fc.string({ unit: character, minLength: 1, maxLength: 20 }).filter(isPersonName);
     fc.assert(
       fc.property(names, (name) => {
-        const plain = plainNameOf(name, 'ab12');
-        return isNameForFirst(plain) && plainNameOf(plain, 'ab12') === plain;
+        const plain = v1NameOf(name, 'ab12');
+        return isNameForFirst(plain) && v1NameOf(plain, 'ab12') === plain;
       }),
       { numRuns: 2_000 },
     );

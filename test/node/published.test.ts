@@ -6,7 +6,7 @@ import { topicOf } from '../../src/runtime/host/open-broadcasts.ts';
 import { Subscriber } from '../../src/runtime/host/subscriptions/subscriber.ts';
 import { configure, defineMarks, withGossip } from '../../src/index.ts';
 import type { Agent, GossipConfig } from '../../src/index.ts';
-import { RUMORS_PATH } from '../../src/marks/paths.ts';
+import { RUMORS_PATH } from '../../src/marks/reserved-paths.ts';
 import { FRIEND, STRANGER, loneHost } from '../support/lone-host.ts';
 import { TestNetwork, befriend, next } from '../support/nodes.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { GossipApp, HearsayNode, PeerId, SharingOptions } from '../../src/index.ts';
-import { block, MAX_BLOCKED } from '../../src/pals/blocks.ts';
+import { block, MAX_BLOCKED } from '../../src/pals/block-list.ts';
 import { trustOf } from '../../src/pals/trust.ts';
 import { ManualClock } from '../support/clock.ts';
 import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';

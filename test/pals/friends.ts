@@ -1,6 +1,6 @@
 /** Shared by the tests of pals: peers, fixed random numbers, and records and effects in short form. */
 import type { PeerId } from '../../src/base/ids.ts';
-import { Pals } from '../../src/pals/core/core.ts';
+import { PalsCore } from '../../src/pals/core/pals-core.ts';
 import type { PalRecord, PalsEffect } from '../../src/pals/core/types.ts';
 import type { Random } from '../../src/base/random.ts';
 
@@ -22,8 +22,11 @@ export const DAY = 24 * HOUR;
 export const steady: Random = { below: (bound) => Math.floor(bound / 2), fork: () => steady };
 
 /** Ann's graph. */
-export function ann(saved: Iterable<readonly [PeerId, PalRecord]> = [], { maxPals = 100, maxLinks = 8 } = {}): Pals {
-  return new Pals({ self: ANN, incarnation: life(1), random: steady, maxPals, maxLinks }, saved);
+export function ann(
+  saved: Iterable<readonly [PeerId, PalRecord]> = [],
+  { maxPals = 100, maxLinks = 8 } = {},
+): PalsCore {
+  return new PalsCore({ self: ANN, incarnation: life(1), random: steady, maxPals, maxLinks }, saved);
 }
 
 export const STRANGER: PalRecord = { lists: null, receipt: null, mine: null, theirs: null, incarnation: null };

@@ -3,7 +3,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import type { PalsEvent } from '../../src/pals/core/types.ts';
-import { parseInvite } from '../../src/pals/invite.ts';
+import { parseInvite } from '../../src/pals/invite-link.ts';
 import { DAY } from './friends.ts';
 import { World } from './tiny-host.ts';
 import type { TinyNode } from './tiny-host.ts';

@@ -6,7 +6,7 @@ import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import type { InvitePort } from '../../src/pals/invites.ts';
 import type { PalsPort } from '../../src/pals/pals-port.ts';
-import type { Command } from '../../src/pals/messages.ts';
+import type { PalsCommand } from '../../src/pals/messages.ts';
 import { PalsHandle } from '../../src/pals/pals-handle.ts';
 import { ANN, BOB, CAT, DAN, EVE } from './friends.ts';
 
@@ -17,10 +17,10 @@ const FOUND: Readonly<Record<string, readonly string[]>> = {
   '/mutuals': [DAN],
   '/lists': ['work'],
 };
-const asked: Command[] = [];
+const asked: PalsCommand[] = [];
 const app: PalsPort = {
   peek: (path) => FOUND[path] ?? [],
-  poke: (_mark, command) => Promise.resolve(void asked.push(command as Command)),
+  poke: (_mark, command) => Promise.resolve(void asked.push(command as PalsCommand)),
   watch: () => NEVER,
 };
 const pals = new PalsHandle(app, new Invites(app, {} as InvitePort, DEFAULT_NODE_LIMITS), {

@@ -7,7 +7,7 @@ import { ACK, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/wire
 import { encodePayload } from '../../src/marks/payload.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from '../../src/network/peers/wire/messages.ts';
 import type { Message } from '../../src/network/peers/wire/messages.ts';
-import { encodeRumor, rumorId } from '../../src/marks/rumor-bytes.ts';
+import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const pages = ['PROTOCOL.md', ...readdirSync(join(ROOT, 'docs/protocol')).map((page) => `docs/protocol/${page}`)];
@@ -122,10 +122,10 @@ describe('node messages', () => {
 describe('reasons', () => {
   const unions = [
     ['of a payload', 'marks/payload-decode.ts', 'PayloadReason'],
-    ['of a rumor', 'marks/rumor-bytes.ts', 'RumorFault'],
+    ['of a rumor', 'marks/rumor-format.ts', 'RumorFault'],
     ['of a frame', 'transport/channel/frames.ts', 'FrameFault'],
     ['of an address record', 'network/peers/addresses/address-record.ts', 'RecordReason'],
-    ['of a gesture', 'pals/core/register.ts', 'GestureRefusal'],
+    ['of a gesture', 'pals/core/gestures.ts', 'GestureRefusal'],
     ['of an overlay message that changes nothing', 'network/hyparview/messages.ts', 'IgnoredReason'],
     ['of a redemption', 'pals/invite-table.ts', 'TokenRefusal'],
   ] as const;

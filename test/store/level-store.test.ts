@@ -10,13 +10,13 @@ import type { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
-import { BUCKET_MS, LOG_END, LOG_START, logKey } from '../../src/store/database/layout.ts';
-import type { StorePlace } from '../../src/store/database/open-database.ts';
+import { BUCKET_MS, LOG_END, LOG_START, logKey } from '../../src/store/database/key-layout.ts';
+import type { StoreLocation } from '../../src/store/database/open-database.ts';
 import { CHECKSUM_BYTES } from '../../src/store/database/checksum.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import { MAX_IDS } from '../../src/store/seen/id-ring.ts';
-import { ID_RECORD_BYTES } from '../../src/store/seen/packing.ts';
-import type { Changes, Remembered, Store } from '../../src/store/store.ts';
+import { ID_RECORD_BYTES } from '../../src/store/seen/id-record.ts';
+import type { EventChanges, Remembered, Store } from '../../src/store/store.ts';
 import { AGENT, commit, event, idOf, numberBytes, replayed, rumorsOf, stateAfter } from './fixtures/events.ts';
 
 const HOUR_MS = 3_600_000;
@@ -64,7 +64,7 @@ afterEach(async () => {
 });
 
 async function open(
-  place: StorePlace,
+  place: StoreLocation,
   given: Partial<NodeLimits> = {},
   now: () => number = () => DAY_MS * 20_000,
 ): Promise<Store> {
@@ -93,14 +93,14 @@ const seen = (n: number, hops = 1, delivered = true, relayed = false): Remembere
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
 describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (kind) => {
-  async function somewhere(): Promise<StorePlace> {
+  async function somewhere(): Promise<StoreLocation> {
     const { place, clean } = await places[kind]();
     cleaners.push(clean);
     return place;
   }
 
   /** Opens a copy of what is on disk now, as if the process had been killed. */
-  async function crash(place: StorePlace): Promise<Store> {
+  async function crash(place: StoreLocation): Promise<Store> {
     const copy = await somewhere();
     if ('dir' in place && 'dir' in copy) await cp(place.dir, copy.dir, { recursive: true });
     if ('level' in place && 'level' in copy)
@@ -110,7 +110,7 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
 
   async function reopen(
     store: Store,
-    place: StorePlace,
+    place: StoreLocation,
     given: Partial<NodeLimits> = {},
     now?: () => number,
   ): Promise<Store> {
@@ -179,7 +179,10 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     const limits = { maxPayloadWindowBytes: 20_000 };
     const store = await open(place, limits);
     await commit(store, { agent: 'b', rumors });
-    const save = (i: number): Changes => ({ ...event(i), saves: [{ key: 'count', value: new Uint8Array(1_000) }] });
+    const save = (i: number): EventChanges => ({
+      ...event(i),
+      saves: [{ key: 'count', value: new Uint8Array(1_000) }],
+    });
     for (let i = 0; store.rumorsToDrop === undefined; i += 1) await commit(store, save(i));
     const after = await reopen(store, place, limits);
     expect(after.rumorsToDrop !== undefined).toBe(isNeeded);
@@ -366,7 +369,7 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     /** Restarts the store several times, since each start expires only six hours more. */
     async function settle(
       store: Store,
-      place: StorePlace,
+      place: StoreLocation,
       given: Partial<NodeLimits>,
       now: () => number,
       steps: number,

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { Level } from 'level';
 import { MemoryLevel } from 'memory-level';
 import { nodeLimits } from '../../src/base/limits.ts';
-import type { StorePlace } from '../../src/store/database/open-database.ts';
+import type { StoreLocation } from '../../src/store/database/open-database.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import { PURGE_DELAY_MS, PURGE_INTERVAL_MS } from '../../src/store/purge/purger.ts';
 import type { Store } from '../../src/store/store.ts';
@@ -30,7 +30,7 @@ afterEach(async () => {
   await rm(dir, { recursive: true });
 });
 
-const open = (place: StorePlace = { dir }): Promise<Store> =>
+const open = (place: StoreLocation = { dir }): Promise<Store> =>
   openStore(place, nodeLimits(), () => Date.now(), { damaged: (error) => damages.push(error.value) });
 
 /** One record holds the secret, a rumor, an id and values that stay. */
@@ -43,7 +43,7 @@ async function fill(store: Store): Promise<void> {
 const erase = (store: Store, key = 'secret'): Promise<unknown> =>
   commit(store, { agent: AGENT, saves: [{ key, value: undefined }], isErasure: true });
 
-async function expectTheRest(place?: StorePlace): Promise<void> {
+async function expectTheRest(place?: StoreLocation): Promise<void> {
   const store = await open(place);
   expect(await store.readAgent(AGENT)).toEqual(stateAfter(1));
   expect((await rumorsOf(store, AGENT)).map(({ part }) => Uint8Array.from(part))).toEqual([RUMOR]);

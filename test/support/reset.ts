@@ -1,5 +1,5 @@
 /** Runs before each test file, and resets the module state that runtime.js would carry over from the file before. */
-import { resetWake } from '../../src/base/platform/wake.ts';
+import { resetWake } from '../../src/base/platform/wake-detector.ts';
 
 // One node or long timer that an earlier file left keeps the shared interval alive, out of reach of fake timers.
 resetWake();

@@ -1,7 +1,7 @@
 /** Frames of rumors as peers send them, for an agent called `lines`. */
 import { RumorFrameReader, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
-import { encodeRumor, rumorId } from '../../src/marks/rumor-bytes.ts';
+import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 
 /** A rumor of any mark and payload, with the id that it should have. */
 export function recordFor(payload: Uint8Array, mark = 'line'): Uint8Array {

@@ -10,7 +10,7 @@ import { decodeOverlay } from '../../src/network/peers/overlays/messages.ts';
 import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { Message } from '../../src/network/peers/wire/messages.ts';
 import type { Identity } from '../../src/transport/identity.ts';
-import { encodeRumor, parseRumor } from '../../src/marks/rumor-bytes.ts';
+import { encodeRumor, parseRumor } from '../../src/marks/rumor-format.ts';
 
 type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 export type Said = { readonly type: Message['type'] } & Readonly<Record<string, Json>>;

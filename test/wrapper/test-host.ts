@@ -10,7 +10,7 @@ import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import type { Random } from '../../src/base/random.ts';
-import { parseRumor, rumorId } from '../../src/marks/rumor-bytes.ts';
+import { parseRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { ANN, NOW } from './core/names.ts';
 
 /** How an event ended: with effects, or with the reason why it was dropped. */

@@ -8,7 +8,7 @@ import type { Effect } from '../../src/base/agent.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { seededRandom } from '../../src/base/random.ts';
-import { encodeRumor, passedRumor } from '../../src/marks/rumor-bytes.ts';
+import { encodeRumor, passedRumor } from '../../src/marks/rumor-format.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import { BOB, CAT, DAN } from './core/names.ts';
 import { distance } from './distance.ts';

@@ -6,7 +6,7 @@ import type { PeerId, RumorId } from '../../src/base/ids.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import type { Marks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
-import { encodeRumor, passedRumor, rumorId } from '../../src/marks/rumor-bytes.ts';
+import { encodeRumor, passedRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import type { GossipOptions } from '../../src/wrapper/with-gossip.ts';
 import { TestHost } from './test-host.ts';

@@ -7,13 +7,13 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
 import { assert } from '../errors.ts';
-import { lazily } from '../util/lazily.ts';
+import { lazily } from '../util/lazy-import.ts';
 import { Preverifier } from './preverifier.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
 
 /** Only backups and networks with a password need scrypt. */
-const loadScrypt = /* @__PURE__ */ lazily(() => import('./scrypt.ts'));
+const loadScrypt = /* @__PURE__ */ lazily(() => import('./scrypt-chunk.ts'));
 
 const P: bigint = 2n ** 255n - 19n;
 /** X25519 (RFC 7748, section 5). The `x25519` of @noble/curves would add a second Ed25519 to the bundle. */

@@ -16,7 +16,7 @@ import crypto, {
 import type { KeyObject } from 'node:crypto';
 import { assert } from '../errors.ts';
 import { keepNewest } from '../util/keep-newest.ts';
-import { LEAST_BYTES, lend } from '../util/buffer-pool.ts';
+import { MAX_UNPOOLED_BYTES, lend } from '../util/buffer-pool.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
 
@@ -26,7 +26,7 @@ type Curve = 'Ed25519' | 'X25519';
 const { hash } = crypto;
 
 /** Ed25519 public keys cached as `KeyObject`s: as many as a group has devices. */
-const MAX_AUTHORS = 256;
+const MAX_CACHED_KEYS = 256;
 /** Up to this size, copying two parts together is faster than a `Hash` object. At 16 KiB both take 12 µs. */
 const MAX_JOINED_BYTES: number = 16 * 1024;
 /** Nonces and salts come from a batch of random bytes. Keys are longer, and are drawn one by one. */
@@ -105,7 +105,7 @@ function signatures(): Pick<Primitives, 'ed25519PublicKey' | 'ed25519Sign' | 'ed
       if (!authors.has(name)) {
         if (isWeakEd25519Key(publicKey)) return false;
         authors.set(name, importPublic('Ed25519', publicKey));
-        keepNewest(authors, MAX_AUTHORS);
+        keepNewest(authors, MAX_CACHED_KEYS);
       }
       // OpenSSL refuses S >= L, and compares R as bytes, so only its canonical form passes.
       return verify(null, message, authors.get(name)!, signature);
@@ -128,7 +128,7 @@ function agreement(): Pick<Primitives, 'x25519PublicKey' | 'x25519'> {
 function aead(): Pick<Primitives, 'seal' | 'open'> {
   return {
     seal(key, nonce, plaintext, associated, scratch) {
-      const sealed = roomFor(plaintext.length + TAG_BYTES, scratch);
+      const sealed = outputBuffer(plaintext.length + TAG_BYTES, scratch);
       const cipher = createCipheriv(AEAD, key, nonce, AEAD_OPTIONS);
       if (associated.length > 0) cipher.setAAD(associated, { plaintextLength: plaintext.length });
       sealed.set(cipher.update(plaintext));
@@ -153,9 +153,9 @@ function aead(): Pick<Primitives, 'seal' | 'open'> {
   };
 }
 
-function roomFor(length: number, scratch: Uint8Array | undefined): Uint8Array {
+function outputBuffer(length: number, scratch: Uint8Array | undefined): Uint8Array {
   if (scratch !== undefined && length <= scratch.length) return scratch.subarray(0, length);
-  return length > LEAST_BYTES ? Buffer.from(lend(length), 0, length) : Buffer.allocUnsafeSlow(length);
+  return length > MAX_UNPOOLED_BYTES ? Buffer.from(lend(length), 0, length) : Buffer.allocUnsafeSlow(length);
 }
 
 /** Imports a public key as JWK, in 7 µs. DER would take OpenSSL 3 about 90 µs. */

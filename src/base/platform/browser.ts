@@ -1,8 +1,8 @@
 /** What a node needs from its machine, as browsers have it, in a tab or a worker. The same names as in node.ts. */
 import { HearsayError } from '../errors.ts';
-import { PageLevel } from './page-level.ts';
+import { IndexedDbLevel } from './indexed-db-level.ts';
 
-export { Buffer } from './page-buffer.ts';
+export { Buffer } from './browser-buffer.ts';
 
 /** A call that waits for the next turn of the event loop. */
 export interface Turn {
@@ -26,7 +26,7 @@ export function cancelTurn(turn: Turn | undefined): void {
 }
 
 /** Browsers open no files to load code. */
-export function expectFiles(): void {
+export function expectFileDescriptors(): void {
   return undefined;
 }
 
@@ -85,7 +85,7 @@ export function pageHost(): string | undefined {
  * Whether the browser would ask the user now before this page may dial this computer or its network. Chrome does so
  * for pages of the web. Others do not know the permission.
  */
-export async function asksUser(): Promise<boolean> {
+export async function needsLocalNetworkPermission(): Promise<boolean> {
   if (isLocalPage() || !('permissions' in navigator)) return false;
   const name = 'local-network-access' as PermissionName;
   return navigator.permissions.query({ name }).then(
@@ -139,7 +139,7 @@ export function resolveTxt(
   return Promise.reject(new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'address', message, value: name }));
 }
 
-const REMAINDERS: Uint32Array = Uint32Array.from({ length: 256 }, (_, byte) => {
+const CRC_TABLE: Uint32Array = Uint32Array.from({ length: 256 }, (_, byte) => {
   let remainder = byte;
   for (let bit = 0; bit < 8; bit += 1) remainder = (remainder >>> 1) ^ (remainder & 1 ? 0xedb88320 : 0);
   return remainder;
@@ -149,27 +149,27 @@ const REMAINDERS: Uint32Array = Uint32Array.from({ length: 256 }, (_, byte) => {
 export function crc32(bytes: Uint8Array, start: number = 0): number {
   let crc = ~start;
   // Indexed, because `for…of` over a typed array takes several times as long.
-  for (let i = 0; i < bytes.length; i += 1) crc = (crc >>> 8) ^ REMAINDERS[(crc ^ bytes[i]!) & 0xff]!;
+  for (let i = 0; i < bytes.length; i += 1) crc = (crc >>> 8) ^ CRC_TABLE[(crc ^ bytes[i]!) & 0xff]!;
   return ~crc >>> 0;
 }
 
 /** The only key there, in ASCII. */
-const SEED: Uint8Array = Uint8Array.from([0x73, 0x65, 0x65, 0x64]);
+const SEED_KEY: Uint8Array = Uint8Array.from([0x73, 0x65, 0x65, 0x64]);
 /** The seeds of this page's nodes, by `dir`. */
 const seeds = new Map<string, Uint8Array>();
 
 /** Tabs close, and browsers delete their data. */
-export const isLasting = false;
+export const hasDurableStorage = false;
 
 /** The seed of a node's identity. It has a database of its own, so that it stays when the other one is damaged. */
 export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
-  const seed = await inSeedDatabase(dir, (db) => db.get(SEED));
+  const seed = await inSeedDatabase(dir, (db) => db.get(SEED_KEY));
   if (seed !== undefined) seeds.set(dir, seed);
   return seed;
 }
 
 export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
-  await inSeedDatabase(dir, (db) => db.put(SEED, seed));
+  await inSeedDatabase(dir, (db) => db.put(SEED_KEY, seed));
   seeds.set(dir, seed);
 }
 
@@ -179,8 +179,8 @@ export async function restoreSeed(dir: string): Promise<void> {
   if (seed !== undefined && (await readSeed(dir)) === undefined) await writeSeed(dir, seed);
 }
 
-async function inSeedDatabase<T>(dir: string, work: (db: PageLevel) => Promise<T>): Promise<T> {
-  const db = new PageLevel(dir, { prefix: 'hearsay-identity/' });
+async function inSeedDatabase<T>(dir: string, work: (db: IndexedDbLevel) => Promise<T>): Promise<T> {
+  const db = new IndexedDbLevel(dir, { prefix: 'hearsay-identity/' });
   try {
     await db.open();
     return await work(db).finally(() => db.close());

@@ -10,9 +10,9 @@ import { HearsayError } from '../errors.ts';
 
 export { Buffer } from 'node:buffer';
 export { readSeed, writeSeed } from './seed-file.ts';
-export { openPort } from './open-port.ts';
-export { localHosts } from './networks.ts';
-export { onWake } from './wake.ts';
+export { openPort } from './port-mapping.ts';
+export { localHosts } from './network-interfaces.ts';
+export { onWake } from './wake-detector.ts';
 
 // Imported by name, it would end an old Node with a SyntaxError that explains nothing.
 export const crc32: typeof zlib.crc32 = zlib.crc32;
@@ -23,7 +23,7 @@ if (typeof crc32 !== 'function')
   });
 
 /** Whether a node here is a good place for what others want to keep. */
-export const isLasting = true;
+export const hasDurableStorage = true;
 
 /** Whether on-demand code comes from this machine, so that loading it early costs no download. */
 export const isCodeLocal = true;
@@ -46,18 +46,18 @@ export function pageHost(): string | undefined {
 }
 
 /** Nobody is asked before a dial. */
-export function asksUser(): Promise<boolean> {
+export function needsLocalNetworkPermission(): Promise<boolean> {
   return Promise.resolve(false);
 }
 
 /** What Node opens at once while it loads the code of a node (measured: between 96 and 128). */
-const FILES = 128;
+const LOADER_FILE_DESCRIPTORS = 128;
 
 /** @throws NodeJS.ErrnoException if the system has no room for the files of code that is to be loaded */
-export function expectFiles(): void {
+export function expectFileDescriptors(): void {
   const files: number[] = [];
   try {
-    while (files.length < FILES) files.push(openSync(devNull, 'r'));
+    while (files.length < LOADER_FILE_DESCRIPTORS) files.push(openSync(devNull, 'r'));
   } catch (error) {
     if (/^E[MN]FILE$/.test((error as NodeJS.ErrnoException).code ?? '')) throw error;
   } finally {

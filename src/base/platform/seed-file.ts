@@ -85,7 +85,7 @@ async function readIdentityFile(path: string): Promise<string | undefined> {
     return await withFile(path, 'r', async (file) => {
       const mode = (await file.stat()).mode & 0o777;
       // Windows has no modes. There the file is as private as its directory.
-      if (process.platform !== 'win32' && (mode & OTHERS) !== 0 && (await keepsModes(`${path}.new`))) {
+      if (process.platform !== 'win32' && (mode & OTHERS) !== 0 && (await supportsModes(`${path}.new`))) {
         const message = `Other users have access to ${path}, which holds the node's secret key. Run "chmod 600 ${path}", or make a new identity if somebody may have copied it.`;
         throw new HearsayError('HEARSAY_BAD_IDENTITY', {
           field: 'identity',
@@ -109,7 +109,7 @@ async function readIdentityFile(path: string): Promise<string | undefined> {
  * Whether the file system can keep a file from others. FAT cannot, and neither can many network disks.
  * @param trial a file that may be overwritten
  */
-async function keepsModes(trial: string): Promise<boolean> {
+async function supportsModes(trial: string): Promise<boolean> {
   try {
     await rm(trial, { force: true });
     return await withFile(trial, 'wx', async (file) => ((await file.stat()).mode & OTHERS) === 0);

@@ -23,31 +23,31 @@ const POOLS: readonly Pool[] = [
   { bytes: 1024 * 1024 + 8 * 1024, most: 3, spare: [] },
 ];
 /** Buffers up to this size are not pooled, because they are cheap. */
-export const LEAST_BYTES: number = 8 * 1024;
+export const MAX_UNPOOLED_BYTES: number = 8 * 1024;
 /** How many use each buffer that is lent. */
-const users = new WeakMap<ArrayBufferLike, { count: number }>();
+const refCounts = new WeakMap<ArrayBufferLike, { count: number }>();
 
 /** Tests fill returned buffers with rubbish here, so that whoever still reads one notices. */
 export const lending: { returned: (buffer: ArrayBuffer) => void } = { returned: () => undefined };
 
 /** @returns at least that many bytes, of any content, for one user */
 export function lend(leastBytes: number): ArrayBuffer {
-  const pool = leastBytes <= LEAST_BYTES ? undefined : POOLS.find(({ bytes }) => bytes >= leastBytes);
+  const pool = leastBytes <= MAX_UNPOOLED_BYTES ? undefined : POOLS.find(({ bytes }) => bytes >= leastBytes);
   const buffer = pool?.spare.pop() ?? new ArrayBuffer(pool?.bytes ?? leastBytes);
-  users.set(buffer, { count: 1 });
+  refCounts.set(buffer, { count: 1 });
   return buffer;
 }
 
 /** One more uses a buffer that is lent. */
 export function share(buffer: ArrayBuffer): void {
-  users.get(buffer)!.count += 1;
+  refCounts.get(buffer)!.count += 1;
 }
 
 /** Does nothing for a buffer that is not lent. */
 export function giveBack(buffer: ArrayBufferLike): void {
-  const use = users.get(buffer);
+  const use = refCounts.get(buffer);
   if (use === undefined || (use.count -= 1) > 0) return;
-  users.delete(buffer);
+  refCounts.delete(buffer);
   lending.returned(buffer as ArrayBuffer);
   const pool = POOLS.find(({ bytes }) => bytes === buffer.byteLength);
   if (pool !== undefined && pool.spare.length < pool.most) pool.spare.push(buffer as ArrayBuffer);

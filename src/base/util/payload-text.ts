@@ -17,12 +17,12 @@ export function jsonOf(value: unknown, space?: number): string {
 }
 
 /** The text that a person wrote: the payload itself or its field `text`. `undefined` for other payloads. */
-export function writtenIn(data: unknown): string | undefined {
+export function plainTextOf(data: unknown): string | undefined {
   const text = typeof data === 'object' && data !== null && 'text' in data ? data.text : data;
   return typeof text === 'string' ? text : undefined;
 }
 
 /** What a person wrote, or else the payload as JSON. */
 export function payloadText(data: unknown): string {
-  return writtenIn(data) ?? jsonOf(data);
+  return plainTextOf(data) ?? jsonOf(data);
 }

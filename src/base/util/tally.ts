@@ -18,6 +18,6 @@ export class Tally {
 }
 
 /** Whether to report it this time: the 1st, 2nd, 4th, 8th … */
-export function isTold(count: number): boolean {
+export function shouldReport(count: number): boolean {
   return Number.isInteger(Math.log2(count));
 }

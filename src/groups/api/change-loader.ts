@@ -1,5 +1,5 @@
 /** Loads the code of the calls that change a group's members. A page fetches it with the first one at the latest. */
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type * as code from './change-code.ts';
 
 /** `undefined` until the code has loaded. */

@@ -1,5 +1,5 @@
 /** The order in which a group's handle shuts down, on `close` and on `leave`. `departures.ts` signs the goodbye. */
-import { flagsOf } from '../../base/arguments.ts';
+import { flagsOf } from '../../base/argument-checks.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Departures } from '../membership/departures.ts';

@@ -15,7 +15,7 @@ import {
   Subject,
 } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { flagsOf } from '../../base/arguments.ts';
+import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';

@@ -1,6 +1,6 @@
 /** The interfaces of an open group that other folders may use beyond the public `Group`, one for each kind of user. */
 import type { Observable } from 'rxjs';
-import { insideOf } from '../../base/util/facade.ts';
+import { implementationOf } from '../../base/util/facade.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Departures } from '../membership/departures.ts';
 import type { GroupCore } from '../core/group-core.ts';
@@ -70,7 +70,7 @@ export interface DeviceGroup
 }
 
 /** @param group from `node.group` or `node.accept` */
-const handleOf = (group: Pick<Group, 'share'>): GroupHandle => insideOf(group) as GroupHandle;
+const handleOf = (group: Pick<Group, 'share'>): GroupHandle => implementationOf(group) as GroupHandle;
 
 export const documentGroupOf: (group: Pick<Group, 'share'>) => DocumentGroup = handleOf;
 export const shownGroupOf: (group: Group) => ShownGroup = handleOf;

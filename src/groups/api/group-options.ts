@@ -1,5 +1,5 @@
 /** Checks what an app says about a group: its name, its schema, and how much to store. */
-import { expectObject, nameInUse, optionsOf } from '../../base/arguments.ts';
+import { expectObject, nameInUse, optionsOf } from '../../base/argument-checks.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { isName, MAX_NAME_BYTES } from '../../marks/names.ts';
 import { isSchema } from '../../marks/schema.ts';

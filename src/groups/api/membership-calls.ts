@@ -2,7 +2,7 @@
  * The calls by which an app changes the members of a group, or its protocol version: `invite`, `uninvite`, `remove`,
  * `renew` and `upgrade`. `departures.ts` carries out a removal.
  */
-import { flagsOf, optionsOf } from '../../base/arguments.ts';
+import { flagsOf, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { CATCH_UP_MS } from '../membership/departures.ts';
@@ -63,7 +63,7 @@ export class MembershipCalls {
     const hasSiblings = group.people.some(({ me, devices }) => me && devices.length > 1);
     // Our other devices may have made links of which this one has not heard yet.
     if (link === undefined && hasSiblings) await group.caughtUp(CATCH_UP_MS);
-    await this.#port.invites.takeBack(link, { group: group.name });
+    await this.#port.invites.revoke(link, { group: group.name });
   }
 
   /** @param id of a person, or of one of our user's devices */

@@ -1,5 +1,5 @@
 /** Loads the code that applies an app's schema to what it sends in a group. A page waits for it only if it has one. */
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type * as code from './schema-code.ts';
 
 /** Set before any group gets a schema. */

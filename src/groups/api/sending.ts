@@ -1,6 +1,6 @@
 /** The calls by which an app sends, edits and takes back messages: checks each one, and hands it to the core. */
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
-import { flagsOf, nameInUse, optionsOf } from '../../base/arguments.ts';
+import { flagsOf, nameInUse, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { changeCode, loadChangeCode } from './change-loader.ts';

@@ -1,5 +1,5 @@
 /** The data that an app shares in a group, by name. */
-import { expectKey, expectMethods } from '../../base/arguments.ts';
+import { expectKey, expectMethods } from '../../base/argument-checks.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { Shared } from '../group.ts';
 import type { Replica } from '../sync/sync.ts';

@@ -10,7 +10,7 @@ import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
 import type { MemberShelves } from '../keepers/server/member-shelves.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { dataIn, encodePayload, viewBytes } from '../../marks/payload.ts';
-import type { Saved } from '../../store/store.ts';
+import type { ValueChange } from '../../store/store.ts';
 import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime/broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
 import type { AppEntries } from '../messages/app-entries.ts';
@@ -465,8 +465,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /** Coalesces an event's writes: the last value of each key, and no delete of a key that was never stored. */
-  #toWrite(saves: Outcome['saves']): readonly Saved[] {
-    const changes: Saved[] = [];
+  #toWrite(saves: Outcome['saves']): readonly ValueChange[] {
+    const changes: ValueChange[] = [];
     for (const [key, value] of saves.length > 1 ? new Map(saves) : saves)
       if (value !== undefined) changes.push({ key, value: encodePayload(value, Infinity) });
       else if (this.#values.saved.has(key)) changes.push({ key, value });

@@ -8,7 +8,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPersonName } from '../../marks/names.ts';
 import { dataIn } from '../../marks/payload.ts';
-import { parseInvite } from '../../pals/invite.ts';
+import { parseInvite } from '../../pals/invite-link.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
 import type { Credentials } from '../keys/credentials.ts';
 import { LINK_MS, linkPath } from './me-agent.ts';

@@ -4,15 +4,15 @@ import { BehaviorSubject, concat, defer, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { save } from '../../base/agent.ts';
 import type { AgentEvent } from '../../base/agent.ts';
-import { optionsOf } from '../../base/arguments.ts';
+import { optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
-import { faceOf } from '../../base/util/facade.ts';
+import { facadeOf } from '../../base/util/facade.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import type { GroupApp } from '../invites/group-app.ts';
 import type { GroupsPort } from '../groups.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';
 import type { NodeEvent } from '../../network/peers/events.ts';
 import type { Backup } from './backup/backup.ts';
@@ -89,7 +89,7 @@ export class MeHandle implements Me {
 
   /** What an app sees. */
   get face(): Me {
-    return faceOf<Me>(this, FACE);
+    return facadeOf<Me>(this, FACE);
   }
 
   async start(): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * Makes blocks and the configs of apps the same on all our devices. Each device saves the merged registers of
- * src/base/registers.ts, and copies them to the map of our devices under the same keys. So a setting outlives its entry in
+ * src/base/register-crdt.ts, and copies them to the map of our devices under the same keys. So a setting outlives its entry in
  * the map, and its author. Apps read their registers when they start, and after each change.
  */
 import type { AgentEvent } from '../../base/agent.ts';
@@ -8,13 +8,13 @@ import type { Clock } from '../../base/clock.ts';
 import { isRecord } from '../group-code.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { choicesIn, opennessOfConfig, VERSIONS_KEY } from '../../marks/choices.ts';
-import { CONFIG_PATH } from '../../marks/paths.ts';
+import { choicesIn, configPermissiveness, VERSIONS_KEY } from '../../marks/saved-config.ts';
+import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
 import type { Invites } from '../../pals/invites.ts';
 import type { BlockChange, PalsHandle } from '../../pals/pals-handle.ts';
-import { mergeRegisters, nextVersion } from '../../base/registers.ts';
-import type { Register, Registers } from '../../base/registers.ts';
+import { mergeRegisters, nextVersion } from '../../base/register-crdt.ts';
+import type { Register, Registers } from '../../base/register-crdt.ts';
 import type { Store } from '../../store/store.ts';
 import { mayBeApp } from './app-names.ts';
 import { APP_TRUST, TRUST } from './me-agent.ts';
@@ -225,7 +225,7 @@ function mergedAt(key: string, copies: readonly unknown[]): Registers {
     (!isBlocks || (isPeerId(name) && key === BLOCKS + name.slice(0, 2) && typeof register[0] === 'boolean'));
   const all = copies
     .map((copy) => Object.fromEntries(Object.entries(isRecord(copy) ? copy : {}).filter(isValid)) as Registers)
-    .reduce((a, b) => mergeRegisters(a, b, isBlocks ? (_id, isOn) => Number(isOn === false) : opennessOfConfig));
+    .reduce((a, b) => mergeRegisters(a, b, isBlocks ? (_id, isOn) => Number(isOn === false) : configPermissiveness));
   if (!isBlocks) return all;
   const newest = (id: string): number => Math.max(0, ...Object.values(all[id]![1]));
   const unblocked = Object.keys(all).filter((id) => all[id]![0] === false);

@@ -1,11 +1,11 @@
 /** Stands for the files of a group until the first one comes. Then it loads the code for them. Shell. */
 import { defer, EMPTY, from as eventually, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { optionsOf } from '../../base/arguments.ts';
+import { optionsOf } from '../../base/argument-checks.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { closed, gone, takenBack } from './file-errors.ts';

@@ -4,7 +4,7 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { PeerId } from '../../base/ids.ts';
-import type { CheckedToSend } from '../../marks/check-to-send.ts';
+import type { CheckedToSend } from '../../marks/outgoing-data.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { validate } from '../../marks/schema.ts';
 import type { Validated } from '../../marks/schema.ts';

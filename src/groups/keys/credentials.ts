@@ -1,5 +1,5 @@
 /** What somebody has to know to take part in a group, and the names that follow from it. Pure. */
-import { beforeSigned } from '../../base/agent-signature.ts';
+import { signaturePrefix } from '../../base/agent-signature.ts';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
@@ -86,7 +86,7 @@ export function topicOf(credentials: Credentials): string {
  */
 export function contextOf(credentials: Credentials, kind: SignedKind = 'statement'): Uint8Array {
   const { rules = 1, purpose = 'group' } = credentials;
-  if (rules === 1) return beforeSigned(topicOf(credentials));
+  if (rules === 1) return signaturePrefix(topicOf(credentials));
   return concat([tagOf(rules, `${rules === 2 ? purpose : kind} signature`), nameFor(`${purpose} name`, credentials)]);
 }
 

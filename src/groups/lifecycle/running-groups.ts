@@ -6,7 +6,7 @@ import type { Agent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { FilesPlace } from '../files/port.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type { Invites } from '../../pals/invites.ts';
 import { isBelow, NEWEST_RULES, successorOf, topicOf } from '../keys/credentials.ts';
 import { withEarlier } from '../invites/directory-agent.ts';

@@ -66,7 +66,7 @@ export class Departures {
     if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
     let devices = shown;
     await group.command((core) => core.remove((devices = devicesNow())));
-    await this.#port.invites.takeBack(undefined, { group: group.name, by: devices });
+    await this.#port.invites.revoke(undefined, { group: group.name, by: devices });
   }
 
   /**

@@ -1,5 +1,5 @@
 /** The calls by which an app changes roles: checks the arguments, hears the members who are online, and signs. */
-import { flagsOf } from '../../base/arguments.ts';
+import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';

@@ -5,7 +5,7 @@
 import { map, NEVER, share, tap } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { madeRumorId } from '../../base/ids.ts';
+import { uncheckedRumorId } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { endOf, expectOptions, TopicBridge } from '../../node/topics/bridge.ts';
@@ -151,5 +151,5 @@ function isDuplicate(error: Error): true {
 }
 
 function idOf(bytes: Uint8Array): RumorId {
-  return madeRumorId(primitives().sha256Hex(bytes));
+  return uncheckedRumorId(primitives().sha256Hex(bytes));
 }

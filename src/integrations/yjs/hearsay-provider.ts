@@ -1,7 +1,7 @@
 import type { Awareness } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
-import { expectKey, expectMethods } from '../../base/arguments.ts';
-import { insideOf } from '../../base/util/facade.ts';
+import { expectKey, expectMethods } from '../../base/argument-checks.ts';
+import { implementationOf } from '../../base/util/facade.ts';
 import { documentGroupOf } from '../../groups/api/group-internals.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Group } from '../../groups/group.ts';
@@ -16,7 +16,7 @@ export type AnyGroup = Pick<Group, 'share'>;
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
 export function expectGroup(group: AnyGroup): void {
-  expectMethods('group', insideOf(group), 'a group from `node.group` or `node.accept`', 'share', 'whenShared');
+  expectMethods('group', implementationOf(group), 'a group from `node.group` or `node.accept`', 'share', 'whenShared');
 }
 
 /**

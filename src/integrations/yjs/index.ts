@@ -3,7 +3,7 @@
  * Small changes reach those who are online at once. Everything else comes by differences, as messages do.
  */
 import * as Y from 'yjs';
-import { expectObject } from '../../base/arguments.ts';
+import { expectObject } from '../../base/argument-checks.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { SharedDocument } from './document.ts';
 import { expectGroup, HearsayProvider } from './hearsay-provider.ts';

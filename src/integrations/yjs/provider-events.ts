@@ -1,4 +1,4 @@
-import { expectFunction, expectText } from '../../base/arguments.ts';
+import { expectFunction, expectText } from '../../base/argument-checks.ts';
 
 /** The events of the usual Yjs providers, with the arguments that y-webrtc and y-websocket give them. */
 export interface ProviderEvents {

@@ -4,7 +4,7 @@
  */
 import type multicastDns from 'multicast-dns';
 import { HearsayError } from '../../base/errors.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { SERVICE } from './announcement.ts';
 import type { Service } from './announcement.ts';
 

@@ -4,7 +4,7 @@ import type { Observable } from 'rxjs';
 import type { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { DownReason } from '../hyparview/messages.ts';
-import { isTold, Tally } from '../../base/util/tally.ts';
+import { shouldReport, Tally } from '../../base/util/tally.ts';
 
 /** Reasons are stable words. No event holds a payload or a key. */
 export type NodeEvent =
@@ -97,7 +97,7 @@ export class NodeEvents {
     const isLoss = event.type === 'dropped';
     const who = isLoss ? '' : 'peer' in event ? event.peer : event.host;
     const count = this.#tally.add(`${event.type} ${event.reason} ${who}`, more);
-    if (isLoss || isTold(count)) this.#events.next({ ...event, count } as NodeEvent);
+    if (isLoss || shouldReport(count)) this.#events.next({ ...event, count } as NodeEvent);
   }
 
   close(): void {

@@ -15,7 +15,7 @@ import type { LocalSource } from '../../runtime/host/host-port.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import type { OverlayChoice } from '../hyparview/config.ts';
 import type { PalsEvent } from '../../pals/core/types.ts';

@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
 import type { ControlPort, ControlServer } from './port.ts';
 import type { ControlReply } from './protocol.ts';

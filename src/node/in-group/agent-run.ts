@@ -10,9 +10,15 @@ import type { Entry } from '../../groups/messages/log.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { RuledMark } from '../../marks/define-marks.ts';
 import { GOSSIP_REVOKED } from '../../marks/names.ts';
-import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, isReserved, RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
+import {
+  GOSSIP_CONFIG_MARK,
+  GOSSIP_PUBLISH_MARK,
+  isReserved,
+  RUMORS_PATH,
+  SOURCE_PATH,
+} from '../../marks/reserved-paths.ts';
 import { copyData, dataIn, encodePayload } from '../../marks/payload.ts';
-import { rumorId } from '../../marks/rumor-bytes.ts';
+import { rumorId } from '../../marks/rumor-format.ts';
 import { validate } from '../../marks/schema.ts';
 import { innerBowl } from '../../wrapper/effects/inner-bowl.ts';
 import { mapEffects } from '../../wrapper/effects/map-effects.ts';

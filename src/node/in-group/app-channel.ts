@@ -10,7 +10,7 @@ import { protocolOf } from '../../groups/protocol.ts';
 import { refusalOf } from '../../groups/api/refusals.ts';
 import type { Voids } from '../../groups/roles/voids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import { rumorId } from '../../marks/rumor-bytes.ts';
+import { rumorId } from '../../marks/rumor-format.ts';
 import type { WrappedRun } from '../../wrapper/audiences.ts';
 import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './message.ts';
 import type { AppMessage } from './message.ts';

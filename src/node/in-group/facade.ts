@@ -2,7 +2,7 @@
 import type { Observable } from 'rxjs';
 import type { AgentEvent, WrappedObject } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
-import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/paths.ts';
+import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import type { App, RunningApp } from '../app.ts';
 import { callsOf } from '../object-calls.ts';
 import { copyPlain } from '../copy-plain.ts';

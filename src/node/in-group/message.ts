@@ -7,7 +7,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { APP_ENTRY } from '../../groups/messages/app-log.ts';
 import type { Said } from '../../groups/messages/log.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
-import { checkToSend } from '../../marks/check-to-send.ts';
+import { checkToSend } from '../../marks/outgoing-data.ts';
 import { encodePayload, kindOf } from '../../marks/payload-encode.ts';
 import type { Schema } from '../../marks/schema.ts';
 import type { Random } from '../../base/random.ts';

@@ -2,7 +2,7 @@
 import { refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Effects, MarkedData } from '../../base/agent.ts';
 import type { Entry } from '../../groups/messages/log.ts';
-import { GOSSIP_CONFIG_MARK } from '../../marks/paths.ts';
+import { GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import { copyData, dataIn } from '../../marks/payload.ts';
 import { checked } from '../../wrapper/object/call.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';

@@ -3,7 +3,7 @@ import { concat, defer, filter, from, Subject } from 'rxjs';
 import { nextTurn } from '#platform';
 import type { Agent, AgentEvent } from '../../base/agent.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { insideOf } from '../../base/util/facade.ts';
+import { implementationOf } from '../../base/util/facade.ts';
 import { GroupHandle } from '../../groups/api/group-handle.ts';
 import { APP_AGENTS } from '../../groups/core/group-shell.ts';
 import { closedError, refusalOf } from '../../groups/api/refusals.ts';
@@ -53,7 +53,7 @@ export async function runInGroup(
 }
 
 function checkedGroup(name: string, agent: Agent, given: unknown): GroupHandle {
-  const group = Object(given) === given ? insideOf(given as object) : given;
+  const group = Object(given) === given ? implementationOf(given as object) : given;
   const rule = 'to be a group, from `await node.group()` or `await node.accept()`';
   expect(group instanceof GroupHandle, 'in', rule, given instanceof Promise ? 'a promise' : typeof given);
   expect(isName(name), 'name', 'to be a string of 1 to 64 bytes', name);

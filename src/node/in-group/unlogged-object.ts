@@ -2,7 +2,7 @@
 import { fact } from '../../base/agent.ts';
 import type { Agent, Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { RUMORS_PATH, SOURCE_PATH } from '../../marks/paths.ts';
+import { RUMORS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn } from '../../marks/payload.ts';
 import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
 import { checked } from '../../wrapper/object/call.ts';

@@ -5,7 +5,7 @@
  */
 import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { expectObject } from '../../base/arguments.ts';
+import { expectObject } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { TopicMessage } from './message.ts';

@@ -6,7 +6,7 @@ import { Buffer } from '#platform';
 import { refuse } from '../../base/agent.ts';
 import type { Agent } from '../../base/agent.ts';
 import type { Heard } from '../../marks/define-marks.ts';
-import { SOURCE_PATH } from '../../marks/paths.ts';
+import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { withNonce, contentOf, invent, topicMarks } from './message.ts';
 import type { TopicMarks } from './message.ts';
 import { CONFIG_PATH, shownConfig } from './admin-config.ts';

@@ -10,7 +10,7 @@ import type { RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { defineMarks } from '../../marks/define-marks.ts';
 import type { Heard, Marks } from '../../marks/define-marks.ts';
-import { rumorId } from '../../marks/rumor-bytes.ts';
+import { rumorId } from '../../marks/rumor-format.ts';
 
 export interface TopicContent {
   readonly bytes: Uint8Array;

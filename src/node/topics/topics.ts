@@ -1,7 +1,7 @@
 /** The topics that a node has joined. */
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic.ts';
 

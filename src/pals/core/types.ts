@@ -1,7 +1,7 @@
 /** The inputs, effects and records of the friend graph. Pure. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
-import type { Gesture, GestureRefusal, Hello, SentGesture } from './register.ts';
+import type { Gesture, GestureRefusal, Hello, SentGesture } from './gestures.ts';
 
 /** All that we know about one peer. Immutable: a change makes a new record. */
 export interface PalRecord {

@@ -5,7 +5,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import type { Saved, Store } from '../../store/store.ts';
+import type { ValueChange, Store } from '../../store/store.ts';
 import { SavedView } from './saved-view.ts';
 
 export interface DurableValuesPort {
@@ -83,7 +83,7 @@ export class DurableValues {
    * @param isErasure the values that were overwritten or deleted until now must leave the disk's files
    * @throws HearsayError `HEARSAY_TOO_LARGE` if there is no room. Then nothing has changed
    */
-  commit(changes: readonly Saved[], done: Done, count: number = 1, isErasure?: boolean): void {
+  commit(changes: readonly ValueChange[], done: Done, count: number = 1, isErasure?: boolean): void {
     const last = this.#pendingCommits.at(-1);
     if (changes.length === 0) return last === undefined ? done() : void last.push(done);
     this.#view.check(changes);

@@ -3,9 +3,9 @@
  */
 import { HearsayError, assert } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { RESERVED } from '../../marks/paths.ts';
+import { RESERVED } from '../../marks/reserved-paths.ts';
 import { decodePayload } from '../../marks/payload.ts';
-import type { Saved } from '../../store/store.ts';
+import type { ValueChange } from '../../store/store.ts';
 
 /**
  * A live, read-only map. Values stay CBOR until they are first read, and are deeply frozen, because a change to them
@@ -32,7 +32,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
   }
 
   /** What {@link apply} needs to make the same view. */
-  get changes(): readonly Saved[] {
+  get changes(): readonly ValueChange[] {
     return [...this.#bytes].map(([key, value]) => ({ key, value }));
   }
 
@@ -77,7 +77,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
   }
 
   /** Call {@link check} first. */
-  apply(changes: readonly Saved[]): void {
+  apply(changes: readonly ValueChange[]): void {
     for (const { key, value } of changes) {
       this.#size += sizeOf(key, value) - sizeOf(key, this.#bytes.get(key));
       this.#decoded.delete(key);
@@ -87,7 +87,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
   }
 
   /** @throws HearsayError `HEARSAY_TOO_LARGE` if the values would take too much room with these changes */
-  check(changes: readonly Saved[]): void {
+  check(changes: readonly ValueChange[]): void {
     let size = this.#size;
     // If a key changes more than once, the last change counts.
     const last = new Map(changes.map(({ key, value }) => [key, value]));

@@ -1,7 +1,7 @@
 /**
  * The way of one rumor through this node, for people: which peers have it, and why others do not. Pure.
  */
-import type { PeerExplanation, WhyNot } from '../../base/explanation.ts';
+import type { PeerExplanation, WhyNot } from '../../base/delivery-explanation.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { PeerMetrics } from '../../base/metrics.ts';
 import type { Peer } from './peer.ts';

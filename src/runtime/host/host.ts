@@ -4,9 +4,9 @@
 import type { Agent, Sign } from '../../base/agent.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { isName } from '../../marks/names.ts';
-import { RUMORS_PATH, TRUST_WIRE } from '../../marks/paths.ts';
+import { RUMORS_PATH, TRUST_WIRE } from '../../marks/reserved-paths.ts';
 import { decodePayload } from '../../marks/payload.ts';
 import type { RemoteAgents, Watcher } from '../broadcast/remote-agents.ts';
 import type { Broadcast, BroadcastEvents } from '../broadcast/broadcast.ts';

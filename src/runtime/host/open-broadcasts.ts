@@ -2,7 +2,7 @@
 import { Buffer } from '#platform';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type { RemoteAgents } from '../broadcast/remote-agents.ts';
 import type { Broadcast, BroadcastEvents } from '../broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../broadcast/durable-values.ts';

@@ -3,7 +3,7 @@
  * would miss a flipped byte. This finds accidents, not tampering.
  */
 import { crc32 } from '#platform';
-import { writeUint32 } from './layout.ts';
+import { writeUint32 } from './key-layout.ts';
 
 export const CHECKSUM_BYTES = 4;
 

@@ -4,16 +4,16 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
-import { PageLevel } from '../../base/platform/page-level.ts';
+import { IndexedDbLevel } from '../../base/platform/indexed-db-level.ts';
 import { JournalLevel } from '../journal/journal-level.ts';
 import { rootCause, VIEW } from './database.ts';
 import type { Database } from './database.ts';
-import type { Handle, Repaired } from './handle.ts';
-import { lockPlace } from './place-lock.ts';
+import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
+import { lockForTab } from './tab-lock.ts';
 
 /** @param wait whether to wait until the place is free @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_STORE_FAILED` */
-export async function openDir(dir: string, wait: boolean): Promise<Handle> {
-  const place = new Place(dir);
+export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
+  const place = new LockedDatabase(dir);
   try {
     await place.open(wait);
   } catch (error) {
@@ -37,7 +37,7 @@ export async function openDir(dir: string, wait: boolean): Promise<Handle> {
 }
 
 /** A database and its lock. */
-class Place {
+class LockedDatabase {
   readonly #dir: string;
   #unlock: () => void = () => undefined;
   /** Another tab may have the place now. */
@@ -50,7 +50,7 @@ class Place {
 
   async open(wait: boolean): Promise<void> {
     const dir = this.#dir;
-    const unlock = await lockPlace(dir, wait, () => this.#lose());
+    const unlock = await lockForTab(dir, wait, () => this.#lose());
     if (unlock === undefined) {
       throw new HearsayError('HEARSAY_LOCKED', {
         field: 'dir',
@@ -95,12 +95,12 @@ function refused(dir: string, cause: unknown): HearsayError {
 }
 
 /** A browser's databases need nothing while they are open. */
-export function renewerOf(_db: Database, _isOurs: boolean): undefined {
+export function recoveryOf(_db: Database, _isOurs: boolean): undefined {
   return undefined;
 }
 
 /** The browser repairs its own files. */
-export async function repairFiles(dir: string): Promise<Repaired> {
+export async function repairFiles(dir: string): Promise<RepairedDatabase> {
   return { ...(await openDir(dir, false)), lost: [], kept: undefined };
 }
 
@@ -137,7 +137,7 @@ async function copyAll(from: Database, to: Database): Promise<void> {
 }
 
 async function open(dir: string): Promise<Database> {
-  const db = new PageLevel(dir, { prefix: 'hearsay/' }) as unknown as Database;
+  const db = new IndexedDbLevel(dir, { prefix: 'hearsay/' }) as unknown as Database;
   await db.open();
   return db;
 }

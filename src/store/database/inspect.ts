@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.ts';
 import { JOURNAL_PREFIX } from '../journal/journal-file.ts';
-import { ID_RECORD_BYTES } from '../seen/packing.ts';
+import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 import { DATABASE_FOLDER, damage, isDamage, storeError, VIEW } from './database.ts';
 import type { Database } from './database.ts';
-import { agentOf, BUCKET_MS, hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY } from './layout.ts';
+import { agentOf, BUCKET_MS, hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY } from './key-layout.ts';
 import { loadLevel } from './load-level.ts';
 import { withoutChecksum } from './checksum.ts';
 

@@ -11,11 +11,11 @@ import { JournalFile } from '../journal/journal-file.ts';
 import { damage, DATABASE_FOLDER, rootCause, storeError } from './database.ts';
 import type { Database } from './database.ts';
 import { holdFolder, withLock } from './folder-lock.ts';
-import type { Handle, Repaired } from './handle.ts';
+import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { loadLevel } from './load-level.ts';
-import { expectRoom, Renewal } from './renewal.ts';
+import { expectFreeSpace, Reopener } from './reopen.ts';
 
-export { renewerOf } from './renewal.ts';
+export { recoveryOf } from './reopen.ts';
 
 const DATA_FILE: RegExp = /\.(ldb|sst|log)$/;
 const TABLE: RegExp = /\.(ldb|sst)$/;
@@ -38,8 +38,8 @@ const RETRY_MS = 100;
  * @param wait whether to wait until no other node uses it
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`
  */
-export function openDir(dir: string, wait: boolean): Promise<Handle> {
-  return explained(dir, async () => {
+export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
+  return withStoreErrors(dir, async () => {
     const folder = join(dir, DATABASE_FOLDER);
     await makeDirectory(dir).catch((cause: NodeJS.ErrnoException) => {
       throw failed(dir, `The directory ${dir} cannot be created: ${cause.code}.`, cause);
@@ -48,7 +48,7 @@ export function openDir(dir: string, wait: boolean): Promise<Handle> {
     // It may be older, or of a copy. A file system without modes refuses, and then they do not matter.
     await chmod(folder, 0o700).catch(() => undefined);
     const { db, letGo } = await openFiles(folder, wait);
-    const renewal = new Renewal(db, folder);
+    const renewal = new Reopener(db, folder);
     return {
       db,
       dropped: await droppedIn(folder),
@@ -93,8 +93,8 @@ async function openHeld(folder: string): Promise<Held> {
 }
 
 /** Repairs the files as far as LevelDB can, and opens the database. @throws HearsayError as {@link openDir} */
-export function repairFiles(dir: string): Promise<Repaired> {
-  return explained(dir, async () => {
+export function repairFiles(dir: string): Promise<RepairedDatabase> {
+  return withStoreErrors(dir, async () => {
     const folder = join(dir, DATABASE_FOLDER);
     const letGo = await holdFolder(folder);
     try {
@@ -103,7 +103,7 @@ export function repairFiles(dir: string): Promise<Repaired> {
       // The types of `level` lack `repair`, because browsers do.
       const { repair } = Level as unknown as { repair(location: string): Promise<void> };
       // A repair without room for new tables would lose what is in the logs.
-      await withLock(folder, () => expectRoom(folder).then(() => repair(folder)));
+      await withLock(folder, () => expectFreeSpace(folder).then(() => repair(folder)));
       // LevelDB also moves its log and manifest there, after reading them.
       const lost = (await filesIn(join(folder, 'lost'))).filter((file) => TABLE.test(file) && !before.has(file));
       const db: Database = new Level<unknown, unknown>(folder, { createIfMissing: false });
@@ -134,7 +134,7 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
 
 async function renameHeld(dir: string, from: string, to: string): Promise<void> {
   const folder = join(dir, DATABASE_FOLDER);
-  await explained(dir, async () => {
+  await withStoreErrors(dir, async () => {
     // The new database may have failed before there was a folder.
     await makeDirectory(folder);
     const letGo = await holdFolder(folder);
@@ -199,7 +199,7 @@ async function filesIn(folder: string): Promise<string[]> {
 }
 
 /** Turns the errors of `work` into a {@link HearsayError}. */
-async function explained<T>(dir: string, work: () => Promise<T>): Promise<T> {
+async function withStoreErrors<T>(dir: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

@@ -1,6 +1,6 @@
 import type * as level from 'level';
 import { HearsayError } from '../../base/errors.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 
 /** LevelDB, for Node. A database that the caller opened needs none. */
 export const loadLevel: () => Promise<typeof level> = lazily(async () => {

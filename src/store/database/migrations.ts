@@ -4,7 +4,7 @@
  * refuses a half-migrated database.
  */
 import { ID_BYTES } from '../../base/ids.ts';
-import { ID_RECORD_BYTES } from '../seen/packing.ts';
+import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 import { damage, VIEW } from './database.ts';
 import type { Database, Operation } from './database.ts';
 import {
@@ -16,14 +16,14 @@ import {
   SCHEMA_VERSION,
   schemaBytes,
   valueName,
-} from './layout.ts';
+} from './key-layout.ts';
 import { withChecksum } from './checksum.ts';
 
 /** Turns a value into that of the next schema; `undefined` deletes it. */
 type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined;
 
 /** The first leads from schema 1 to 2, and so on. Never change a step that was released. */
-const STEPS: readonly Step[] = [checksumAndRoom, dropLogs, keepAll, keepAll];
+const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll];
 /** Entries of one batch, and their bytes. Our choice: a few full batches. */
 const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;
@@ -103,11 +103,11 @@ function dropLogs(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
  * 1 to 2: every value gets a checksum. Every id gets three bytes for its source and its agent, which are zero because
  * schema 1 did not note them.
  */
-function checksumAndRoom(key: Uint8Array, value: Uint8Array): Uint8Array {
-  return withChecksum(key, kindOf(key) === 'ids' ? withRoom(value) : value);
+function addChecksumsAndWiden(key: Uint8Array, value: Uint8Array): Uint8Array {
+  return withChecksum(key, kindOf(key) === 'ids' ? widenIdRecords(value) : value);
 }
 
-function withRoom(value: Uint8Array): Uint8Array {
+function widenIdRecords(value: Uint8Array): Uint8Array {
   const count = value.length / SCHEMA_1_RECORD_BYTES;
   if (!Number.isInteger(count)) throw damage(`a batch of ids has ${value.length} bytes`);
   const wider = new Uint8Array(count * ID_RECORD_BYTES);

@@ -1,15 +1,15 @@
 /**
  * Opens the database. Refuses one that is damaged, newer than this code or not ours, and leaves it as it is.
  */
-import { openDir, renewerOf } from '#database';
+import { openDir, recoveryOf } from '#database';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { readHex, writeHex } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { JournalLevel } from '../journal/journal-level.ts';
-import { SOURCES_SECRET_BYTES } from '../seen/sources.ts';
+import { SOURCES_SECRET_BYTES } from '../seen/source-tags.ts';
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './database.ts';
 import type { AnyLevel, Database } from './database.ts';
-import type { Handle } from './handle.ts';
+import type { DatabaseHandle } from './database-handle.ts';
 import {
   SOURCES_KEY,
   INCARNATION_KEY,
@@ -18,23 +18,23 @@ import {
   SCHEMA_KEY,
   SCHEMA_VERSION,
   schemaBytes,
-} from './layout.ts';
+} from './key-layout.ts';
 
 /**
  * A directory for this node alone, or a database that the caller closes. `wait`: until no other node uses the
  * directory.
  */
-export type StorePlace = { readonly dir: string; readonly wait?: boolean } | { readonly level: AnyLevel };
+export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | { readonly level: AnyLevel };
 
 /** A database with a valid header and the current schema. */
-export interface OpenedDatabase extends Handle {
+export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
   /** See sources.ts. */
   readonly sourcesSecret: Uint8Array;
-  /** The number in its header. Set it after writing another one, since {@link refill} writes this one. */
+  /** The number in its header. Set it after writing another one, since {@link restoreHeader} writes this one. */
   schema: number;
   /** Writes the header again if somebody emptied the database while it was open. @returns whether that was so */
-  readonly refill: () => Promise<boolean>;
+  readonly restoreHeader: () => Promise<boolean>;
 }
 
 type Header = Pick<OpenedDatabase, 'incarnation' | 'sourcesSecret' | 'schema'>;
@@ -51,11 +51,11 @@ const inUse = new WeakMap<Database, Set<string>>();
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_NEWER_SCHEMA`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`, and
  * `HEARSAY_BAD_CONFIG` for the database of another app
  */
-export async function openDatabase(place: StorePlace): Promise<OpenedDatabase> {
+export async function openDatabase(place: StoreLocation): Promise<OpenedDatabase> {
   const handle = 'dir' in place ? await openDir(place.dir, place.wait ?? false) : await openGiven(place.level);
   try {
     const header = await readHeader(handle.db, 'dir' in place ? place.dir : 'the database given');
-    const opened: OpenedDatabase = { ...handle, ...header, refill: () => refill(handle.db, opened) };
+    const opened: OpenedDatabase = { ...handle, ...header, restoreHeader: () => restoreHeader(handle.db, opened) };
     return opened;
   } catch (error) {
     await handle.release();
@@ -69,7 +69,7 @@ export async function openDatabase(place: StorePlace): Promise<OpenedDatabase> {
   }
 }
 
-async function openGiven(db: Database): Promise<Handle> {
+async function openGiven(db: Database): Promise<DatabaseHandle> {
   const { root, prefix } = placeOf(db);
   const prefixes = inUse.get(root) ?? new Set();
   if (prefixes.has(prefix))
@@ -85,7 +85,7 @@ async function openGiven(db: Database): Promise<Handle> {
     db,
     dropped: undefined,
     makeJournal: (...options) => new JournalLevel(db, ...options),
-    recover: renewerOf(root, root === db),
+    recover: recoveryOf(root, root === db),
     release: () => {
       prefixes.delete(prefix);
       return Promise.resolve();
@@ -139,7 +139,7 @@ function writeHeader(db: Database, incarnation: Uint8Array, version: number): Pr
   return db.batch<Uint8Array, Uint8Array>([schema, put(INCARNATION_KEY, incarnation)], VIEW);
 }
 
-async function refill(db: Database, { incarnation, sourcesSecret, schema }: Header): Promise<boolean> {
+async function restoreHeader(db: Database, { incarnation, sourcesSecret, schema }: Header): Promise<boolean> {
   if ((await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW)) !== undefined) return false;
   const bytes = new Uint8Array(INCARNATION_BYTES);
   writeHex(incarnation, bytes, 0, INCARNATION_BYTES);

@@ -4,12 +4,12 @@
  */
 import { moveAside, moveBack, repairFiles } from '#database';
 import { CHECKPOINT_KEY } from '../journal/write-behind.ts';
-import { isPackedIds } from '../seen/packing.ts';
+import { isPackedIds } from '../seen/id-record.ts';
 import { isDamage, storeError, VIEW } from './database.ts';
 import type { Database } from './database.ts';
-import { hasChecksum, kindOf, LAST_KEY, logPosition, NEWEST_SCHEMA, SCHEMA_KEY } from './layout.ts';
+import { hasChecksum, kindOf, LAST_KEY, logPosition, NEWEST_SCHEMA, SCHEMA_KEY } from './key-layout.ts';
 import { withoutChecksum } from './checksum.ts';
-import type { Rescue } from './rescue.ts';
+import type { Rescue } from './rescue-report.ts';
 
 /**
  * Repairs the database in place.

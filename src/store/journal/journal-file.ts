@@ -20,11 +20,11 @@ import {
 import { open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { concat } from '../../base/util/concat.ts';
-import { journalKey, journalPosition } from '../database/layout.ts';
-import { partsOf } from './journal.ts';
-import type { Journal, Parts, Rewritten, Written } from './journal.ts';
-import { coverOf, encodeRecord, readRecords } from './record.ts';
-import type { JournalRecord, RecordReader } from './record.ts';
+import { journalKey, journalPosition } from '../database/key-layout.ts';
+import { segmentPlanOf } from './journal.ts';
+import type { Journal, SegmentPlan, Rewritten, Written } from './journal.ts';
+import { gapMarkerOf, encodeRecord, readRecords } from './record.ts';
+import type { JournalRecord, JournalVisitor } from './record.ts';
 
 /** Larger records are written and read by a thread, so that a slow disk does not stop the event loop. */
 const SYNC_BYTES: number = 1024 * 1024;
@@ -45,7 +45,7 @@ interface File {
 export class JournalFile implements Journal {
   readonly #dir: string;
   readonly #folder: { readonly absence: Promise<void> | undefined };
-  readonly #parts: Parts;
+  readonly #plan: SegmentPlan;
   readonly #isSynced: boolean;
   readonly #secret: number;
   /** Oldest first. */
@@ -67,7 +67,7 @@ export class JournalFile implements Journal {
   ) {
     this.#dir = dir;
     this.#folder = folder;
-    this.#parts = partsOf(keptBytes);
+    this.#plan = segmentPlanOf(keptBytes);
     this.#isSynced = isSynced;
     this.#secret = secret;
   }
@@ -77,7 +77,7 @@ export class JournalFile implements Journal {
   }
 
   get excessEnd(): number | undefined {
-    const { usual } = this.#parts;
+    const { usual } = this.#plan;
     return this.#files.length > usual ? this.#files.at(-usual)!.from : undefined;
   }
 
@@ -85,7 +85,7 @@ export class JournalFile implements Journal {
     return this.#files[1]?.from;
   }
 
-  async open(end: number, reader: (position: number) => RecordReader, needed = 0): Promise<number> {
+  async open(end: number, reader: (position: number) => JournalVisitor, needed = 0): Promise<number> {
     // Programs that sync folders leave copies such as "journal-0 2".
     const names = await readdir(this.#dir);
     const numbers = names.map((name) => Number(JOURNAL_NAME.exec(name)?.[1]));
@@ -102,7 +102,7 @@ export class JournalFile implements Journal {
       const bytes = shortTail(fd, first, size) ?? (await readFile(name)).subarray(first);
       const { end: read, gaps } = readRecords(bytes, this.#secret, (at) => reader(start + first + at));
       for (const gap of gaps) {
-        writeSync(fd, coverOf(gap, this.#secret), 0, undefined, first + gap.at);
+        writeSync(fd, gapMarkerOf(gap, this.#secret), 0, undefined, first + gap.at);
         damaged += gap.length;
       }
       // A crash leaves half a record at the end of the newest file. Anywhere else it is damage.
@@ -116,7 +116,7 @@ export class JournalFile implements Journal {
     return damaged;
   }
 
-  async scan(reader: (position: number) => RecordReader): Promise<void> {
+  async scan(reader: (position: number) => JournalVisitor): Promise<void> {
     for (const { name, from } of [...this.#files]) {
       const bytes = await readFile(name).catch((error: NodeJS.ErrnoException) => {
         // The file may have been dropped meanwhile. Any other failure must not look like a log without rumors.
@@ -182,7 +182,7 @@ export class JournalFile implements Journal {
     const name = join(this.#dir, REDO_FILE);
     try {
       await writeFile(name, concat(pieces), { mode: MODE, flush: true });
-      syncNames(this.#dir);
+      syncDirectory(this.#dir);
     } catch (error) {
       // A full disk needs the room.
       await rm(name, { force: true });
@@ -225,7 +225,7 @@ export class JournalFile implements Journal {
 
   #fileFor(position: number): File | Error {
     const newest = this.#files.at(-1)!;
-    if (position - newest.from <= this.#parts.bytes) return newest;
+    if (position - newest.from <= this.#plan.bytes) return newest;
     try {
       return this.#begin();
     } catch (error) {
@@ -237,7 +237,7 @@ export class JournalFile implements Journal {
     const name = this.#nameOf(this.#end);
     const file = { name, fd: openSync(name, 'w+', MODE), from: this.#end };
     try {
-      if (this.#isSynced) syncNames(this.#dir);
+      if (this.#isSynced) syncDirectory(this.#dir);
     } catch (error) {
       closeSync(file.fd);
       throw error;
@@ -313,7 +313,7 @@ function cutOff(fd: number, length: number): void {
 const CANNOT_SYNC = /^(EACCES|EBADF|EINVAL|EISDIR|ENOSYS|ENOTSUP|EPERM)$/;
 
 /** A new file's name must survive a power cut, too. @throws NodeJS.ErrnoException if the sync fails */
-function syncNames(dir: string): void {
+function syncDirectory(dir: string): void {
   let fd: number | undefined;
   try {
     fsyncSync((fd = openSync(dir, 'r')));

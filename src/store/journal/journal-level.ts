@@ -4,23 +4,23 @@
 import { concat } from '../../base/util/concat.ts';
 import { VIEW } from '../database/database.ts';
 import type { Database } from '../database/database.ts';
-import type { Recover } from '../database/handle.ts';
-import { JOURNAL_RANGE, journalKey, journalPosition } from '../database/layout.ts';
-import { DiskSpace } from '../log/disk-space.ts';
-import { partsOf } from './journal.ts';
-import type { Journal, Parts, Rewritten, Written } from './journal.ts';
+import type { Recover } from '../database/database-handle.ts';
+import { JOURNAL_RANGE, journalKey, journalPosition } from '../database/key-layout.ts';
+import { DiskSpace } from '../database/disk-space.ts';
+import { segmentPlanOf } from './journal.ts';
+import type { Journal, SegmentPlan, Rewritten, Written } from './journal.ts';
 import { encodeRecord, readRecords } from './record.ts';
-import type { JournalRecord, RecordReader } from './record.ts';
+import type { JournalRecord, JournalVisitor } from './record.ts';
 
 export class JournalLevel implements Journal {
   readonly #db: Database;
-  readonly #size: Parts;
+  readonly #plan: SegmentPlan;
   readonly #isSynced: boolean;
   readonly #secret: number;
   readonly #recover: Recover;
   readonly #space: DiskSpace;
   /** Positions where the parts begin, oldest first. */
-  readonly #parts: number[] = [];
+  readonly #segments: number[] = [];
   #end = 0;
   #dropping: Promise<void> | undefined;
   #hasFailed = false;
@@ -33,7 +33,7 @@ export class JournalLevel implements Journal {
    */
   constructor(db: Database, keptBytes: number, isSynced: boolean, secret: number, recover?: Recover) {
     this.#db = db;
-    this.#size = partsOf(keptBytes);
+    this.#plan = segmentPlanOf(keptBytes);
     this.#isSynced = isSynced;
     this.#secret = secret;
     this.#recover = recover;
@@ -45,14 +45,14 @@ export class JournalLevel implements Journal {
   }
 
   get excessEnd(): number | undefined {
-    return this.#parts.length > this.#size.usual ? this.#parts.at(-this.#size.usual) : undefined;
+    return this.#segments.length > this.#plan.usual ? this.#segments.at(-this.#plan.usual) : undefined;
   }
 
   get oldestEnd(): number | undefined {
-    return this.#parts[1];
+    return this.#segments[1];
   }
 
-  async open(end: number, reader: (position: number) => RecordReader, needed = 0): Promise<number> {
+  async open(end: number, reader: (position: number) => JournalVisitor, needed = 0): Promise<number> {
     let damaged = 0;
     const gone: Uint8Array[] = [];
     const [first] = await this.#db.keys<Uint8Array>({ ...JOURNAL_RANGE, limit: 1, keyEncoding: 'view' }).all();
@@ -72,7 +72,7 @@ export class JournalLevel implements Journal {
     return damaged;
   }
 
-  scan(reader: (position: number) => RecordReader): Promise<void> {
+  scan(reader: (position: number) => JournalVisitor): Promise<void> {
     return this.#each((position, record) => void readRecords(record, this.#secret, (at) => reader(position + at)));
   }
 
@@ -93,7 +93,7 @@ export class JournalLevel implements Journal {
   }
 
   read(position: number, length: number, done: (bytes: Uint8Array | undefined) => void): void {
-    if (position < (this.#parts[0] ?? this.#end)) return done(undefined);
+    if (position < (this.#segments[0] ?? this.#end)) return done(undefined);
     const range = { gte: JOURNAL_RANGE.gte, lte: journalKey(position), reverse: true, limit: 1, ...VIEW };
     const bytesOf = ([key, record]: readonly [Uint8Array, Uint8Array]): Uint8Array | undefined => {
       const at = position - journalPosition(key);
@@ -101,7 +101,7 @@ export class JournalLevel implements Journal {
     };
     const find = (): Promise<[Uint8Array, Uint8Array][]> => this.#db.iterator<Uint8Array, Uint8Array>(range).all();
     find()
-      .catch((error: unknown) => this.#again(find, error))
+      .catch((error: unknown) => this.#recoverAndRetry(find, error))
       .then(
         ([entry]) => done(entry && bytesOf(entry)),
         () => done(undefined),
@@ -109,7 +109,7 @@ export class JournalLevel implements Journal {
   }
 
   rewrite(records: readonly Rewritten[]): Promise<void> {
-    return this.#writeSafely(records.filter(({ position }) => position >= this.#parts[0]!));
+    return this.#writeSafely(records.filter(({ position }) => position >= this.#segments[0]!));
   }
 
   /** A failed batch leaves nothing, so it can be written again. */
@@ -127,22 +127,22 @@ export class JournalLevel implements Journal {
     }
     await put().catch((error: unknown) => {
       this.#hasFailed = true;
-      return this.#again(put, error);
+      return this.#recoverAndRetry(put, error);
     });
     this.#hasFailed = false;
   }
 
-  async #again<T>(work: () => Promise<T>, error: unknown): Promise<T> {
+  async #recoverAndRetry<T>(work: () => Promise<T>, error: unknown): Promise<T> {
     if (this.#recover === undefined) throw error;
     await this.#recover();
     return work();
   }
 
   dropBefore(position: number): void {
-    const count = this.#parts.findLastIndex((from) => from <= position);
+    const count = this.#segments.findLastIndex((from) => from <= position);
     if (count <= 0) return;
-    this.#parts.splice(0, count);
-    const range = { gte: JOURNAL_RANGE.gte, lt: journalKey(this.#parts[0]!), keyEncoding: VIEW.keyEncoding };
+    this.#segments.splice(0, count);
+    const range = { gte: JOURNAL_RANGE.gte, lt: journalKey(this.#segments[0]!), keyEncoding: VIEW.keyEncoding };
     // The next delete makes up for one that fails.
     this.#dropping = this.#db.clear(range).then(
       () => this.#space.reclaim(range.lt),
@@ -156,8 +156,8 @@ export class JournalLevel implements Journal {
   }
 
   #added(position: number, length: number): void {
-    const newest = this.#parts.at(-1);
-    if (newest === undefined || position - newest > this.#size.bytes) this.#parts.push(position);
+    const newest = this.#segments.at(-1);
+    if (newest === undefined || position - newest > this.#plan.bytes) this.#segments.push(position);
     this.#end = position + length;
   }
 

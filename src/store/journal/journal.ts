@@ -3,7 +3,7 @@
  * the same a little later (write-behind.ts), except for rumors, which stay here. Positions count bytes from the very
  * first record, and never go back.
  */
-import type { JournalRecord, RecordReader } from './record.ts';
+import type { JournalRecord, JournalVisitor } from './record.ts';
 
 /** @param rumorsAt positions of the record's rumors, in their order; empty after an error */
 export type Written = (error: Error | undefined, rumorsAt: readonly number[]) => void;
@@ -23,9 +23,9 @@ export interface Journal {
    * @param needed where the first record begins that has to be read
    * @returns how many damaged bytes were skipped
    */
-  open(end: number, reader: (position: number) => RecordReader, needed?: number): Promise<number>;
+  open(end: number, reader: (position: number) => JournalVisitor, needed?: number): Promise<number>;
   /** Reads all records again. */
-  scan(reader: (position: number) => RecordReader): Promise<void>;
+  scan(reader: (position: number) => JournalVisitor): Promise<void>;
   /** Where the next record begins. */
   readonly end: number;
   /** Appends a record. One at a time. `done` may be called before this returns. */
@@ -44,17 +44,17 @@ export interface Journal {
 }
 
 /** How a journal is cut into parts of equal size, of which the oldest is dropped as a whole. */
-export interface Parts {
+export interface SegmentPlan {
   readonly bytes: number;
   /** There are as many as a rule, and one more until nothing in the oldest is needed. */
   readonly usual: number;
 }
 
 /** Node reads a part at once, and at most 2 GiB. Our choice: much less, for the sake of RAM. */
-const MAX_PART_BYTES: number = 256 * 1024 * 1024;
+const MAX_SEGMENT_BYTES: number = 256 * 1024 * 1024;
 
 /** @param keptBytes how much of the latest records stays, at least */
-export function partsOf(keptBytes: number): Parts {
-  const bytes = Math.min(keptBytes / 2, MAX_PART_BYTES);
+export function segmentPlanOf(keptBytes: number): SegmentPlan {
+  const bytes = Math.min(keptBytes / 2, MAX_SEGMENT_BYTES);
   return { bytes, usual: Math.ceil(keptBytes / bytes) + 1 };
 }

@@ -12,7 +12,7 @@
  */
 import { Buffer, crc32 } from '#platform';
 import { Slab } from '../../base/util/slab.ts';
-import { writeUint32 } from '../database/layout.ts';
+import { writeUint32 } from '../database/key-layout.ts';
 import type { Operation } from '../database/database.ts';
 
 // Readers skip other kinds. A purge leaves entries of kind 0.
@@ -27,7 +27,7 @@ const IDS = 3;
 const RUMORS = 4;
 
 export const HEAD_BYTES = 12;
-const COVER_BYTES = 8;
+const GAP_MARKER_BYTES = 8;
 export const ENTRY_BYTES = 8;
 const NOTHING = new Uint8Array(0);
 /** A value up to this size is copied, which is faster than a checksum call and an I/O vector of its own. */
@@ -166,7 +166,7 @@ export interface Gap {
 export function readRecords(
   bytes: Uint8Array,
   secret: number,
-  reader: (at: number) => RecordReader,
+  reader: (at: number) => JournalVisitor,
 ): { readonly end: number; readonly gaps: readonly Gap[] } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const gaps: Gap[] = [];
@@ -175,7 +175,7 @@ export function readRecords(
     const length = view.getUint32(at);
     const next = at + length;
     const mark = (view.getUint32(at + 4) ^ secret) >>> 0;
-    const isWhole = length >= COVER_BYTES && next <= bytes.length;
+    const isWhole = length >= GAP_MARKER_BYTES && next <= bytes.length;
     const isCover = isWhole && mark === ~length >>> 0;
     const isRecord =
       isWhole &&
@@ -194,15 +194,15 @@ export function readRecords(
 }
 
 /** Marks a gap as known, so that it is skipped and not reported again. Write it over the first bytes of the gap. */
-export function coverOf({ length }: Gap, secret: number): Uint8Array {
-  const cover = new Uint8Array(COVER_BYTES);
+export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
+  const cover = new Uint8Array(GAP_MARKER_BYTES);
   writeUint32(cover, 0, length);
   writeUint32(cover, 4, ~length ^ secret);
   return cover;
 }
 
 /** Called for each entry of a record. Bytes are not copied. */
-export interface RecordReader {
+export interface JournalVisitor {
   /** Without it and `ids`, those entries are skipped at no cost. */
   operation?(operation: Operation): void;
   ids?(records: Uint8Array): void;
@@ -210,7 +210,7 @@ export interface RecordReader {
   rumors(agent: string, part: Uint8Array, offset: number): void;
 }
 
-function readRecord(view: DataView, bytes: Uint8Array, at: number, end: number, reader: RecordReader): void {
+function readRecord(view: DataView, bytes: Uint8Array, at: number, end: number, reader: JournalVisitor): void {
   for (let from = at + HEAD_BYTES; from < end;) {
     const kind = view.getUint8(from);
     const valueAt = from + ENTRY_BYTES + view.getUint16(from + 2);

@@ -4,11 +4,11 @@
 import { Buffer, unref } from '#platform';
 import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/database.ts';
 import type { Database, Operation } from '../database/database.ts';
-import type { Recover } from '../database/handle.ts';
-import { logKey, valueKey } from '../database/layout.ts';
-import { GrowingBytes } from '../log/growing-bytes.ts';
-import type { Sequence } from '../log/sequence.ts';
-import { ID_RECORD_BYTES } from '../seen/packing.ts';
+import type { Recover } from '../database/database-handle.ts';
+import { logKey, valueKey } from '../database/key-layout.ts';
+import { GrowableBuffer } from '../seen-log/growable-buffer.ts';
+import type { Sequence } from '../seen-log/sequence.ts';
+import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
 /** A restart reads this much of the journal again. Our choice: a quiet node writes several messages at once. */
 const DELAY_MS = 5_000;
@@ -41,7 +41,7 @@ export class WriteBehind {
   readonly #port: WriteBehindPort;
   /** The last change of each key. */
   #operations = new Map<string, Operation>();
-  readonly #ids = new GrowingBytes();
+  readonly #ids = new GrowableBuffer();
   #bytes = 0;
   /** The journal's records up to here were added. */
   #end: number;
@@ -50,7 +50,7 @@ export class WriteBehind {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #busy: Promise<void> | undefined;
   #hasFailed = false;
-  #hasTold = false;
+  #hasReported = false;
   #isStopped = false;
 
   constructor(port: WriteBehindPort, checkpoint: number) {
@@ -77,12 +77,12 @@ export class WriteBehind {
     this.#addIds(ids);
     this.#end = end;
     if (this.#bytes > MAX_WAITING_BYTES && this.#busy === undefined && !this.#hasFailed) void this.flush();
-    else this.#wait();
+    else this.#scheduleFlush();
   }
 
   /** Reads from the database while nothing is written. @param read gets the changes that are not in the database yet */
   read<T>(read: (later: ReadonlyMap<string, Operation>) => Promise<T>): Promise<T> {
-    return this.#alone(() =>
+    return this.#exclusively(() =>
       read(this.#operations).catch(async (error: unknown) => {
         if (this.#port.recover === undefined || isDamage(storeError(error))) throw error;
         await this.#port.recover();
@@ -94,7 +94,7 @@ export class WriteBehind {
   /** Writes an entry that is not in the journal, at once. Rejects if the database does not take it. */
   writeNow(operation: Operation): Promise<void> {
     const { db, recover, isSynced } = this.#port;
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       try {
         if (this.#hasFailed) await recover?.();
         await db.batch<Uint8Array, Uint8Array>([operation], { ...VIEW, sync: isSynced } as typeof VIEW);
@@ -107,7 +107,7 @@ export class WriteBehind {
 
   /** Resolves when the database has everything, or did not take it. */
   flush(): Promise<void> {
-    return this.#alone(() => this.#write());
+    return this.#exclusively(() => this.#write());
   }
 
   /**
@@ -116,13 +116,13 @@ export class WriteBehind {
    */
   async sync(): Promise<number> {
     // A database that fails is tried again once a second, and not whenever there is something to drop.
-    if (!this.#hasFailed) await this.#alone(() => this.#write(true));
+    if (!this.#hasFailed) await this.#exclusively(() => this.#write(true));
     return this.#checkpoint;
   }
 
   /** Flushes for the last time. The journal keeps what the database does not take. */
   close(): Promise<void> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       await this.#write();
       this.stop();
     });
@@ -143,7 +143,7 @@ export class WriteBehind {
    * One at a time: a checkpoint must not overtake the changes before it, and a database that is being reopened cannot
    * be read.
    */
-  async #alone<T>(work: () => Promise<T>): Promise<T> {
+  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
     while (this.#busy !== undefined) await this.#busy;
     const result = work();
     const over = (): void => void (this.#busy = undefined);
@@ -151,7 +151,7 @@ export class WriteBehind {
     return result;
   }
 
-  #wait(): void {
+  #scheduleFlush(): void {
     this.#timer ??= unref(
       setTimeout(
         () => {
@@ -189,15 +189,15 @@ export class WriteBehind {
       await db.batch<Uint8Array, Uint8Array>(operations, options);
     } catch (error) {
       this.#hasFailed = true;
-      if (!this.#hasTold) this.#port.refused(error);
-      this.#hasTold = true;
+      if (!this.#hasReported) this.#port.refused(error);
+      this.#hasReported = true;
       for (const [name, operation] of this.#operations) taken.set(name, operation);
       this.#operations = taken;
       if (ids !== undefined) this.#addIds(ids.subarray(0, idBytes));
-      return this.#wait();
+      return this.#scheduleFlush();
     }
     this.#checkpoint = end;
-    this.#hasTold = false;
+    this.#hasReported = false;
     wroteIds(idBytes / ID_RECORD_BYTES);
   }
 }

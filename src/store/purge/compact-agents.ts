@@ -4,19 +4,19 @@
  */
 import { double, put, VIEW } from '../database/database.ts';
 import type { Database, Operation } from '../database/database.ts';
-import { AgentPart, agentEnd, agentKey, JOURNAL_RANGE, LAST_KEY } from '../database/layout.ts';
+import { AgentPart, agentEnd, agentKey, JOURNAL_RANGE, LAST_KEY } from '../database/key-layout.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
-import { compactable, KEYS } from '../log/disk-space.ts';
-import type { PackedLog } from '../log/log.ts';
+import { compactable, KEYS } from '../database/disk-space.ts';
+import type { SeenLog } from '../seen-log/seen-log.ts';
 
-export interface CompactionPort {
+export interface AgentCompactionPort {
   readonly db: Database;
   readonly behind: WriteBehind;
-  readonly ids: PackedLog;
+  readonly ids: SeenLog;
 }
 
 /** Call it once the database has the values that replace them. @throws if some may be left */
-export async function compactAgents(port: CompactionPort, agents: readonly string[]): Promise<void> {
+export async function compactAgents(port: AgentCompactionPort, agents: readonly string[]): Promise<void> {
   const { db } = port;
   const level = compactable(db);
   if (level === undefined) return;
@@ -39,7 +39,7 @@ export async function compactAgents(port: CompactionPort, agents: readonly strin
 }
 
 /** An iterator pins the tables and the values that it began with. Those over agents take turns with our writes. */
-async function awaitIterators({ ids }: CompactionPort): Promise<void> {
+async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
   await ids.idle();
   if (ids.readers > 0) throw new Error('the ids are being read');
 }
@@ -56,7 +56,7 @@ async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
 }
 
 /** Writes while the store does not. After a failure, LevelDB needs a new log before anything else is written. */
-function write({ db, behind }: CompactionPort, operations: () => Promise<Operation[]>): Promise<void> {
+function write({ db, behind }: AgentCompactionPort, operations: () => Promise<Operation[]>): Promise<void> {
   return behind.read(async () => {
     if (behind.hasFailed) throw new Error('the database takes nothing');
     await db.batch<Uint8Array, Uint8Array>(await operations(), VIEW).catch((error: unknown) => {

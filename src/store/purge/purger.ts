@@ -6,7 +6,7 @@
 import { unref } from '#platform';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 import { compactAgents } from './compact-agents.ts';
-import type { CompactionPort } from './compact-agents.ts';
+import type { AgentCompactionPort } from './compact-agents.ts';
 import { scrubJournal } from './scrub-journal.ts';
 import type { ScrubPort } from './scrub-journal.ts';
 
@@ -16,7 +16,7 @@ export const PURGE_DELAY_MS = 10_000;
 const PURGE_BURST = 10;
 export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
 
-export interface PurgerPort extends ScrubPort, CompactionPort {
+export interface PurgerPort extends ScrubPort, AgentCompactionPort {
   /** The agents that wait for a purge. Each erasure sets a new stamp. */
   readonly unpurged: Map<string, object>;
   /** Writes the names in `unpurged` with the next batch. */

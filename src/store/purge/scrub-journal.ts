@@ -4,7 +4,7 @@
  */
 import { crc32 } from '#platform';
 import type { Operation } from '../database/database.ts';
-import { isKeyOf, writeUint32 } from '../database/layout.ts';
+import { isKeyOf, writeUint32 } from '../database/key-layout.ts';
 import type { Journal, Rewritten } from '../journal/journal.ts';
 import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record.ts';
 import { nameOf } from '../journal/write-behind.ts';

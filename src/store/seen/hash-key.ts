@@ -1,9 +1,9 @@
 /**
  * Random keys for id-ring.ts, which is pure.
  */
-import type { HashKey } from './id-ring.ts';
+import type { IdHashKey } from './id-ring.ts';
 
-export function randomHashKey(): HashKey {
+export function randomHashKey(): IdHashKey {
   const [a = 0, b = 0] = crypto.getRandomValues(new Uint32Array(2));
   return [a | 1, b | 1];
 }

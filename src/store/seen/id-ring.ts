@@ -19,7 +19,7 @@ export type Columns = Readonly<Record<string, Column>>;
  * in one place of the table. So the place is a secret multiple of the first 64 bits (multiply-shift, Dietzfelbinger et
  * al. 1997). To collide without knowing the secret, ids must share all 64 bits.
  */
-export type HashKey = readonly [number, number];
+export type IdHashKey = readonly [number, number];
 
 /**
  * The place of an id in an empty table.
@@ -27,7 +27,7 @@ export type HashKey = readonly [number, number];
  * @param second its next 32
  * @param shift 32 - log2 of the number of places
  */
-export function placeOf(first: number, second: number, key: HashKey, shift: number): number {
+export function hashIndex(first: number, second: number, key: IdHashKey, shift: number): number {
   return (Math.imul(first, key[0]) + Math.imul(second, key[1])) >>> shift;
 }
 
@@ -40,7 +40,7 @@ export const MAX_IDS: number = 2 ** 27;
 /** A bounded set of ids. The slot of an id is valid until the next `add`. */
 export class IdRing<C extends Columns> {
   readonly #maxIds: number;
-  readonly #key: HashKey;
+  readonly #key: IdHashKey;
   readonly #makeColumns: (capacity: number) => C;
   #columns: C;
   #words: Uint32Array;
@@ -60,7 +60,7 @@ export class IdRing<C extends Columns> {
    * @param maxIds from 1 to {@link MAX_IDS}. In a full ring, `add` drops the oldest.
    * @param expected how many will come soon. The ring has room for them from the start.
    */
-  constructor(maxIds: number, key: HashKey, makeColumns: (capacity: number) => C, expected = 0) {
+  constructor(maxIds: number, key: IdHashKey, makeColumns: (capacity: number) => C, expected = 0) {
     assert(maxIds >= 1 && maxIds <= MAX_IDS, 'a ring has room for 1 to 2^27 ids');
     this.#maxIds = maxIds;
     this.#key = key;
@@ -145,7 +145,7 @@ export class IdRing<C extends Columns> {
     const table = this.#table;
     const words = this.#words;
     const mask = table.length - 1;
-    for (let place = placeOf(this.#a, this.#b, this.#key, this.#shift); ; place = (place + 1) & mask) {
+    for (let place = hashIndex(this.#a, this.#b, this.#key, this.#shift); ; place = (place + 1) & mask) {
       const slot = table[place]! - 1;
       if (slot < 0) return -1;
       const at = slot * WORDS;
@@ -155,7 +155,7 @@ export class IdRing<C extends Columns> {
   }
 
   #homeOf(slot: number): number {
-    return placeOf(this.#words[slot * WORDS]!, this.#words[slot * WORDS + 1]!, this.#key, this.#shift);
+    return hashIndex(this.#words[slot * WORDS]!, this.#words[slot * WORDS + 1]!, this.#key, this.#shift);
   }
 
   #link(slot: number): void {

@@ -7,11 +7,11 @@
 import type { Seen } from '../../base/agent.ts';
 import { ID_BYTES } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
-import { BUCKET_MS } from '../database/layout.ts';
+import { BUCKET_MS } from '../database/key-layout.ts';
 import type { Remembered } from '../store.ts';
 import { IdRing } from './id-ring.ts';
-import type { HashKey } from './id-ring.ts';
-import { mergeStates, packSeen, tagAt, unpackSeen } from './packing.ts';
+import type { IdHashKey } from './id-ring.ts';
+import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**
  * If a full set has no ids older than this, the peer that brought most of them loses one first. Our choice: 24 hours.
@@ -59,7 +59,7 @@ export class SeenSet {
    * @param maxIds from 1 to 2^27. In a full set, each new id replaces another.
    * @param expected how many will come soon
    */
-  constructor(maxIds: number, key: HashKey, expected = 0) {
+  constructor(maxIds: number, key: IdHashKey, expected = 0) {
     this.#maxIds = maxIds;
     this.#ring = new IdRing(
       maxIds,

@@ -13,8 +13,8 @@ import type { SeenEntry, Store } from '../store.ts';
 /**
  * Entries in a commit, and commits at the same time. Our choice: 36 KiB of log a commit, and the disk is never idle.
  */
-const AT_ONCE = 1000;
-const MAX_UNDER_WAY = 4;
+const ENTRIES_PER_COMMIT = 1000;
+const MAX_COMMITS_IN_FLIGHT = 4;
 
 const line = z.strictObject({
   id: z.custom<RumorId>(isRumorId),
@@ -53,9 +53,9 @@ export async function restoreSeen(
     for await (const entry of entries) {
       remember.push(checked(entry));
       count += 1;
-      if (remember.length < AT_ONCE) continue;
+      if (remember.length < ENTRIES_PER_COMMIT) continue;
       commit();
-      if (underWay.length >= MAX_UNDER_WAY) await underWay.shift();
+      if (underWay.length >= MAX_COMMITS_IN_FLIGHT) await underWay.shift();
     }
   } finally {
     // Also after an invalid entry, so that those before it are on disk.

@@ -4,7 +4,7 @@
  * `removal` is pure.
  */
 import { MAX_HOPS } from '../../wrapper/config.ts';
-import { expectObject } from '../../base/arguments.ts';
+import { expectObject } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
 import { among, part, whole } from './checks.ts';
 import { GRAPH_NAMES } from './people/graphs.ts';

@@ -2,7 +2,7 @@
  * What a node tells its page: one JSON object a line. The first line is `all`. Each later one replaces or adds one
  * thing, so a page that missed some connects again.
  */
-import type { PeerExplanation } from '../../base/explanation.ts';
+import type { PeerExplanation } from '../../base/delivery-explanation.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
 import type { FileProgress, GroupFile } from '../../groups/files/port.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';

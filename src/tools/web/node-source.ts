@@ -14,7 +14,7 @@ import type { Newcomer } from '../../groups/devices/me.ts';
 import { removeMember } from '../../node/control/removal.ts';
 import { changeRole, leaveGroup } from '../../node/control/role-changes.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import { parseInvite } from '../../pals/invite.ts';
+import { parseInvite } from '../../pals/invite-link.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
 import type { Diary } from './diary.ts';
 import { AppFollower } from './follow-app.ts';

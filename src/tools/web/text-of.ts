@@ -1,7 +1,7 @@
 /** Any app's data as one text of limited length. */
 import { Buffer } from '#platform';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { payloadText, writtenIn } from '../../base/util/payload-text.ts';
+import { payloadText, plainTextOf } from '../../base/util/payload-text.ts';
 
 /** Characters of one message that a page gets. */
 const MAX_SHOWN = 2_000;
@@ -18,5 +18,5 @@ export function textOf(mark: string, data: unknown): string {
 
 /** Whether {@link textOf} gives all of a written text, so that a changed one can replace it without loss. */
 export function isEditable(data: unknown): boolean {
-  return (writtenIn(data)?.length ?? Infinity) <= MAX_SHOWN;
+  return (plainTextOf(data)?.length ?? Infinity) <= MAX_SHOWN;
 }

@@ -1,5 +1,5 @@
 /** Which addresses of a peer are worth a dial from here. */
-import { asksUser, pageHost } from '#platform';
+import { needsLocalNetworkPermission, pageHost } from '#platform';
 import { parseAddress, privateNetworkOf } from './address.ts';
 
 /**
@@ -30,5 +30,5 @@ export async function withoutQuestion(addresses: readonly string[]): Promise<rea
   const page = pageHost();
   if (page === undefined) return addresses;
   const [near, far] = byChance(addresses, [page]);
-  return near.length > 0 && far.length > 0 && (await asksUser()) ? near : addresses;
+  return near.length > 0 && far.length > 0 && (await needsLocalNetworkPermission()) ? near : addresses;
 }

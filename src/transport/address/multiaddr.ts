@@ -3,7 +3,7 @@
  * `/ws` or `/wss` it is `ws` too, because we speak nothing else over TCP. `/dns4` and `/dns6` mean the same as `/dns`.
  * Loads the multiaddr package only when needed: that takes 35 ms, and most users write URLs.
  */
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 
 const load = /* @__PURE__ */ lazily(() => import('@multiformats/multiaddr'));
 

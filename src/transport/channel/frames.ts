@@ -14,7 +14,7 @@
  * have to copy it. The chunks of a message follow each other, with only controls between them. No sockets, no clock, no
  * cipher.
  */
-import { giveBack, LEAST_BYTES, lend } from '../../base/util/buffer-pool.ts';
+import { giveBack, MAX_UNPOOLED_BYTES, lend } from '../../base/util/buffer-pool.ts';
 import { MAX_MESSAGE_BYTES as MAX_SEALED_BYTES } from '../transport.ts';
 import { NONE, TAG_BYTES } from './noise-state.ts';
 
@@ -125,7 +125,7 @@ export class FrameWriter {
     this.#frame = NONE;
     this.#used = 0;
     this.#emit(frame.subarray(0, used));
-    if (frame.length <= LEAST_BYTES && this.#frame === NONE) this.#frame = frame;
+    if (frame.length <= MAX_UNPOOLED_BYTES && this.#frame === NONE) this.#frame = frame;
     else giveBack(frame.buffer);
   }
 

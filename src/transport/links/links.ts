@@ -6,7 +6,7 @@ import { onWake } from '#platform';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type { Link } from '../../base/metrics.ts';
 import { hostPrefix, parseAddress } from '../address/address.ts';
 import { withoutQuestion } from '../address/by-chance.ts';

@@ -2,7 +2,7 @@
 import type nodeDatachannel from 'node-datachannel';
 import type { PeerConnection, RtcConfig } from 'node-datachannel';
 import { HearsayError } from '../../base/errors.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { DataConnection } from './data-connection.ts';
 import { withoutNames } from './description.ts';
 import type { End } from './description.ts';

@@ -3,7 +3,7 @@
  * page that came over https can dial a node that has no domain name. Loads its code with the first address, because few
  * need it.
  */
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import type { Transport } from '../transport.ts';
 
 const loadRtc = /* @__PURE__ */ lazily(() => import('#rtc'));

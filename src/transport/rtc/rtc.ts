@@ -1,7 +1,7 @@
 /** WebRTC for Node, on the package `node-datachannel`. See rtc-transport.ts. */
 import { randomBytes } from 'node:crypto';
 import { isIPv6 } from 'node:net';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { bindFailed } from '../transport.ts';
 import type { Listening, Transport } from '../transport.ts';
 import { rtcAddress } from './address.ts';

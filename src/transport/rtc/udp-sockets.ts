@@ -6,8 +6,8 @@
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { isIPv4, isIPv6 } from 'node:net';
-import { localHosts } from '../../base/platform/networks.ts';
-import { onWake } from '../../base/platform/wake.ts';
+import { localHosts } from '../../base/platform/network-interfaces.ts';
+import { onWake } from '../../base/platform/wake-detector.ts';
 import type { Sender } from './callers.ts';
 import { ignore, reply } from './route.ts';
 

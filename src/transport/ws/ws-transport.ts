@@ -3,7 +3,7 @@
  * name that starts with `#`.
  */
 import { wsTransport as ofPlatform } from '#ws';
-import { expectFunction, expectObject } from '../../base/arguments.ts';
+import { expectFunction, expectObject } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
 import type { Transport } from '../transport.ts';
 import type { WsTransportOptions } from './options.ts';

@@ -12,7 +12,7 @@ import type { Duplex } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 import type * as Ws from 'ws';
 import { expect } from '../../base/errors.ts';
-import { lazily } from '../../base/util/lazily.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
 import { parseAddress } from '../address/address.ts';
 import type { Address } from '../address/address.ts';
 import { doorPathIn } from '../address/door.ts';

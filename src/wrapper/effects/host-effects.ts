@@ -3,12 +3,12 @@
  */
 import { forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../base/agent.ts';
 import type { Bowl, CountReport, Effect } from '../../base/agent.ts';
-import { RUMORS_PATH } from '../../marks/paths.ts';
+import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import { FORBIDDEN } from '../core/audience.ts';
 import type { GossipEffect } from '../core/messages.ts';
 import { bytesOf } from '../rumor/body.ts';
 import type { Body } from '../rumor/body.ts';
-import { GOSSIP_RUMOR, passedRumor } from '../../marks/rumor-bytes.ts';
+import { GOSSIP_RUMOR, passedRumor } from '../../marks/rumor-format.ts';
 import { heldValue } from '../saved/held-entries.ts';
 import {
   CONFIG_KEY,

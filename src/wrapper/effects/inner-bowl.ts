@@ -2,7 +2,7 @@
  * The context as the wrapped agent sees it: the host's, without what the wrapper saved.
  */
 import type { Bowl } from '../../base/agent.ts';
-import { isReserved } from '../../marks/paths.ts';
+import { isReserved } from '../../marks/reserved-paths.ts';
 
 export function innerBowl(bowl: Bowl): Bowl {
   return { ...bowl, saved: new InnerSaved(bowl.saved) };

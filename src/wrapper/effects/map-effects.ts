@@ -3,7 +3,7 @@
  */
 import { map, Observable, startWith } from 'rxjs';
 import type { Bowl, Deferred, Effect, Effects, Emission } from '../../base/agent.ts';
-import { isPromise, isStream, listOf } from '../../base/effects.ts';
+import { isPromise, isStream, listOf } from '../../base/handler-results.ts';
 import { innerBowl } from './inner-bowl.ts';
 
 /**

@@ -6,9 +6,9 @@
 import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { EncodeBehind, MarkCodec } from '../../marks/define-marks.ts';
-import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/paths.ts';
-import { encodeRumor, rumorAround, rumorId } from '../../marks/rumor-bytes.ts';
+import type { EncodeWithHeadroom, MarkCodec } from '../../marks/define-marks.ts';
+import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/reserved-paths.ts';
+import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-format.ts';
 import { configChange } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Input } from '../core/messages.ts';
@@ -21,7 +21,7 @@ export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input
 /** The settings that always come from the code. */
 export interface StaticSettings {
   readonly marks: MarkCodec;
-  readonly encodeBehind: EncodeBehind | undefined;
+  readonly encodeBehind: EncodeWithHeadroom | undefined;
   readonly maxHops: number;
   /** The config that the code gives. */
   readonly given: GossipConfig;
@@ -136,13 +136,13 @@ function ownBody(
   { mark, data }: FactEffect,
   marks: MarkCodec,
   bowl: Bowl,
-  encodeBehind?: EncodeBehind,
+  encodeBehind?: EncodeWithHeadroom,
 ): { readonly id: RumorId; readonly body: Required<Body> } {
   const { maxPayloadBytes } = bowl.limits;
   const { bytes, payload } =
     encodeBehind === undefined
       ? encodeRumor(mark, marks.encode(mark, data, maxPayloadBytes, bowl))
-      : rumorAround(mark, (ahead) => encodeBehind(ahead, mark, data, maxPayloadBytes, bowl));
+      : encodeRumorInPlace(mark, (ahead) => encodeBehind(ahead, mark, data, maxPayloadBytes, bowl));
   return { id: rumorId(bowl.agent, mark, payload), body: { shown: { mark, data }, bytes } };
 }
 

@@ -7,7 +7,7 @@
  */
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
-import { CALLS_PATH as CALLS, SEGMENTS_PATH as SEGMENTS } from '../../marks/paths.ts';
+import { CALLS_PATH as CALLS, SEGMENTS_PATH as SEGMENTS } from '../../marks/reserved-paths.ts';
 import { byOrder } from './call.ts';
 import type { Call, CallPosition } from './call.ts';
 

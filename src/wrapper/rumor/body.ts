@@ -7,8 +7,8 @@ import type { PeerId } from '../../base/ids.ts';
 import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
 import { GOSSIP_UNKNOWN } from '../../marks/names.ts';
 import type { Verdict } from '../core/messages.ts';
-import { KNOWN_KINDS } from '../../marks/rumor-bytes.ts';
-import type { WireRumor } from '../../marks/rumor-bytes.ts';
+import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
+import type { WireRumor } from '../../marks/rumor-format.ts';
 
 /** `by`: the author of a signed message. */
 export interface ShownData extends MarkedData {

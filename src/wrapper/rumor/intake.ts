@@ -15,8 +15,8 @@ import { readQuarantine } from '../saved/quarantine-entries.ts';
 import type { SavedRumor } from '../saved/quarantine-entries.ts';
 import { readBody } from './body.ts';
 import type { Body, ShownData } from './body.ts';
-import { KNOWN_KINDS, parsePassed, parseRumor, rumorId } from '../../marks/rumor-bytes.ts';
-import type { RumorFault, WireRumor } from '../../marks/rumor-bytes.ts';
+import { KNOWN_KINDS, parsePassed, parseRumor, rumorId } from '../../marks/rumor-format.ts';
+import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
 
 /** A rumor that came over a link and waits for the agent. */
 export interface ReceivedRumor extends ReadRumor {

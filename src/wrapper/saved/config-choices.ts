@@ -2,9 +2,9 @@
 import { save } from '../../base/agent.ts';
 import type { Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { choicesIn, isField, opennessOfConfig, VERSIONS_KEY, versionsOf } from '../../marks/choices.ts';
-import { mergeRegisters, nextVersion } from '../../base/registers.ts';
-import type { Registers } from '../../base/registers.ts';
+import { choicesIn, isConfigField, configPermissiveness, VERSIONS_KEY, versionsOf } from '../../marks/saved-config.ts';
+import { mergeRegisters, nextVersion } from '../../base/register-crdt.ts';
+import type { Registers } from '../../base/register-crdt.ts';
 
 /** The choices of one run. The core saves their values, in the same event in which {@link save} saves the versions. */
 export class Choices {
@@ -25,7 +25,11 @@ export class Choices {
   /** Merges what other devices chose. @returns the fields with a new value or version, or `undefined` if none has */
   follow(theirs: Registers = {}): object | undefined {
     const before = this.#all;
-    this.#all = mergeRegisters(before, Object.fromEntries(Object.entries(theirs).filter(isField)), opennessOfConfig);
+    this.#all = mergeRegisters(
+      before,
+      Object.fromEntries(Object.entries(theirs).filter(isConfigField)),
+      configPermissiveness,
+    );
     const news = Object.entries(this.#all).filter(
       ([field, now]) => JSON.stringify(now) !== JSON.stringify(before[field]),
     );

@@ -8,7 +8,7 @@ import type { GossipEffect } from '../core/messages.ts';
 import type { RestoredRumor } from '../core/proxy-passing.ts';
 import { bytesOf, readBody } from '../rumor/body.ts';
 import type { Body } from '../rumor/body.ts';
-import { KNOWN_KINDS, parsePassed, passedRumor } from '../../marks/rumor-bytes.ts';
+import { KNOWN_KINDS, parsePassed, passedRumor } from '../../marks/rumor-format.ts';
 import { HELD_KEYS } from './wires.ts';
 
 export function heldValue({

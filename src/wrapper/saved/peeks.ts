@@ -2,7 +2,7 @@
 import type { Path } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import { CONFIG_PATH } from '../../marks/paths.ts';
+import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
 import { PrefixedNames } from './prefixed-names.ts';
 
 /** Peeking here reads the config in effect. */

@@ -5,8 +5,8 @@ import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { parseRumor } from '../../marks/rumor-bytes.ts';
-import type { WireRumor } from '../../marks/rumor-bytes.ts';
+import { parseRumor } from '../../marks/rumor-format.ts';
+import type { WireRumor } from '../../marks/rumor-format.ts';
 import { QUARANTINE_KEYS } from './wires.ts';
 
 export interface SavedRumor {

@@ -5,7 +5,7 @@
 import type { Wire } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/paths.ts';
+import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import type { PalsList, Timer } from '../core/messages.ts';
 import { PrefixedNames } from './prefixed-names.ts';
 

@@ -1,6 +1,6 @@
 /** Apps in a group whose members are removed, lack entries, run out of room, leave and restart. */
 import { expect, test } from '@jest/globals';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { defineMarks, save, withGossip } from '../../../src/index.ts';
 import type { Agent } from '../../../src/index.ts';
@@ -93,7 +93,7 @@ test('a start opens no block that its snapshot covers, also later, and a removal
   await bob.stop();
   const atBob = await listAt(world, await bob.start(), true);
   await world.settle();
-  const { lines } = (insideOf(bob.trip) as GroupHandle).shell!.apps.log;
+  const { lines } = (implementationOf(bob.trip) as GroupHandle).shell!.apps.log;
   expect([atBob.items, lines.get(cat.id)![0]!.number]).toEqual([items, 3 * 256 + 1]);
 
   await removeUnseen(world, [ann, bob, cat]);

@@ -1,6 +1,6 @@
 /** `me.remove` and `me.revoke` end access everywhere, or say where they could not. */
 import { expect, test } from '@jest/globals';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { Timed } from '../support/timed.ts';
 
@@ -245,7 +245,7 @@ test('revoking a backup also rotates the key of a group that is newer than the b
   const world = new Timed();
   const { node } = await world.device('Ann');
   await node.me.backup();
-  const { shell } = insideOf(await node.group('later')) as GroupHandle;
+  const { shell } = implementationOf(await node.group('later')) as GroupHandle;
   expect(shell!.members.secrets).toEqual([]);
   expect(await world.until(node.me.revoke(node.me.backups[0]!.id))).toEqual([]);
   expect(shell!.members.secrets).toHaveLength(1);

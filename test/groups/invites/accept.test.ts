@@ -4,7 +4,7 @@ import { filter, firstValueFrom, NEVER, toArray } from 'rxjs';
 import type * as Y from 'yjs';
 import type { Group } from '../../../src/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { ManualClock } from '../../support/clock.ts';
@@ -47,7 +47,7 @@ test('messages that came along wait for a member, in sight, and are said once, a
   await early.send('two');
   const link = await ann.invite();
   // Ann's node lets Bob in, and falls silent before it can tell him about the group.
-  const inside = insideOf(early) as GroupHandle<string>;
+  const inside = implementationOf(early) as GroupHandle<string>;
   const follow = inside.followShell.bind(inside);
   inside.followShell = async (app) => {
     await annNode.close();
@@ -91,7 +91,7 @@ test.each([
   await early.send('one');
   openDoc(early).getArray('list').push(['milk']);
   await early.send('two');
-  stop(insideOf(early) as GroupHandle);
+  stop(implementationOf(early) as GroupHandle);
   void bob.accept(await ann.invite(), { as: 'trip' }).catch(() => undefined);
   await people(ann, ({ length }) => length === 2);
   for (let turns = 0; turns < 100; turns += 1) await new Promise(setImmediate);
@@ -114,7 +114,8 @@ test('a document that somebody wrote alone comes along, whether it is open or no
   open.push(['milk']);
   const closed = openDoc(early, 'closed');
   closed.getArray('list').push(['bread']);
-  while (Object.keys((insideOf(early) as GroupHandle<string>).saved('')).length < 2) await new Promise(setImmediate);
+  while (Object.keys((implementationOf(early) as GroupHandle<string>).saved('')).length < 2)
+    await new Promise(setImmediate);
   closed.destroy();
   await bob.accept(await ann.invite(), { as: 'trip' });
   expect(listOf(early, 'closed').toJSON()).toEqual([]);
@@ -242,7 +243,7 @@ test('a group that can no longer be read says so and closes, and opening it agai
   const events = firstValueFrom(trip.events$.pipe(toArray()));
   const heard = firstValueFrom(trip.messages$.pipe(toArray()));
   const damage = new HearsayError('HEARSAY_STORE_DAMAGED', { field: 'store', message: 'damaged' });
-  (insideOf(trip) as GroupHandle<string>).shell!.gaveUp(damage);
+  (implementationOf(trip) as GroupHandle<string>).shell!.gaveUp(damage);
   const again = await node.group<string>('trip');
   expect([await events, (await heard).length]).toEqual([[{ name: 'stopped', reason: 'damaged' }], 1]);
   await expect(trip.send('two')).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { leave, poke, watch } from '../../../src/base/agent.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { Clock } from '../../../src/base/clock.ts';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { keysFrom, readGroupPart } from '../../../src/groups/invites/any-member/link-format.ts';
 import { GRACE_MS, isOpen, keysIn } from '../../../src/groups/invites/any-member/link-keys.ts';
@@ -12,14 +12,14 @@ import { keyGrantIn, redemption } from '../../../src/groups/invites/any-member/l
 import type { Membership } from '../../../src/groups/membership/membership.ts';
 import type { Group, HearsayNode, PeerId } from '../../../src/index.ts';
 import { tokenHash } from '../../../src/pals/invite-table.ts';
-import { INVITE_LIFE_MS, parseInvite } from '../../../src/pals/invite.ts';
+import { INVITE_LIFE_MS, parseInvite } from '../../../src/pals/invite-link.ts';
 import { befriend, newRemains, next } from '../../support/nodes.ts';
 import { FIRST, SECOND, versionOf } from '../../support/version.ts';
 import { crashed, Friends, history, people } from '../support/friends.ts';
 import type { Friend } from '../support/friends.ts';
 
 const ANY = { anyMember: true } as const;
-const handleOf = (group: Group<string>): GroupHandle => insideOf(group) as GroupHandle;
+const handleOf = (group: Group<string>): GroupHandle => implementationOf(group) as GroupHandle;
 const membersOf = (group: Group<string>): Membership => handleOf(group).shell!.members;
 const openKeys = (group: Group<string>): number => keysIn(membersOf(group)).filter(isOpen).length;
 const names = (group: Group<string>): string[] => group.people.map(({ name }) => name).sort();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { authorOf, bodyOf, isGenuine, Keyring, shortHash, signed } from '../../../src/groups/keys/seal.ts';
-import { beforeSigned, signAs, verifyAgent } from '../../../src/base/agent-signature.ts';
+import { signaturePrefix, signAs, verifyAgent } from '../../../src/base/agent-signature.ts';
 import { topicOf } from '../../../src/groups/keys/credentials.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 
@@ -13,19 +13,19 @@ describe('signatures', () => {
 
   test('a message proves its author, in its own group only', () => {
     expect([authorOf(message), bodyOf(message)]).toEqual([ann.id, [1, 'hi']]);
-    expect([isGenuine([beforeSigned('group/1')], message), isGenuine([beforeSigned('group/2')], message)]).toEqual([
-      true,
-      false,
-    ]);
+    expect([
+      isGenuine([signaturePrefix('group/1')], message),
+      isGenuine([signaturePrefix('group/2')], message),
+    ]).toEqual([true, false]);
   });
 
   test('a message with another author, another body or no signature is a forgery', () => {
     for (const at of [0, 40, message.length - 1]) {
       const forged = message.slice();
       forged[at]! ^= 1;
-      expect(isGenuine([beforeSigned('group/1')], forged)).toBe(false);
+      expect(isGenuine([signaturePrefix('group/1')], forged)).toBe(false);
     }
-    expect(isGenuine([beforeSigned('group/1')], message.subarray(0, 90))).toBe(false);
+    expect(isGenuine([signaturePrefix('group/1')], message.subarray(0, 90))).toBe(false);
   });
 
   test('an agent cannot sign for another one whose name begins with its own', () => {

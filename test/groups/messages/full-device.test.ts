@@ -1,7 +1,7 @@
 /** Members whose disk has no room for what the others write. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { Group } from '../../../src/index.ts';
 import { next } from '../../support/nodes.ts';
@@ -21,7 +21,9 @@ async function fill(
   const ann = await (await friends.node('Ann', { clock })).group<string>('trip');
   const node = await friends.node('Bob', { clock, limits: { maxSavedBytes: 512 * 1_024 } });
   const bob = await node.accept<string>(await ann.invite());
-  await (insideOf(bob) as GroupHandle).command((core) => core.save({ 'doc/notes/1': new Uint8Array(documentBytes) }));
+  await (implementationOf(bob) as GroupHandle).command((core) =>
+    core.save({ 'doc/notes/1': new Uint8Array(documentBytes) }),
+  );
   const events: string[] = [];
   bob.events$.subscribe(({ name, reason }) => events.push(`${name}: ${reason}`));
   const isFull = next(bob.events$);

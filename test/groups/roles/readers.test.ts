@@ -1,7 +1,7 @@
 /** What readers can do, and that nothing else of theirs counts, also if their client is changed or uninformed. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import { MessageFiles } from '../../../src/groups/attachments/group-files.ts';
 import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { MessageLog } from '../../../src/groups/messages/log.ts';
@@ -164,7 +164,7 @@ test('take-backs of a reader are no void messages, unless they take nothing back
   expect(ann.texts).toEqual(['one', 'two']);
   const changes = { id: `${bob.id}/${'9'.padStart(16, '0')}`, isTakenBack: true };
   for (let i = 0; i < 20; i += 1)
-    await world.until((insideOf(bob.trip) as GroupHandle).command((core) => core.say({ data: null, changes })));
+    await world.until((implementationOf(bob.trip) as GroupHandle).command((core) => core.say({ data: null, changes })));
   await world.settle();
   expect(ann.texts).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { afterEach } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { HearsayError } from '../../../src/base/errors.ts';
 import type { Group, GroupEvent, HearsayNode, NodeOptions } from '../../../src/index.ts';
-import { loadAll } from '../../../src/base/util/lazily.ts';
+import { loadAll } from '../../../src/base/util/lazy-import.ts';
 import { startNode } from '../../../src/node/node.ts';
 import { VirtualTime } from '../../../src/tools/sim/apps/virtual-time.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom, map } from 'rxjs';
 import { Awareness, encodeAwarenessUpdate } from 'y-protocols/awareness';
 import * as Y from 'yjs';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { Group, GroupEvent } from '../../../src/index.ts';
 import { Cursors } from '../../../src/integrations/yjs/cursors.ts';
@@ -21,9 +21,9 @@ interface Desk {
 function open(group: Group<string>, { name = 'doc/notes', doc = new Y.Doc(), state }: Options = {}): Desk {
   const awareness = new Awareness(doc);
   awarenesses.push(awareness);
-  const cursors = new Cursors(insideOf(group) as GroupHandle, name, awareness);
+  const cursors = new Cursors(implementationOf(group) as GroupHandle, name, awareness);
   if (state !== undefined) awareness.setLocalState(state);
-  return { group: insideOf(group) as GroupHandle, awareness, cursors };
+  return { group: implementationOf(group) as GroupHandle, awareness, cursors };
 }
 
 interface Options {
@@ -54,7 +54,7 @@ function sees(desk: Desk, ...cursors: unknown[]): Promise<void> {
 /** Resolves when everything that waits to be sent has arrived: all documents wait equally long. */
 async function arrived(from: Group<string>, to: Group<string>): Promise<void> {
   const heard = firstValueFrom(
-    (insideOf(to) as GroupHandle).passing$.pipe(
+    (implementationOf(to) as GroupHandle).passing$.pipe(
       filter(({ kind, data }) => kind === 'see/doc/last' && data instanceof Uint8Array),
     ),
   );
@@ -76,7 +76,7 @@ describe('cursors', () => {
     const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
     open(ann, { state: { name: 'Ann' } });
     await arrived(ann, bob);
-    const atBob = insideOf(bob) as GroupHandle;
+    const atBob = implementationOf(bob) as GroupHandle;
     const answer = firstValueFrom(atBob.passing$.pipe(filter(({ kind }) => kind === 'see/doc/notes')));
     const awareness = new Awareness(new Y.Doc());
     awarenesses.push(awareness);
@@ -199,7 +199,7 @@ describe('cursors', () => {
     const tell = async (clock: number, state: unknown): Promise<void> => {
       meta.set(clientID, { clock, lastUpdated: 0 });
       const data = encodeAwarenessUpdate(awareness, [clientID], new Map([[clientID, state as object]]));
-      await (insideOf(ann) as GroupHandle).command((core) => core.pass('see/doc/notes', data));
+      await (implementationOf(ann) as GroupHandle).command((core) => core.pass('see/doc/notes', data));
     };
     await tell(30, { at: 30 });
     await sees(atBob, { at: 30 });
@@ -229,7 +229,7 @@ describe('cursors', () => {
     const name = `doc/${'é'.repeat(100)}`;
     const atBob = open(bob, { name });
     const other = open(bob, { name: `${name}2` });
-    const kind = firstValueFrom((insideOf(bob) as GroupHandle).passing$.pipe(map((passing) => passing.kind)));
+    const kind = firstValueFrom((implementationOf(bob) as GroupHandle).passing$.pipe(map((passing) => passing.kind)));
     open(ann, { name, state: { name: 'Ann' } });
     await sees(atBob, { name: 'Ann' });
     expect(seen(other)).toEqual([]);
@@ -240,7 +240,7 @@ describe('cursors', () => {
   test('a device that shows nothing sends nothing when Yjs renews its state', async () => {
     const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
     const heard: unknown[] = [];
-    (insideOf(bob) as GroupHandle).passing$
+    (implementationOf(bob) as GroupHandle).passing$
       .pipe(filter(({ kind }) => kind === 'see/doc/notes'))
       .subscribe(({ data }) => heard.push(data));
     const { awareness } = open(ann);

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { describe, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupCore } from '../../../src/groups/core/group-core.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
@@ -10,7 +10,7 @@ import type { Friend } from '../../groups/support/friends.ts';
 import type { TestOptions } from '../../support/nodes.ts';
 
 const home = async (node: Friend): Promise<GroupHandle<never>> =>
-  insideOf(await node.group<never>('home')) as GroupHandle<never>;
+  implementationOf(await node.group<never>('home')) as GroupHandle<never>;
 
 /** What somebody finds after a restart, alone. */
 async function found(node: Friend, name: string, ...fields: readonly string[]): Promise<string[]> {
@@ -204,7 +204,7 @@ describe('large documents', () => {
     const network = new Friends();
     const ann = await home(await network.node('Ann', options));
     const bob = await (await network.node('Bob')).accept<never>(await ann.invite());
-    return [ann, insideOf(bob) as GroupHandle<never>];
+    return [ann, implementationOf(bob) as GroupHandle<never>];
   }
 
   /** Resolves when a text is that long. */

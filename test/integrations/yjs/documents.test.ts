@@ -3,7 +3,7 @@ import { firstValueFrom } from 'rxjs';
 import { Awareness, encodeAwarenessUpdate } from 'y-protocols/awareness';
 import * as Y from 'yjs';
 import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
-import { insideOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { GroupEvent } from '../../../src/index.ts';
 import { Friends } from '../../groups/support/friends.ts';
@@ -86,7 +86,7 @@ describe('documents', () => {
       await ann.node.close();
       ann = await homes.open(await homes.friends.again(ann.node, 'Ann'));
     }
-    const group = insideOf(await ann.node.group('home')) as GroupHandle;
+    const group = implementationOf(await ann.node.group('home')) as GroupHandle;
     expect([ann.notes.toString(), Object.keys(group.saved(''))]).toEqual([
       'tea',
       ['baseline', expect.stringMatching(/^chain\/doc%2Fdoc\/[0-9a-f]{32}$/), 'marks'],
@@ -100,7 +100,7 @@ describe('documents', () => {
     await Promise.resolve();
     ann.notes.delete(0, 30_000);
     ann.notes.insert(0, 'tea');
-    const group = insideOf(await ann.node.group('home')) as GroupHandle;
+    const group = implementationOf(await ann.node.group('home')) as GroupHandle;
     // The first ends after the failure, the second after what makes up for it.
     for (let times = 0; times < 2; times += 1) await group.command((core) => core.tick());
     await ann.node.close();
@@ -111,7 +111,7 @@ describe('documents', () => {
   test('the app hears once that a document is too large to save, and again after it was saved', async () => {
     const homes = new Homes();
     const ann = await homes.open(await homes.friends.node('Ann', { limits: { maxSavedBytes: 20_000 } }));
-    const group = insideOf(await ann.node.group('home')) as GroupHandle;
+    const group = implementationOf(await ann.node.group('home')) as GroupHandle;
     const events: GroupEvent[] = [];
     group.events$.subscribe((event) => events.push(event));
     const writeTooMuch = async (): Promise<void> => {
@@ -142,7 +142,7 @@ describe('documents', () => {
     const other = new Y.Doc();
     other.on('update', (update: Uint8Array) => parts.push(update));
     for (const letter of 'abc') other.getText('notes').insert(0, letter);
-    const group = insideOf(await bob.node.group('home')) as GroupHandle;
+    const group = implementationOf(await bob.node.group('home')) as GroupHandle;
     // The last one builds on a change that nobody has.
     for (const data of [new Uint8Array([1, 2, 3, 255]), 'hello', parts[2]])
       await group.command((core) => core.pass('doc/doc', data));
@@ -168,7 +168,7 @@ describe('documents', () => {
     const mal = await homes.open(await homes.friends.node('Mallory'), await homes.invite(ann));
     const { awareness, doc } = ann.provider;
     awareness.setLocalState({ name: 'Ann' });
-    const group = insideOf(await mal.node.group('home')) as GroupHandle;
+    const group = implementationOf(await mal.node.group('home')) as GroupHandle;
     const claim = async (...clients: number[]): Promise<void> => {
       const liar = new Awareness(new Y.Doc());
       const state = { name: 'Mallory' };

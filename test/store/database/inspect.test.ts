@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import { inspectStore } from '../../../src/store/database/inspect.ts';
-import { BUCKET_MS } from '../../../src/store/database/layout.ts';
+import { BUCKET_MS } from '../../../src/store/database/key-layout.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { importSeen } from '../../../src/store/seen/seen-transfer.ts';
 import type { Store } from '../../../src/store/store.ts';

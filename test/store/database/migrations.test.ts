@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { nodeLimits } from '../../../src/base/limits.ts';
-import { MIGRATING_KEY, SCHEMA_KEY } from '../../../src/store/database/layout.ts';
+import { MIGRATING_KEY, SCHEMA_KEY } from '../../../src/store/database/key-layout.ts';
 import { withChecksum } from '../../../src/store/database/checksum.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { AGENT, idOf, numberBytes } from '../fixtures/events.ts';

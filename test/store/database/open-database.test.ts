@@ -8,10 +8,10 @@ import { MemoryLevel } from 'memory-level';
 import type { HearsayError } from '../../../src/base/errors.ts';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import type { AnyLevel } from '../../../src/store/database/database.ts';
-import { logKey, SCHEMA_KEY, SCHEMA_VERSION } from '../../../src/store/database/layout.ts';
-import type { StorePlace } from '../../../src/store/database/open-database.ts';
+import { logKey, SCHEMA_KEY, SCHEMA_VERSION } from '../../../src/store/database/key-layout.ts';
+import type { StoreLocation } from '../../../src/store/database/open-database.ts';
 import { setAside } from '../../../src/store/database/repair.ts';
-import type { Rescue } from '../../../src/store/database/rescue.ts';
+import type { Rescue } from '../../../src/store/database/rescue-report.ts';
 import { withChecksum } from '../../../src/store/database/checksum.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import type { Store } from '../../../src/store/store.ts';
@@ -20,7 +20,7 @@ import { AGENT, commit, event, numberBytes, replayed } from '../fixtures/events.
 
 const VIEW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const open = (place: StorePlace, damaged: (error: HearsayError) => void = () => undefined): Promise<Store> =>
+const open = (place: StoreLocation, damaged: (error: HearsayError) => void = () => undefined): Promise<Store> =>
   openStore(place, nodeLimits(), Date.now, { damaged });
 const put = async (level: AnyLevel, key: Uint8Array, value: Uint8Array): Promise<void> =>
   level.put(key, withChecksum(key, value), VIEW);
@@ -139,7 +139,7 @@ describe('a database in use', () => {
 
 describe.each(['classic-level', 'memory-level'] as const)('an unknown or damaged database, on %s', (kind) => {
   /** Puts entries into an empty database. */
-  async function prepare(entries: readonly (readonly [Uint8Array, Uint8Array])[]): Promise<StorePlace> {
+  async function prepare(entries: readonly (readonly [Uint8Array, Uint8Array])[]): Promise<StoreLocation> {
     const level: AnyLevel = kind === 'memory-level' ? new MemoryLevel() : new Level(join(dir, 'db'));
     for (const [key, value] of entries) await level.put(key, value, VIEW);
     if (kind === 'memory-level') return { level };
@@ -147,7 +147,7 @@ describe.each(['classic-level', 'memory-level'] as const)('an unknown or damaged
     return { dir };
   }
 
-  async function entriesOf(place: StorePlace): Promise<unknown[]> {
+  async function entriesOf(place: StoreLocation): Promise<unknown[]> {
     const level: AnyLevel = 'level' in place ? place.level : new Level(join(dir, 'db'));
     const entries = await level.iterator(VIEW).all();
     if ('dir' in place) await level.close();
@@ -158,7 +158,7 @@ describe.each(['classic-level', 'memory-level'] as const)('an unknown or damaged
    * Opens it twice, and returns the damage. A database that the caller opened is refused each time. A directory is
    * repaired or set aside, and works again.
    */
-  async function damageOf(place: StorePlace): Promise<unknown> {
+  async function damageOf(place: StoreLocation): Promise<unknown> {
     if ('level' in place) {
       await expect(open(place)).rejects.toMatchObject({ code: 'HEARSAY_STORE_DAMAGED' });
       return ((await open(place).catch((error: unknown) => error)) as HearsayError).value;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
-import type { RecordReader } from '../../../src/store/journal/record.ts';
+import type { JournalVisitor } from '../../../src/store/journal/record.ts';
 import { spawnFixture } from '../../support/child.ts';
 
 let dir = '';
@@ -12,7 +12,7 @@ beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'hearsay-journal-'))));
 afterEach(() => rmSync(dir, { recursive: true }));
 
 test('a scan skips a file that is gone, and fails for one that cannot be read', async () => {
-  const reader = (): RecordReader => ({ operation: () => undefined, ids: () => undefined, rumors: () => undefined });
+  const reader = (): JournalVisitor => ({ operation: () => undefined, ids: () => undefined, rumors: () => undefined });
   const journal = new JournalFile(dir, 1_000_000, false, 1);
   await journal.open(0, reader);
   rmSync(join(dir, 'journal-0'));

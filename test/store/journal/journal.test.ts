@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import type { AnyLevel } from '../../../src/store/database/database.ts';
-import { partsOf } from '../../../src/store/journal/journal.ts';
+import { segmentPlanOf } from '../../../src/store/journal/journal.ts';
 import type { Journal } from '../../../src/store/journal/journal.ts';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
 import { JournalLevel } from '../../../src/store/journal/journal-level.ts';
-import { coverOf } from '../../../src/store/journal/record.ts';
-import type { JournalRecord, RecordReader } from '../../../src/store/journal/record.ts';
+import { gapMarkerOf } from '../../../src/store/journal/record.ts';
+import type { JournalRecord, JournalVisitor } from '../../../src/store/journal/record.ts';
 
 const SECRET = 0xdead_beef;
 const directories: string[] = [];
@@ -47,7 +47,7 @@ async function opened(
   needed = 0,
 ): Promise<{ readonly found: string[]; readonly damaged: number }> {
   const found: string[] = [];
-  const reader = (position: number): RecordReader => ({
+  const reader = (position: number): JournalVisitor => ({
     operation: (operation) =>
       found.push(
         `${operation.type} ${shown(operation.key)}${operation.type === 'put' ? `=${shown(operation.value)}` : ''}`,
@@ -219,7 +219,7 @@ describe('a crash', () => {
   test.each([0, 1_000])('damage that looks like a known gap of %i bytes leads nowhere', async (length) => {
     const { file, open } = await make();
     const before = readFileSync(file).length;
-    appendFileSync(file, Buffer.concat([coverOf({ at: before, length }, SECRET), Buffer.alloc(20)]));
+    appendFileSync(file, Buffer.concat([gapMarkerOf({ at: before, length }, SECRET), Buffer.alloc(20)]));
     expect(names(await opened(open()))).toEqual(['one', 'two', 'three']);
     expect(readFileSync(file)).toHaveLength(before);
   });
@@ -249,7 +249,7 @@ describe('a crash', () => {
 test.each([2, 64 * 2 ** 20, 10 * 2 ** 30, Number.MAX_SAFE_INTEGER])(
   'a journal of %i bytes has parts that can be read at once, and keeps enough of them',
   (keptBytes) => {
-    const { bytes, usual } = partsOf(keptBytes);
+    const { bytes, usual } = segmentPlanOf(keptBytes);
     expect(bytes).toBeLessThan(2 ** 30);
     // The newest part may be empty.
     expect(bytes * (usual - 1)).toBeGreaterThanOrEqual(keptBytes);

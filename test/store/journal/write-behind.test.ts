@@ -3,7 +3,7 @@ import { readDouble } from '../../../src/store/database/database.ts';
 import type { Database, Operation } from '../../../src/store/database/database.ts';
 import { withoutChecksum } from '../../../src/store/database/checksum.ts';
 import { RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
-import { Sequence } from '../../../src/store/log/sequence.ts';
+import { Sequence } from '../../../src/store/seen-log/sequence.ts';
 
 type Put = Extract<Operation, { type: 'put' }>;
 

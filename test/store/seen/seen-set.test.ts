@@ -4,13 +4,13 @@ import * as fc from 'fast-check';
 import type { Seen } from '../../../src/base/agent.ts';
 import type { RumorId } from '../../../src/base/ids.ts';
 import { randomHashKey } from '../../../src/store/seen/hash-key.ts';
-import { IdRing, MAX_IDS, placeOf } from '../../../src/store/seen/id-ring.ts';
-import type { HashKey } from '../../../src/store/seen/id-ring.ts';
-import { ID_RECORD_BYTES, packSeen, unpackSeen, writeIdRecord } from '../../../src/store/seen/packing.ts';
+import { IdRing, MAX_IDS, hashIndex } from '../../../src/store/seen/id-ring.ts';
+import type { IdHashKey } from '../../../src/store/seen/id-ring.ts';
+import { ID_RECORD_BYTES, packSeen, unpackSeen, writeIdRecord } from '../../../src/store/seen/id-record.ts';
 import { SeenSet } from '../../../src/store/seen/seen-set.ts';
 import type { Remembered } from '../../../src/store/store.ts';
 
-const KEY: HashKey = [0x9e3779b1, 0x85ebca77];
+const KEY: IdHashKey = [0x9e3779b1, 0x85ebca77];
 
 const idOf = (n: number): RumorId => createHash('sha256').update(String(n)).digest('hex') as RumorId;
 const entry = (id: RumorId, hops: number, delivered = false, relayed = false): Remembered => ({
@@ -142,7 +142,7 @@ describe('the seen-set', () => {
     const seconds = Array.from({ length: 10_000 }, (_, n) =>
       createHash('sha256').update(String(n)).digest().readUInt32BE(),
     );
-    const placesUnder = (key: HashKey): number[] => seconds.map((second) => placeOf(0, second, key, 32 - 15));
+    const placesUnder = (key: IdHashKey): number[] => seconds.map((second) => hashIndex(0, second, key, 32 - 15));
     const key = randomHashKey();
     // At random, they would take about 8,620 places.
     expect(new Set(placesUnder(key)).size).toBeGreaterThan(7_000);

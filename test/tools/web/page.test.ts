@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { parseInvite } from '../../../src/pals/invite.ts';
+import { parseInvite } from '../../../src/pals/invite-link.ts';
 import { findChromium, openBrowser } from '../../browser/chromium.ts';
 import type { Browser, Tab } from '../../browser/chromium.ts';
 import { run } from '../cli/command.ts';

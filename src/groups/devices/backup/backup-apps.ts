@@ -1,11 +1,11 @@
 /** The apps in a backup: their saved values with the config, their timers, and their seen-sets. */
 import { ID_BYTES, isRumorId, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
-import { choicesIn, VERSIONS_KEY, versionsOf } from '../../../marks/choices.ts';
-import { CALLS_PATH, CONFIG_PATH, HELD_PATH, isReserved, SEGMENTS_PATH } from '../../../marks/paths.ts';
+import { choicesIn, VERSIONS_KEY, versionsOf } from '../../../marks/saved-config.ts';
+import { CALLS_PATH, CONFIG_PATH, HELD_PATH, isReserved, SEGMENTS_PATH } from '../../../marks/reserved-paths.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
-import { packSeen, unpackSeen } from '../../../store/seen/packing.ts';
-import type { Changes, Remembered, Saved, SavedAgent, Store } from '../../../store/store.ts';
+import { packSeen, unpackSeen } from '../../../store/seen/id-record.ts';
+import type { EventChanges, Remembered, ValueChange, SavedAgent, Store } from '../../../store/store.ts';
 import { isMarked, mayBeApp } from '../app-names.ts';
 
 export interface BackedUpApp {
@@ -73,7 +73,7 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
 }
 
 /** What restores an app. A config that it has here already stays, and is merged with that of the backup later. */
-export async function changesOf(store: Store, { name, saved, timers, seen }: BackedUpApp): Promise<Changes> {
+export async function changesOf(store: Store, { name, saved, timers, seen }: BackedUpApp): Promise<EventChanges> {
   const [config] = await store.readValues(name, [CONFIG_PATH]);
   const remember = Array.from({ length: Math.floor(seen.length / SEEN_BYTES) }, (_, i) => ({
     id: readHex(seen, i * SEEN_BYTES, ID_BYTES) as RumorId,
@@ -93,7 +93,11 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
 }
 
 /** The backup's segments of calls replace those that an object has here, so the calls in those become single values. */
-async function unpackedCalls(store: Store, name: string, theirs: ReadonlyMap<string, Uint8Array>): Promise<Saved[]> {
+async function unpackedCalls(
+  store: Store,
+  name: string,
+  theirs: ReadonlyMap<string, Uint8Array>,
+): Promise<ValueChange[]> {
   const segmentsIn = (saved: ReadonlyMap<string, Uint8Array>): (readonly [string, Uint8Array])[] =>
     [...saved].filter(([key]) => key.startsWith(SEGMENTS_PATH));
   const callsIn = ([, bytes]: readonly [string, Uint8Array]) => dataIn(bytes) as readonly { readonly id: string }[];

@@ -13,17 +13,17 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
-import { block, blockedIn } from '../../../pals/blocks.ts';
-import { Pals } from '../../../pals/core/core.ts';
+import { block, blockedIn } from '../../../pals/block-list.ts';
+import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
 import { savedPals, toEffect } from '../../../pals/pals-effects.ts';
 import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
 import { BOOK_KEY } from '../../../network/peers/addresses/addresses.ts';
 import { seededRandom } from '../../../base/random.ts';
-import type { Changes, Store } from '../../../store/store.ts';
+import type { EventChanges, Store } from '../../../store/store.ts';
 import { SavedView } from '../../../runtime/broadcast/saved-view.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { tupleOf } from '../../../base/util/tuple-of.ts';
+import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import type { BackedUpApp } from './backup-apps.ts';
 import { ME } from '../me-agent.ts';
 
@@ -190,7 +190,7 @@ export async function readBook(
 export async function writeContent(
   device: NodeOnDisk,
   { saved, pals, book, blocked = [] }: Omit<Content, 'name' | 'spare' | 'files' | 'apps'>,
-  apps: readonly Changes[] = [],
+  apps: readonly EventChanges[] = [],
 ): Promise<void> {
   const { store } = device;
   store.writeMeta(BOOK_KEY, book);
@@ -214,7 +214,7 @@ function palsOf(
   blocked: readonly PeerId[],
 ): Values {
   const random = seededRandom(store.incarnation);
-  const core = new Pals({ self: identity.id, incarnation: store.incarnation, random, ...limits });
+  const core = new PalsCore({ self: identity.id, incarnation: store.incarnation, random, ...limits });
   const effects = pals.flatMap(({ id, lists }) => core.step({ type: 'Meet', peer: id, lists }, nowMs)).map(toEffect);
   return Object.fromEntries(
     [...effects, ...block(new Map(), blocked)].flatMap((effect) =>

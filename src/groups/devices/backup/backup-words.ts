@@ -4,7 +4,7 @@
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import { lazily } from '../../../base/util/lazily.ts';
+import { lazily } from '../../../base/util/lazy-import.ts';
 
 /** 66 bits. With 100 cores and half a second for each guess, that is ten billion years. */
 const COUNT = 6;

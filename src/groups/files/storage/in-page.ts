@@ -6,7 +6,7 @@ import { hash } from '#ciphers';
 import { concat } from '../../../base/util/concat.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { readHex } from '../../../base/ids.ts';
-import { PageLevel } from '../../../base/platform/page-level.ts';
+import { IndexedDbLevel } from '../../../base/platform/indexed-db-level.ts';
 import { sizeOf } from '../attachment.ts';
 import { chunksOf, HASHES } from '../chunks.ts';
 import { US } from './fair-room.ts';
@@ -50,7 +50,7 @@ export function aboutPath(_path: string): { readonly name: string; readonly type
 
 /** @param group names the database */
 export async function openFileStore(dir: string, group: string, _isGuest?: boolean): Promise<FileStore> {
-  const db = new PageLevel(`${dir}/${group}`, { prefix: 'hearsay-files/' });
+  const db = new IndexedDbLevel(`${dir}/${group}`, { prefix: 'hearsay-files/' });
   await db.open();
   const about = await db.iterator(from(ABOUT)).all();
   const files = about.map(([key, value]) => [textOf(key).slice(ABOUT.length), JSON.parse(textOf(value))] as const);
@@ -59,7 +59,7 @@ export async function openFileStore(dir: string, group: string, _isGuest?: boole
 
 class PageFiles implements FileStore {
   readonly files: Map<string, StoredFile>;
-  readonly #db: PageLevel;
+  readonly #db: IndexedDbLevel;
   /** Chunks of small files that are not written yet, by file. The browser moves them from RAM to its disk. */
   readonly #fresh = new Map<string, Map<number, Blob>>();
   readonly #writing = new Map<string, Promise<unknown>[]>();
@@ -67,7 +67,7 @@ class PageFiles implements FileStore {
   #reopening: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(db: PageLevel, files: Map<string, StoredFile>) {
+  constructor(db: IndexedDbLevel, files: Map<string, StoredFile>) {
     this.#db = db;
     this.files = files;
   }
@@ -213,7 +213,7 @@ class PageFiles implements FileStore {
   }
 
   /** A browser closes the databases of a page in the background. Then the work is done again, on a new connection. */
-  async #use<T>(work: (db: PageLevel) => Promise<T>): Promise<T> {
+  async #use<T>(work: (db: IndexedDbLevel) => Promise<T>): Promise<T> {
     try {
       return await work(this.#db);
     } catch (error) {

@@ -1,5 +1,5 @@
 /** The code-splitting entry for links that any member can honour: loaded on demand, when a node first meets one. */
-import type { Invite } from '../../../pals/invite.ts';
+import type { Invite } from '../../../pals/invite-link.ts';
 import { Admission } from './admission.ts';
 import { LinkHolder } from './link-holder.ts';
 import type { LinkPort } from './link-port.ts';

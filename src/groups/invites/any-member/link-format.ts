@@ -1,6 +1,6 @@
 /**
  * The part of an invite that lets any member honour it, and the keys that follow from the invite's token. It holds no
- * secret of the group. `pals/invite.ts` has the rest of the link. Pure.
+ * secret of the group. `pals/invite-link.ts` has the rest of the link. Pure.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -8,8 +8,8 @@ import { HearsayError } from '../../../base/errors.ts';
 import { ID_BYTES, readHex } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { MAX_PEOPLE } from '../../../pals/invite-table.ts';
-import { parseInvite } from '../../../pals/invite.ts';
-import type { Invite } from '../../../pals/invite.ts';
+import { parseInvite } from '../../../pals/invite-link.ts';
+import type { Invite } from '../../../pals/invite-link.ts';
 import { isAddress, isDialable, parseAddress } from '../../../transport/address/address.ts';
 import { identityFromSeed, peerIdOf } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';

@@ -7,8 +7,8 @@ import { primitives } from '../../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_PEOPLE, tokenHash } from '../../../pals/invite-table.ts';
-import type { SavedInvite, Which } from '../../../pals/invite-table.ts';
-import { INVITE_LIFE_MS } from '../../../pals/invite.ts';
+import type { SavedInvite, InviteFilter } from '../../../pals/invite-table.ts';
+import { INVITE_LIFE_MS } from '../../../pals/invite-link.ts';
 import { expectCount } from '../../../pals/invites.ts';
 import { TOKEN_BYTES } from '../../../pals/messages.ts';
 import { idOfGroup } from '../../keys/credentials.ts';
@@ -108,7 +108,7 @@ export class OwnLinks {
   }
 
   /** Ends the keys of the links that leave the table of invites. Without a token, also those of our other devices. */
-  async takeBack({ token, group, by }: Which): Promise<void> {
+  async takeBack({ token, group, by }: InviteFilter): Promise<void> {
     const { node, directory, running } = this.#port;
     const link = token && tokenHash(token);
     const noted = node.invites.all.flatMap((one) => (one.link === undefined ? [] : (one.group ?? [])));

@@ -3,7 +3,7 @@
  * first need, or with the prefetch. Until then the group behaves as if no keeper had answered yet.
  */
 import { BehaviorSubject } from 'rxjs';
-import { lazily } from '../../../base/util/lazily.ts';
+import { lazily } from '../../../base/util/lazy-import.ts';
 import type * as code from './keeper-code.ts';
 
 /** `undefined` until the code has loaded, for whichever group or by the prefetch. */

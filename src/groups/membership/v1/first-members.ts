@@ -1,6 +1,6 @@
 /** The members of a group with the rules of the first version. */
 import type { PeerId } from '../../../base/ids.ts';
-import { plainNameOf } from '../../../marks/plain-names.ts';
+import { v1NameOf } from '../../../marks/v1-names.ts';
 import type { Grant } from '../grants.ts';
 import type { Membership, Profile } from '../membership.ts';
 import { Roll } from './roll.ts';
@@ -107,7 +107,7 @@ export class FirstMembers extends Roll implements Membership {
   }
 
   *letIn(device: PeerId, isOwn: boolean, name: string, nowMs: number): Iterable<Statement> {
-    yield { type: 'add', device, isOwn, name: plainNameOf(name, device.slice(0, 8)), at: nowMs };
+    yield { type: 'add', device, isOwn, name: v1NameOf(name, device.slice(0, 8)), at: nowMs };
   }
 
   *remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string): Iterable<Statement> {
@@ -144,7 +144,7 @@ function introduction(
 ): Statement | undefined {
   const before = roll.members.get(our);
   if (before?.isIn !== true) return undefined;
-  const plain = plainNameOf(name, person.slice(0, 8));
+  const plain = v1NameOf(name, person.slice(0, 8));
   const said = roll.lastOf(our, type)?.statement;
   // After what our devices have said, also if a clock was ahead then.
   const at = Math.max(nowMs, roll.newestAt(before.person, type) + 1);

@@ -6,7 +6,7 @@ import * as z from 'zod/mini';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isPersonName } from '../../../marks/names.ts';
-import { orElse } from '../../../base/util/or-else.ts';
+import { orElse } from '../../../base/util/zod-fallback.ts';
 import type { SignedStatement, Statement } from './roll.ts';
 import { authorOf, bodyOf, shortHash } from '../../keys/seal.ts';
 import { hash, natural } from '../../messages/wire.ts';

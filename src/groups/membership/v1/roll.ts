@@ -9,7 +9,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
-import { plainNameOf } from '../../../marks/plain-names.ts';
+import { v1NameOf } from '../../../marks/v1-names.ts';
 import type { Member } from '../membership.ts';
 
 export type Statement =
@@ -149,7 +149,7 @@ export class Roll {
   nameOf(person: PeerId): string {
     const plain = this.plainNameOf(person);
     const full = newestName(this.#saidBy<Name>(person, 'name'));
-    return full !== undefined && plainNameOf(full, person.slice(0, 8)) === plain ? full : plain;
+    return full !== undefined && v1NameOf(full, person.slice(0, 8)) === plain ? full : plain;
   }
 
   /**

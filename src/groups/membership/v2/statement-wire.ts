@@ -4,7 +4,7 @@ import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/names.ts';
-import { orElse } from '../../../base/util/or-else.ts';
+import { orElse } from '../../../base/util/zod-fallback.ts';
 import { LETTER_KEY_BYTES } from '../../keys/letters.ts';
 import { authorOf, bodyOf, shortHash } from '../../keys/seal.ts';
 import { CREATION, MAX_REPLACED, MAX_SAID } from './statements.ts';

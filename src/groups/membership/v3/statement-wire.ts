@@ -5,7 +5,7 @@ import { ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/names.ts';
-import { tupleOf } from '../../../base/util/tuple-of.ts';
+import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import { authorOf, bodyOf } from '../../keys/seal.ts';
 import { CREATION } from '../v2/statements.ts';
 import type { Said, Statement } from '../v2/statements.ts';

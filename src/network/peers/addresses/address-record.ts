@@ -15,7 +15,7 @@ import { decodePayload, encodePayload } from '../../../marks/payload.ts';
 import { isAddress, parseAddress } from '../../../transport/address/address.ts';
 import { peerIdOf, verify } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { tupleOf } from '../../../base/util/tuple-of.ts';
+import { tupleOf } from '../../../base/util/zod-tuple.ts';
 
 /** Largest encoded record (our choice: eight addresses of about 40 characters fit). */
 export const MAX_RECORD_BYTES = 512;

@@ -1,6 +1,6 @@
 /** Where others can dial this node without a carrier. Shell: it listens, and asks the home router for a port. */
 import { isCodeLocal } from '#platform';
-import { lazily } from '../../../base/util/lazily.ts';
+import { lazily } from '../../../base/util/lazy-import.ts';
 import type { Store } from '../../../store/store.ts';
 import { isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';

@@ -2,7 +2,7 @@
 import { nextTurn } from '#platform';
 import { callOf, secretFor } from '../../relay/call.ts';
 import { waitingAddress } from '../../relay/with-doors.ts';
-import { elapsedOn } from '../../../base/clock.ts';
+import { monotonicClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { assertNever, HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -46,7 +46,7 @@ export class NextSteps {
 
   constructor(port: NextStepsPort) {
     this.#port = port;
-    this.now = elapsedOn(port.clock);
+    this.now = monotonicClock(port.clock);
   }
 
   /** Something happened. */

@@ -2,14 +2,14 @@
  * The overlays of all topics that run here, and the messages of other nodes to them. Shell. For a topic that does not
  * run here we decline, as a full overlay would. So a peer learns only about topics that it can name.
  */
-import { elapsedOn } from '../../../base/clock.ts';
+import { monotonicClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { topicOf } from '../../../runtime/host/open-broadcasts.ts';
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
-import { lazily } from '../../../base/util/lazily.ts';
+import { lazily } from '../../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { OverlayChoice } from '../../hyparview/config.ts';
 import type { Contact, OverlayMessage, Role } from '../../hyparview/messages.ts';
@@ -104,7 +104,7 @@ export class Overlays implements LocalSource {
 
   constructor(port: OverlaysPort) {
     this.#port = port;
-    this.#now = elapsedOn(port.clock);
+    this.#now = monotonicClock(port.clock);
     this.#strangers = this.#makeStrangers();
     this.#timers = new SharedTimers(port.clock, port.random);
   }

@@ -2,7 +2,7 @@
  * The longer timers of all topics. Those that are due at about the same time fire together, so that a node with many
  * topics wakes up rarely, and its messages share frames. Shell.
  */
-import { elapsedOn } from '../../../base/clock.ts';
+import { monotonicClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
 
@@ -24,7 +24,7 @@ export class SharedTimers implements Pick<Clock, 'after'> {
 
   constructor(clock: Clock, random: Random) {
     this.#clock = clock;
-    this.#now = elapsedOn(clock);
+    this.#now = monotonicClock(clock);
     this.#phaseMs = random.below(STEP_MS);
   }
 

@@ -6,9 +6,9 @@
 import { Buffer } from '#platform';
 import { ID_BYTES } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { KnownTexts } from '../../../marks/known-texts.ts';
+import { TextCache } from '../../../marks/text-cache.ts';
 import { MAX_NAME_BYTES } from '../../../marks/names.ts';
-import { MAX_PATH_BYTES } from '../../../marks/paths.ts';
+import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
 /** The side that asks chooses `sub` and `number`: from 0 to 2^32 - 1, and different from its others that are open. */
 export type Message =
@@ -56,7 +56,7 @@ export const TOPIC_NAME_BYTES = 16;
 
 const utf8 = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** Nearly all messages have a mark, and most have the same few. */
-const knownMarks = /* @__PURE__ */ new KnownTexts(decodeText);
+const knownMarks = /* @__PURE__ */ new TextCache(decodeText);
 
 /** Longest reason, in bytes of UTF-8 (our choice). */
 const MAX_REASON_BYTES = 256;

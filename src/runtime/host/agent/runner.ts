@@ -12,8 +12,8 @@ import type {
   ReadRumor,
   Report,
 } from '../../../base/agent.ts';
-import { isPromise, isStream } from '../../../base/effects.ts';
-import type { Stream } from '../../../base/effects.ts';
+import { isPromise, isStream } from '../../../base/handler-results.ts';
+import type { Stream } from '../../../base/handler-results.ts';
 import type { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { SavedAgent } from '../../../store/store.ts';

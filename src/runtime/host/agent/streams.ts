@@ -3,7 +3,7 @@
  */
 import { Subscription } from 'rxjs';
 import type { Emission } from '../../../base/agent.ts';
-import type { Stream } from '../../../base/effects.ts';
+import type { Stream } from '../../../base/handler-results.ts';
 import type { Subscriber } from '../subscriptions/subscriber.ts';
 
 export interface StreamPort {

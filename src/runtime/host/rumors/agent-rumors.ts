@@ -10,7 +10,7 @@ import { Exchange } from '../../exchange/exchange.ts';
 import type { Peer } from '../../exchange/peer.ts';
 import { metricsOf, waitingFor } from '../../exchange/rumor-route.ts';
 import type { RumorRoute } from '../../exchange/rumor-route.ts';
-import type { PeerExplanation, Trace } from '../../../base/explanation.ts';
+import type { PeerExplanation, Trace } from '../../../base/delivery-explanation.ts';
 import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';

@@ -5,8 +5,8 @@ import type { Deferred, Effect, Emission, Report } from '../../../base/agent.ts'
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import { isReserved } from '../../../marks/paths.ts';
-import type { Done, SavedAgent, Store } from '../../../store/store.ts';
+import { isReserved } from '../../../marks/reserved-paths.ts';
+import type { CommitCallback, SavedAgent, Store } from '../../../store/store.ts';
 import { overloaded } from '../agent/errors.ts';
 import type { EndedEvent } from '../agent/event.ts';
 import { effectList } from './check-effects.ts';
@@ -142,7 +142,7 @@ export class AgentState {
   }
 
   /** Writes all values and timers again. */
-  saveAll(done: Done): void {
+  saveAll(done: CommitCallback): void {
     const { changes: saves } = this.#saved;
     this.#port.store.append({ agent: this.#name, saves, timers: this.#timers.changes }, done);
   }

@@ -3,7 +3,7 @@
  */
 import type { CountReport } from '../../../base/agent.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import type { Remembered, Saved, Store, TimerChange } from '../../../store/store.ts';
+import type { Remembered, ValueChange, Store, TimerChange } from '../../../store/store.ts';
 import type { AgentInput, EndedEvent } from '../agent/event.ts';
 
 /** The events of one turn, and what they change. */
@@ -13,7 +13,7 @@ interface Batch {
   /** The number of all. */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
-  readonly saves: Saved[];
+  readonly saves: ValueChange[];
   readonly timers: TimerChange[];
   readonly remember: Remembered[];
   bytes: number;

@@ -2,7 +2,7 @@
  * The timers of one agent: one per wire, restored at start.
  */
 import type { Clock } from '../../../base/clock.ts';
-import { isReserved } from '../../../marks/paths.ts';
+import { isReserved } from '../../../marks/reserved-paths.ts';
 import type { TimerChange } from '../../../store/store.ts';
 
 /** Calls `fire(wire)` when a timer is due. */

@@ -3,9 +3,9 @@
  */
 import type { CountReport, Effect, FactEffect, PublishEffect } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { isReserved } from '../../../marks/paths.ts';
+import { isReserved } from '../../../marks/reserved-paths.ts';
 import { encodePayload } from '../../../marks/payload.ts';
-import type { Remembered, Saved, TimerChange } from '../../../store/store.ts';
+import type { Remembered, ValueChange, TimerChange } from '../../../store/store.ts';
 
 export type OutgoingEffect =
   FactEffect | Extract<Effect, { type: 'answer' | 'kick' | 'poke' | 'watch' | 'leave' | 'reconsider' | 'relay' }>;
@@ -13,7 +13,7 @@ export type OutgoingEffect =
 export type LaterEffect = OutgoingEffect | Extract<Effect, { type: 'deliver' | 'report' }>;
 
 export interface Transaction {
-  readonly saves: readonly Saved[];
+  readonly saves: readonly ValueChange[];
   readonly timers: readonly TimerChange[];
   readonly remember: readonly Remembered[];
   readonly publish: readonly PublishEffect[];
@@ -61,7 +61,7 @@ function encode({ key, value }: SaveEffect, maxSavedBytes: number): Uint8Array {
 
 /** @throws HearsayError `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE` for a value that cannot be saved */
 export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'>, maxSavedBytes: number): Transaction {
-  let saves: readonly Saved[] = NONE;
+  let saves: readonly ValueChange[] = NONE;
   let timers: readonly TimerChange[] = NONE;
   let remember: readonly Remembered[] = NONE;
   let publish: readonly PublishEffect[] = NONE;

@@ -4,7 +4,7 @@ import type { Agent, Effect } from '../../../base/agent.ts';
 import { expect } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { GOSSIP_CONFIG_MARK } from '../../../marks/paths.ts';
+import { GOSSIP_CONFIG_MARK } from '../../../marks/reserved-paths.ts';
 import { MAX_MEMBERS } from '../../../network/peers/peers.ts';
 import { CONFIG_PATH } from '../../../node/topics/admin-config.ts';
 

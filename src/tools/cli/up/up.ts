@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { firstValueFrom, merge, ReplaySubject, tap, timer } from 'rxjs';
 import { HearsayError } from '../../../base/errors.ts';
-import { insideOf } from '../../../base/util/facade.ts';
+import { implementationOf } from '../../../base/util/facade.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { GossipApp } from '../../../node/app.ts';
 import { controlPath } from '../../../node/control/socket-path.ts';
@@ -209,7 +209,7 @@ class UpSession {
   }
 
   get #dialling(): Node['dialling'] {
-    return (insideOf(this.#node) as Node).dialling;
+    return (implementationOf(this.#node) as Node).dialling;
   }
 
   async #sayInput(app: GossipApp<TopicMarks>): Promise<void> {

@@ -1,5 +1,5 @@
 /** `simulateApp`: runs a user's own app for many people, and says who heard what. */
-import { expectObject } from '../../../base/arguments.ts';
+import { expectObject } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';

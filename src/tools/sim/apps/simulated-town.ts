@@ -1,8 +1,8 @@
 /** People who run an app, each on a real node. Only time, dice and links are simulated. */
 import { MemoryLevel } from 'memory-level';
-import { expectMethods } from '../../../base/arguments.ts';
+import { expectMethods } from '../../../base/argument-checks.ts';
 import { expect } from '../../../base/errors.ts';
-import { loadAll } from '../../../base/util/lazily.ts';
+import { loadAll } from '../../../base/util/lazy-import.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { startNode } from '../../../node/node.ts';
 import { sample } from '../../../network/hyparview/dice.ts';

@@ -2,7 +2,7 @@
  * Friend graphs: random ones that resemble those of people, and graphs from a file. Pure.
  * Sources: Watts and Strogatz 1998; Holme and Kim 2002.
  */
-import { expectText } from '../../../base/arguments.ts';
+import { expectText } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/random.ts';
 

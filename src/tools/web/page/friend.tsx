@@ -7,7 +7,7 @@ import type { HearsayError } from '../../../base/errors.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { NodeOptions } from '../../../node/options.ts';
-import { parseInvite } from '../../../pals/invite.ts';
+import { parseInvite } from '../../../pals/invite-link.ts';
 import { gossiper } from '../../../node/topics/gossiper.ts';
 import { Diary } from '../diary.ts';
 import { Names } from '../names.ts';

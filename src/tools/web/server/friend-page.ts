@@ -2,7 +2,7 @@
  * The page for friends without hearsay: whoever opens it with an invite is a friend, in a browser tab, also on a phone.
  * It holds no key.
  */
-import { expectMethods, expectObject } from '../../../base/arguments.ts';
+import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
 import { FRIEND_HEADERS, pageFiles } from './files.ts';

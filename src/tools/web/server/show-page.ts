@@ -1,6 +1,6 @@
 /** `showPage`: puts together a node, its pretend friends and the page. */
 import { isObservable } from 'rxjs';
-import { expectObject } from '../../../base/arguments.ts';
+import { expectObject } from '../../../base/argument-checks.ts';
 import { expect } from '../../../base/errors.ts';
 import type { HearsayError } from '../../../base/errors.ts';
 import type { App } from '../../../node/app.ts';

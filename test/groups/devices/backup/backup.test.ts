@@ -2,7 +2,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import { primitives } from '../../../../src/base/crypto/index.ts';
-import { insideOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import { createIdentity, createNode } from '../../../../src/index.ts';
 import { newDir } from '../../../tools/cli/processes.ts';
@@ -197,7 +197,7 @@ test('a device that the first version made can be saved, and is back from its fi
 test('a group that takes nothing now does not keep a new name from the others', async () => {
   const friends = new Friends();
   const [[ann], [, bob]] = await friends.group('Ann', 'Bob');
-  const notes = insideOf(await ann.group('notes')) as GroupHandle;
+  const notes = implementationOf(await ann.group('notes')) as GroupHandle;
   notes.command = () => Promise.reject(new Error('Too much waits for the disk.'));
   await ann.rename('Zoë');
   expect(await people(bob, (all) => all.some(({ name }) => name === 'Zoë'))).toEqual(['Bob', 'Zoë']);

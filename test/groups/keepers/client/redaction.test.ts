@@ -9,7 +9,7 @@ import * as current from '../../../../src/index.ts';
 import type { Group, HearsayNode } from '../../../../src/index.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { dataIn } from '../../../../src/marks/payload.ts';
-import type { StorePlace } from '../../../../src/store/database/open-database.ts';
+import type { StoreLocation } from '../../../../src/store/database/open-database.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { filesWith } from '../../../support/raw-files.ts';
@@ -23,7 +23,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 const SECRET = createHash('sha256').update('secret').digest('base64');
 
 /** The values of all agents whose keys begin like this. */
-async function savedIn(place: StorePlace, prefix: string): Promise<readonly Uint8Array[]> {
+async function savedIn(place: StoreLocation, prefix: string): Promise<readonly Uint8Array[]> {
   const store = await openStore(place, nodeLimits(), Date.now);
   const states = await Promise.all(store.agents.map((agent) => store.readAgent(agent)));
   await store.close();
@@ -31,7 +31,7 @@ async function savedIn(place: StorePlace, prefix: string): Promise<readonly Uint
 }
 
 /** The items of a keeper in which the uploader's keys reveal the secret. */
-async function revealing(keeper: StorePlace, uploader: StorePlace): Promise<readonly Uint8Array[]> {
+async function revealing(keeper: StoreLocation, uploader: StoreLocation): Promise<readonly Uint8Array[]> {
   const spans = await savedIn(uploader, 'keeper-uploads/');
   const chains = spans.map((span) => chainWith((dataIn(span) as { key: Uint8Array }).key));
   expect(chains).not.toEqual([]);

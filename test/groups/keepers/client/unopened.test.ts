@@ -1,7 +1,7 @@
 /** Shared data at members whose app does not open them, on real nodes. */
 import { expect, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { insideOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import type { Replica } from '../../../../src/groups/sync/sync.ts';
 import type { Group } from '../../../../src/index.ts';
@@ -25,7 +25,7 @@ class Lines implements Replica {
 
   async add(line: string): Promise<void> {
     this.all.add(line);
-    const handle = insideOf(this.#group) as GroupHandle;
+    const handle = implementationOf(this.#group) as GroupHandle;
     await handle.whenShared();
     await handle.command((core) => core.changed('lines'));
     await handle.caughtUp(1_000);
@@ -34,7 +34,7 @@ class Lines implements Replica {
   /** The app does not open it any more. */
   async close(): Promise<void> {
     this.#stop();
-    await (insideOf(this.#group) as GroupHandle).command(() => undefined);
+    await (implementationOf(this.#group) as GroupHandle).command(() => undefined);
   }
 
   async has(...lines: readonly string[]): Promise<void> {

@@ -4,7 +4,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { firstValueFrom, NEVER } from 'rxjs';
-import { insideOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import { GroupShell } from '../../../../src/groups/core/group-shell.ts';
 import { MOVED } from '../../../../src/groups/lifecycle/moved.ts';
@@ -18,7 +18,7 @@ import { Timed } from '../../support/timed.ts';
 import type { Device } from '../../support/timed.ts';
 
 const versionsAt = (...devices: readonly Device[]): number[] => devices.map(({ trip }) => trip.protocolVersion);
-const shellOf = ({ trip }: Device): GroupShell => (insideOf(trip) as GroupHandle).shell!;
+const shellOf = ({ trip }: Device): GroupShell => (implementationOf(trip) as GroupHandle).shell!;
 
 test('any member upgrades, and the history, edits, read marks, documents and streams go on', async () => {
   const world = new Timed(2);

@@ -10,7 +10,7 @@ import { topicOf } from '../../../../src/runtime/host/open-broadcasts.ts';
 import { Subscriber } from '../../../../src/runtime/host/subscriptions/subscriber.ts';
 import type { Watcher } from '../../../../src/runtime/broadcast/remote-agents.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
-import { RUMORS_PATH } from '../../../../src/marks/paths.ts';
+import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
 import { FRIEND, loneHost, STRANGER } from '../../../support/lone-host.ts';
 import type { LoneHost } from '../../../support/lone-host.ts';

@@ -3,8 +3,8 @@ import { Buffer } from 'node:buffer';
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
-import { RUMORS_PATH } from '../../../../src/marks/paths.ts';
-import type { Changes, Done } from '../../../../src/store/store.ts';
+import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';
+import type { EventChanges, CommitCallback } from '../../../../src/store/store.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
 import { FRIEND, loneHost } from '../../../support/lone-host.ts';
 
@@ -22,7 +22,7 @@ test('the journal drops its oldest part once the notes for a friend who is away 
 
   const onDisk: { readonly position: number; readonly text: string }[] = [];
   const append = store.append.bind(store);
-  store.append = (changes: Changes, done: Done) => {
+  store.append = (changes: EventChanges, done: CommitCallback) => {
     const text = changes.agent === 'notes' ? Buffer.concat(changes.rumors ?? []).toString('latin1') : '';
     append(changes, (error, position) => {
       if (error === undefined && position !== undefined) onDisk.push({ position, text });

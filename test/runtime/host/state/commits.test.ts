@@ -6,7 +6,7 @@ import type { Transaction } from '../../../../src/runtime/host/state/transaction
 import type { PeerId, RumorId } from '../../../../src/base/ids.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import type { NodeLimits } from '../../../../src/base/limits.ts';
-import type { Changes, Store } from '../../../../src/store/store.ts';
+import type { EventChanges, Store } from '../../../../src/store/store.ts';
 
 const OUR = '0'.repeat(64) as PeerId;
 const BOB = 'b'.repeat(64) as PeerId;
@@ -24,13 +24,13 @@ function slow(
   isOneTurn = false,
 ): {
   commits: Commits;
-  appended: Changes[];
+  appended: EventChanges[];
   dones: ((error?: Error) => void)[];
   log: string[];
   end(event: AgentInput, result: Transaction): void;
 } {
-  const [appended, dones, log]: [Changes[], ((error?: Error) => void)[], string[]] = [[], [], []];
-  const append = (changes: Changes, done: (error?: Error) => void): void => {
+  const [appended, dones, log]: [EventChanges[], ((error?: Error) => void)[], string[]] = [[], [], []];
+  const append = (changes: EventChanges, done: (error?: Error) => void): void => {
     appended.push(changes);
     dones.push(done);
   };

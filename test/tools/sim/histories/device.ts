@@ -1,6 +1,6 @@
 /** One computer of one person: its disk, and the node and the app that run on it. */
 import { hash } from 'node:crypto';
-import { insideOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import type { Group, GroupOptions } from '../../../../src/groups/group.ts';
 import type { RankedMembership } from '../../../../src/groups/membership/v3/ranked-membership.ts';
@@ -234,7 +234,7 @@ export class Device {
     if (known !== undefined) return known;
     const group = world.counted('group', face);
     // The API has no id of a group, of a reign or of a key, so this is the one look behind it.
-    const shell = () => (insideOf(face) as GroupHandle).shell!;
+    const shell = () => (implementationOf(face) as GroupHandle).shell!;
     let last: { readonly topic: string; readonly room: Room } | undefined;
     const open: Open = {
       device: this,

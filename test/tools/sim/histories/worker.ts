@@ -1,5 +1,5 @@
 /** The entry of the bundle: a process that runs the histories which its parent asks for, one at a time. */
-import { loadAll } from '../../../../src/base/util/lazily.ts';
+import { loadAll } from '../../../../src/base/util/lazy-import.ts';
 import { CHECKERS } from './checkers.ts';
 import { COUNTED_KINDS, runHistory } from './history.ts';
 import type { Options, Step } from './history.ts';

@@ -27,7 +27,7 @@ import { sealBackup } from '../../../../../src/groups/devices/backup/backup-file
 import { letIn, membersOf } from '../../../../../src/groups/devices/backup/backup-key.ts';
 import { groupTag } from '../../../../../src/groups/devices/lost-by-friends.ts';
 import { tokenHash } from '../../../../../src/pals/invite-table.ts';
-import { createInvite, type Purpose } from '../../../../../src/pals/invite.ts';
+import { createInvite, type InvitePurpose } from '../../../../../src/pals/invite-link.ts';
 import { identityFromSeed } from '../../../../../src/transport/identity.ts';
 import { publicKeyOf } from '../vectors-scribe.ts';
 import { fileOf, INPUTS, outputOf, type Format, type Implementation, type Input } from './inputs.ts';
@@ -230,7 +230,7 @@ const PRODUCT: Implementation = {
 
   invite({ seed, addresses, token, expiresMs, name, for: purpose }) {
     const options = { identity: identityFromSeed(bytes(seed)), addresses, token: bytes(token), expiresMs, name };
-    return { linkId: tokenHash(bytes(token)), link: createInvite({ ...options, for: purpose as Purpose }) };
+    return { linkId: tokenHash(bytes(token)), link: createInvite({ ...options, for: purpose as InvitePurpose }) };
   },
 
   anyMemberLink(input) {

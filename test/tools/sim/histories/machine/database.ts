@@ -1,6 +1,6 @@
 /** Takes the place of `#database` and `#control`: the part of `abstract-level` that the store uses, on a `Disk`. */
 import type { Database, Operation } from '../../../../../src/store/database/database.ts';
-import type { Handle } from '../../../../../src/store/database/handle.ts';
+import type { DatabaseHandle } from '../../../../../src/store/database/database-handle.ts';
 import { JournalLevel } from '../../../../../src/store/journal/journal-level.ts';
 import type { Disk } from './disk.ts';
 import { machine } from './machine.ts';
@@ -82,7 +82,7 @@ function iteratorOver(items: unknown[]): object {
   };
 }
 
-export function openDir(dir: string): Promise<Handle> {
+export function openDir(dir: string): Promise<DatabaseHandle> {
   const db = new Level(machine.disks.get(dir)!) as unknown as Database;
   return Promise.resolve({
     db,

@@ -1,0 +1,38 @@
+/**
+ * Random numbers for decisions that a peer must not predict: which proxy a rumor takes, and when it leaves.
+ * `seededRandom` will not do: after a few numbers a peer could find its seed by trying all 2^32.
+ */
+import type { Random } from '../random.ts';
+import { primitives } from './index.ts';
+
+/** How many numbers to draw from the system at a time. */
+const BATCH = 64;
+const SIZE = 0x1_0000_0000;
+
+let drawn = new Uint32Array(0);
+let used = 0;
+
+/** The system's secure source. A fork is the same stream, because there is no seed to separate. */
+export const secureRandom: Random = {
+  below(bound) {
+    // Rejection keeps all numbers equally likely; at most one draw in two is rejected.
+    const limit = SIZE - (SIZE % bound);
+    for (;;) {
+      const number = next();
+      if (number < limit) return number % bound;
+    }
+  },
+  fork: () => secureRandom,
+};
+
+function next(): number {
+  if (used === drawn.length) {
+    drawn = new Uint32Array(new Uint8Array(primitives().randomBytes(BATCH * 4)).buffer);
+    used = 0;
+  }
+  const number = drawn[used]!;
+  // Leave no used numbers in memory.
+  drawn[used] = 0;
+  used += 1;
+  return number;
+}

@@ -1,0 +1,205 @@
+/**
+ * The part of `abstract-level` that a node in a browser needs, with bytes as keys and values, on IndexedDB. It stores
+ * them as the package `browser-level` does, which opens them, too. With that package, a page loads 14 KB more.
+ */
+
+export type IndexedDbOperation =
+  | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
+  | { readonly type: 'del'; readonly key: Uint8Array };
+
+interface Range {
+  readonly gt?: Uint8Array;
+  readonly gte?: Uint8Array;
+  readonly lt?: Uint8Array;
+  readonly lte?: Uint8Array;
+  readonly reverse?: boolean;
+  /** Counts for `all` only. */
+  readonly limit?: number;
+}
+
+type Entry = [key: Uint8Array, value: Uint8Array];
+
+/** Entries that an iteration reads at the same time. */
+const READ_AHEAD = 100;
+
+export class IndexedDbLevel {
+  readonly supports = { additionalMethods: {} } as const;
+  readonly #name: string;
+  readonly #prefix: string;
+  #db: IDBDatabase | undefined;
+
+  constructor(name: string, { prefix }: { readonly prefix: string }) {
+    this.#name = name;
+    this.#prefix = prefix;
+  }
+
+  get status(): 'open' | 'closed' {
+    return this.#db === undefined ? 'closed' : 'open';
+  }
+
+  async open(): Promise<void> {
+    if (this.#db !== undefined) return;
+    const request = indexedDB.open(this.#prefix + this.#name, 1);
+    request.onupgradeneeded = () => request.result.createObjectStore(this.#name);
+    this.#db = await resultOf(request);
+  }
+
+  /** What is being written is written. */
+  close(): Promise<void> {
+    this.#db?.close();
+    this.#db = undefined;
+    return Promise.resolve();
+  }
+
+  async get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    return (await this.getMany([key]))[0];
+  }
+
+  async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    const store = this.#store('readonly');
+    return Promise.all(keys.map((key) => resultOf(store.get(ownBytes(key)) as IDBRequest<Uint8Array | undefined>)));
+  }
+
+  put(key: Uint8Array, value: Uint8Array): Promise<void> {
+    return this.batch([{ type: 'put', key, value }]);
+  }
+
+  del(key: Uint8Array): Promise<void> {
+    return this.batch([{ type: 'del', key }]);
+  }
+
+  /** All of them, or none. */
+  batch(operations: readonly IndexedDbOperation[]): Promise<void> {
+    return this.#write((store) => {
+      for (const operation of operations)
+        if (operation.type === 'put') store.put(ownBytes(operation.value), ownBytes(operation.key));
+        else store.delete(ownBytes(operation.key));
+    });
+  }
+
+  async clear(range: Range = {}): Promise<void> {
+    const keys = keyRange(range);
+    if (keys !== undefined) await this.#write((store) => (keys === null ? store.clear() : store.delete(keys)));
+  }
+
+  keys(range: Range): { all: () => Promise<Uint8Array[]> } {
+    const within = keyRange(range);
+    return { all: async () => (within === undefined ? [] : keysIn(this.#store('readonly'), within, range.limit)) };
+  }
+
+  iterator(range: Range): IndexedDbIterator {
+    return new IndexedDbIterator((from, count) => this.#read({ ...range, ...from }, count), range.limit);
+  }
+
+  async #read(range: Range, count: number | undefined): Promise<Entry[]> {
+    const within = keyRange(range);
+    if (within === undefined) return [];
+    const store = this.#store('readonly');
+    if (range.reverse === true) return lastOf(store.openCursor(within, 'prev'), count ?? Infinity);
+    const [keys, values] = await Promise.all([
+      keysIn(store, within, count),
+      resultOf(store.getAll(within, count) as IDBRequest<Uint8Array[]>),
+    ]);
+    return keys.map((key, i) => [key, values[i]!]);
+  }
+
+  #store(mode: IDBTransactionMode): IDBObjectStore {
+    if (this.#db === undefined) throw new Error('The database is closed.');
+    return this.#db.transaction(this.#name, mode).objectStore(this.#name);
+  }
+
+  async #write(work: (store: IDBObjectStore) => void): Promise<void> {
+    const store = this.#store('readwrite');
+    const { transaction } = store;
+    const written = new Promise<void>((resolve, reject) => {
+      transaction.oncomplete = () => resolve();
+      transaction.onabort = () => reject(transaction.error ?? new Error('The browser stopped writing.'));
+    });
+    try {
+      work(store);
+      transaction.commit();
+    } catch (error) {
+      transaction.abort();
+      written.catch(() => undefined);
+      throw error;
+    }
+    return written;
+  }
+}
+
+/** Reads parts of a range, one after the other. */
+class IndexedDbIterator implements AsyncIterable<Entry> {
+  readonly #read: (from: Range, count: number | undefined) => Promise<Entry[]>;
+  readonly #limit: number | undefined;
+  #from: Range = {};
+
+  constructor(read: (from: Range, count: number | undefined) => Promise<Entry[]>, limit: number | undefined) {
+    this.#read = read;
+    this.#limit = limit;
+  }
+
+  all(): Promise<Entry[]> {
+    return this.#read(this.#from, this.#limit);
+  }
+
+  async nextv(count: number): Promise<Entry[]> {
+    const entries = await this.#read(this.#from, count);
+    const last = entries.at(-1);
+    if (last !== undefined) this.#from = { gt: last[0] };
+    return entries;
+  }
+
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Entry> {
+    for (let part = await this.nextv(READ_AHEAD); part.length > 0; part = await this.nextv(READ_AHEAD)) yield* part;
+  }
+}
+
+function resultOf<T>(request: IDBRequest<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error ?? new Error('The browser did not read it.'));
+  });
+}
+
+async function keysIn(
+  store: IDBObjectStore,
+  within: IDBKeyRange | null,
+  count: number | undefined,
+): Promise<Uint8Array[]> {
+  const keys = await resultOf(store.getAllKeys(within, count) as IDBRequest<ArrayBuffer[]>);
+  return keys.map((key) => new Uint8Array(key));
+}
+
+function lastOf(request: IDBRequest<IDBCursorWithValue | null>, count: number): Promise<Entry[]> {
+  const entries: Entry[] = [];
+  return new Promise((resolve, reject) => {
+    request.onerror = () => reject(request.error ?? new Error('The browser did not read it.'));
+    request.onsuccess = () => {
+      const cursor = request.result;
+      if (cursor === null) return resolve(entries);
+      entries.push([new Uint8Array(cursor.key as ArrayBuffer), cursor.value as Uint8Array]);
+      if (entries.length === count) resolve(entries);
+      else cursor.continue();
+    };
+  });
+}
+
+/** @returns `null` for all keys, `undefined` for none: then IndexedDB throws */
+function keyRange({ gt, gte, lt, lte }: Range): IDBKeyRange | null | undefined {
+  const [lower, upper] = [gt ?? gte, lt ?? lte];
+  if (lower === undefined && upper === undefined) return null;
+  if (upper === undefined) return IDBKeyRange.lowerBound(lower, gt !== undefined);
+  if (lower === undefined) return IDBKeyRange.upperBound(upper, lt !== undefined);
+  const order = indexedDB.cmp(lower, upper);
+  if (order > 0 || (order === 0 && (gt !== undefined || lt !== undefined))) return undefined;
+  return IDBKeyRange.bound(lower, upper, gt !== undefined, lt !== undefined);
+}
+
+/** A browser would store the whole buffer that the bytes are in. */
+function ownBytes(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  return (bytes.byteLength === bytes.buffer.byteLength ? bytes : bytes.slice()) as Uint8Array<ArrayBuffer>;
+}

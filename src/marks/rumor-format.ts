@@ -1,0 +1,142 @@
+/**
+ * The bytes of a rumor: kind u8, length of the mark u8, the mark in UTF-8, and the rest is the payload.
+ * All kinds share this layout, also future ones, so a rumor of an unknown kind can be kept for later code.
+ *
+ * Two rumors have the same id if their topic, mark and payload are the same: test/rules.md#same-data.
+ */
+import type { Mark } from '../base/agent.ts';
+import { concat } from '../base/util/concat.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { HearsayError } from '../base/errors.ts';
+import { uncheckedRumorId } from '../base/ids.ts';
+import type { RumorId } from '../base/ids.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
+import { keepNewest } from '../base/util/keep-newest.ts';
+import { TextCache } from './text-cache.ts';
+import { isMark, isName, MAX_NAME_BYTES } from './names.ts';
+
+/** The mark of pokes that carry a rumor to pass on. */
+export const GOSSIP_RUMOR = 'gossip-rumor';
+/** The kinds that this code knows. */
+export const KNOWN_KINDS: readonly number[] = [0];
+
+const MARK_LENGTH_AT = 1;
+const MARK_AT = 2;
+const encoder = new TextEncoder();
+/** Without `ignoreBOM` two byte strings would read as one mark. */
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const known = new TextCache(decodeMark);
+
+/** `payload` is a view of `bytes`. Never change either. */
+export interface WireRumor {
+  readonly bytes: Uint8Array;
+  /** 0 to 255. */
+  readonly kind: number;
+  readonly mark: Mark;
+  readonly payload: Uint8Array;
+}
+
+/** Why bytes are not a rumor. The names are stable: events and counters use them. */
+export type RumorFault = 'not-bytes' | 'truncated' | 'bad-mark' | 'too-large' | 'wrong-id';
+
+/** The last mark in UTF-8. Most apps send many messages of one kind. */
+let last: { readonly mark: Mark; readonly name: Uint8Array } = { mark: '', name: new Uint8Array(0) };
+
+export function encodeRumor(mark: Mark, payload: Uint8Array): WireRumor {
+  return encodeRumorInPlace(mark, (ahead) => concat([new Uint8Array(ahead), payload]));
+}
+
+/** @param encode returns the payload behind that many free bytes, so that it need not be copied */
+export function encodeRumorInPlace(mark: Mark, encode: (ahead: number) => Uint8Array): WireRumor {
+  if (last.mark !== mark) last = { mark, name: encoder.encode(mark) };
+  const { name } = last;
+  const payloadAt = MARK_AT + name.length;
+  const bytes = encode(payloadAt);
+  bytes[0] = 0;
+  bytes[MARK_LENGTH_AT] = name.length;
+  bytes.set(name, MARK_AT);
+  const payload = new Uint8Array(bytes.buffer, bytes.byteOffset + payloadAt, bytes.length - payloadAt);
+  return { bytes, kind: 0, mark, payload };
+}
+
+/** Reads what a peer sent. Never throws. @returns the rumor, or why the bytes are not one */
+export function parseRumor(bytes: Uint8Array, maxPayloadBytes: number): WireRumor | RumorFault {
+  const kind = bytes[0];
+  const markLength = bytes[MARK_LENGTH_AT];
+  if (kind === undefined || markLength === undefined || bytes.length < MARK_AT + markLength) return 'truncated';
+  if (bytes.length - MARK_AT - markLength > maxPayloadBytes) return 'too-large';
+  const mark = known.read(bytes, MARK_AT, markLength);
+  return mark === undefined ? 'bad-mark' : { bytes, kind, mark, payload: bytes.subarray(MARK_AT + markLength) };
+}
+
+/** A rumor to pass on: how much further its receivers may pass it, u8, and the rumor. */
+export function passedRumor(rumor: Uint8Array, hops: number): Uint8Array {
+  const bytes = new Uint8Array(1 + rumor.length);
+  bytes[0] = hops;
+  bytes.set(rumor, 1);
+  return bytes;
+}
+
+/** Reads {@link passedRumor} back. Never throws. */
+export function parsePassed(
+  data: unknown,
+  maxPayloadBytes: number,
+): { readonly hops: number; readonly rumor: WireRumor } | RumorFault {
+  if (!isBytes(data)) return 'not-bytes';
+  const rumor = parseRumor(data.subarray(1), maxPayloadBytes);
+  return typeof rumor === 'string' ? rumor : { hops: data[0]!, rumor };
+}
+
+function decodeMark(utf8: Uint8Array): Mark | undefined {
+  try {
+    const mark = decoder.decode(utf8);
+    return isMark(mark) ? mark : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Separates these hashes from all other uses of SHA-256. */
+const DOMAIN = encoder.encode('hearsay/1 datum');
+
+/** Our choice: more topics, and more marks of one topic, than a typical node has. */
+const MAX_KNOWN = 64;
+
+/** The bytes before the payload, by topic and mark. */
+const prefixes = new Map<string, Map<string, Uint8Array>>();
+
+/**
+ * SHA-256 of the domain tag, the topic and the mark, each with its length, and the payload.
+ * @param topic 1 to 64 bytes of UTF-8.
+ * @param mark 1 to 64 bytes of UTF-8. Check a peer's mark with `isMark` first.
+ * @throws HearsayError `HEARSAY_BAD_DATA` for any other topic or mark.
+ */
+export function rumorId(topic: string, mark: string, payload: Uint8Array): RumorId {
+  return uncheckedRumorId(primitives().sha256HexOf(prefixOf(topic, mark), payload));
+}
+
+function prefixOf(topic: string, mark: string): Uint8Array {
+  const known = prefixes.get(topic)?.get(mark);
+  if (known !== undefined) return known;
+  const topicBytes = nameBytes('topic', topic);
+  const markBytes = nameBytes('mark', mark);
+  const made = Uint8Array.of(...DOMAIN, topicBytes.length, ...topicBytes, markBytes.length, ...markBytes);
+  const marks = prefixes.get(topic) ?? putBounded(prefixes, topic, new Map<string, Uint8Array>());
+  return putBounded(marks, mark, made);
+}
+
+function putBounded<T>(map: Map<string, T>, key: string, value: T): T {
+  map.set(key, value);
+  keepNewest(map, MAX_KNOWN);
+  return value;
+}
+
+function nameBytes(field: string, name: string): Uint8Array {
+  if (!isName(name))
+    throw new HearsayError('HEARSAY_BAD_DATA', {
+      field,
+      rule: `to be 1 to ${MAX_NAME_BYTES} bytes of well-formed text`,
+      value: name,
+    });
+  return encoder.encode(name);
+}

@@ -1,0 +1,50 @@
+/**
+ * A cache of decoded names. Without it, decoding and checking a mark of ten bytes takes longer than the rest of a
+ * rumor. Pure.
+ */
+
+/** A power of two. Our choice: several times the marks and keys of a typical app. */
+const SLOTS = 64;
+const FNV_OFFSET = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
+
+/**
+ * Reads short texts and remembers the last one of each slot. A peer that provokes collisions only makes us decode
+ * again.
+ */
+export class TextCache {
+  readonly #decode: (utf8: Uint8Array) => string | undefined;
+  readonly #known: ({ readonly utf8: Uint8Array; readonly text: string } | undefined)[] = new Array<undefined>(
+    SLOTS,
+  ).fill(undefined);
+
+  /** @param decode Returns the text, or `undefined` if the bytes are not a text. Must not throw. */
+  constructor(decode: (utf8: Uint8Array) => string | undefined) {
+    this.#decode = decode;
+  }
+
+  /** Reads `length` bytes from `at`, which must exist. */
+  read(bytes: Uint8Array, at: number, length: number): string | undefined {
+    const slot = slotOf(bytes, at, length);
+    const known = this.#known[slot];
+    if (known !== undefined && known.utf8.length === length && isAt(known.utf8, bytes, at)) return known.text;
+    const utf8 = new Uint8Array(length);
+    for (let i = 0; i < length; i += 1) utf8[i] = bytes[at + i]!;
+    const text = this.#decode(utf8);
+    if (text !== undefined) this.#known[slot] = { utf8, text };
+    return text;
+  }
+}
+
+/** The hash FNV-1a, reduced to a slot. */
+function slotOf(bytes: Uint8Array, at: number, length: number): number {
+  let key = FNV_OFFSET;
+  for (let i = at; i < at + length; i += 1) key = Math.imul(key ^ bytes[i]!, FNV_PRIME);
+  return (key ^ (key >>> 15)) & (SLOTS - 1);
+}
+
+/** Whether `bytes` has `part` at that place. */
+export function isAt(part: Uint8Array, bytes: Uint8Array, at: number): boolean {
+  for (let i = 0; i < part.length; i += 1) if (part[i] !== bytes[at + i]) return false;
+  return true;
+}

@@ -1,0 +1,42 @@
+/** Functions on the record of a peer. Pure. */
+import type { PeerId } from '../../base/ids.ts';
+import { RETRY_FOR_MS } from './gestures.ts';
+import type { Gesture } from './gestures.ts';
+import type { PalRecord } from './types.ts';
+
+/** The record of an unknown peer. */
+export const STRANGER: PalRecord = Object.freeze({
+  lists: null,
+  receipt: null,
+  mine: null,
+  theirs: null,
+  incarnation: null,
+});
+
+export function hasAddedUs({ theirs }: PalRecord): boolean {
+  return theirs?.kind === 'hey';
+}
+
+/** Whether a gesture of ours is too old to be retried. */
+export function isGivenUp(mine: Gesture, nowMs: number): boolean {
+  return nowMs - mine.seq > RETRY_FOR_MS;
+}
+
+/** Finds the peer with the oldest last gesture among those that neither side has added. */
+export function oldestEvictable(pals: ReadonlyMap<PeerId, PalRecord>, nowMs: number): PeerId | undefined {
+  let oldest: PeerId | undefined;
+  let oldestSeq = Infinity;
+  for (const [peer, record] of pals) {
+    const seq = Math.max(record.mine?.seq ?? 0, record.theirs?.seq ?? 0);
+    if (seq >= oldestSeq || !isEvictable(record, nowMs)) continue;
+    oldest = peer;
+    oldestSeq = seq;
+  }
+  return oldest;
+}
+
+/** Whether neither side has added the other, and our `bye` has arrived or was given up. */
+function isEvictable(record: PalRecord, nowMs: number): boolean {
+  const { lists, mine } = record;
+  return lists === null && !hasAddedUs(record) && (mine === null || mine.acked || isGivenUp(mine, nowMs));
+}

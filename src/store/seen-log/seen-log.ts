@@ -1,0 +1,78 @@
+/**
+ * The log of ids in the database. It is read in order at a start, and shortened at its old end.
+ */
+import { batchesOf, damage, checkedValue, VIEW } from '../database/database.ts';
+import type { Database } from '../database/database.ts';
+import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/key-layout.ts';
+import type { LogPosition } from '../database/key-layout.ts';
+import type { DiskSpace } from '../database/disk-space.ts';
+
+/** Bytes that are fetched at once. Our choice: a few full batches. */
+const READ_AHEAD_BYTES: number = 1024 * 1024;
+
+/** Has no method to write: ids go into the database in one batch with everything else (write-behind.ts). */
+export class SeenLog {
+  /** Calls of {@link entries} that are not over. */
+  readers = 0;
+  readonly #db: Database;
+  /** The log is empty before this. A delete that started at the first key would read all deleted entries again. */
+  #start: LogPosition = LOG_START;
+  #working: Promise<void> | undefined;
+  readonly #space: DiskSpace;
+  readonly #failed: () => void;
+
+  /** @param failed called when a delete or a merge failed */
+  constructor(db: Database, space: DiskSpace, failed: () => void) {
+    this.#db = db;
+    this.#space = space;
+    this.#failed = failed;
+  }
+
+  /** Every value that is in the log now, oldest first. */
+  async *entries(): AsyncGenerator<readonly [LogPosition, Uint8Array]> {
+    this.readers += 1;
+    try {
+      for await (const batch of batchesOf(this.#db, { gte: logKey(LOG_START), lt: LOG_END }, READ_AHEAD_BYTES))
+        for (const [key, value] of batch) {
+          const at = logPosition(key);
+          if (at === undefined) throw damage(`a key in the log has ${key.length} bytes`);
+          yield [at, checkedValue(key, value, 'a batch of ids')];
+        }
+    } finally {
+      this.readers -= 1;
+    }
+  }
+
+  /**
+   * Deletes everything before `end`. Does nothing while a delete or merge runs: the next call makes up for that, and
+   * for a delete that failed.
+   */
+  clearBefore(end: LogPosition): void {
+    if (this.#working !== undefined || !isBefore(this.#start, end)) return;
+    void this.exclusively(async () => {
+      const range = { gte: logKey(this.#start), lt: logKey(end), keyEncoding: VIEW.keyEncoding };
+      await this.#db.clear(range);
+      this.#start = end;
+      this.#space.reclaim(logKey(end));
+    });
+  }
+
+  /**
+   * Changes the log's old part, after the change that is running.
+   * @param work gets the position where the log begins
+   */
+  exclusively(work: (start: LogPosition) => Promise<void>): Promise<void> {
+    const working = (this.#working ?? Promise.resolve())
+      .then(() => work(this.#start))
+      .catch(this.#failed)
+      .finally(() => {
+        if (this.#working === working) this.#working = undefined;
+      });
+    this.#working = working;
+    return working;
+  }
+
+  async idle(): Promise<void> {
+    await this.#working;
+  }
+}
