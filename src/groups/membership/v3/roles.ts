@@ -47,10 +47,7 @@ export class RankedRoles implements Roles {
     const followed = counted.get(this.#terms.reign) as Said<Succession> | undefined;
     return this.#census.proposals.flatMap((one) => {
       const { id, by, statement } = one;
-      // The grant that it names may not count in our reign, while its device is in by another one.
-      const grants = tree.claimedBy(tree.grants.get(statement.owner)!);
-      const owner =
-        grants.find((grant) => this.#census.isOpen(grant)) ?? grants.find(({ device }) => this.all.isIn(device));
+      const owner = tree.claimedBy(tree.grants.get(statement.owner)!).find((grant) => this.#census.isOpen(grant));
       const isRival =
         followed?.statement.reign === statement.reign && tree.placeOf(followed).person === tree.placeOf(one).person;
       return owner === undefined ? [] : { id, by, owner: owner.device, isRival };

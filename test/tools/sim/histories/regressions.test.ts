@@ -450,7 +450,7 @@ test('a revoked backup that can reach nobody breaks no promise', () =>
     ['settle', {}],
   ]));
 
-test('a handover is a proposal, also if the grant that it names does not count here', () =>
+test('a handover by a removed device to somebody whom only it has admitted splits the reigns, and nothing else', () =>
   expectToHold(101608, [
     ['add', { device: 'Ann' }],
     ['add', { device: 'Bob' }],

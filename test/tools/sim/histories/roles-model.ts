@@ -39,6 +39,18 @@ export class RolesModel {
     for (let each = hasSeenAll ? epoch : 0; each <= epoch; each += 1) room.contestedEpochs.add(each);
   }
 
+  /**
+   * Whether followers of a handover may go unnoticed by the others: its device was removed meanwhile, and somebody
+   * follows it under a second invite that counts only in the new reign.
+   */
+  maySplitSilently({ room, device }: Open): boolean {
+    const { epoch } = this.#model;
+    const isDoubtful = ({ by, roles = {} }: Change): boolean =>
+      Object.values(roles).includes('owner') && this.#model.wasCut(by, room, epoch);
+    const places = room.admissionsOf(device.person).length + Number(room.founder === device.person);
+    return places > 1 && this.#changes.some((one) => one.room === room && one.epoch === epoch && isDoubtful(one));
+  }
+
   isContested(room: Room): boolean {
     return room.contestedEpochs.has(this.#model.epoch);
   }

@@ -42,9 +42,12 @@ async function settle(world: World, number: number | undefined): Promise<void> {
 /** Members who cannot meet need not hear of each other's changes. Nor do those who are out under each other's owner. */
 function noteSplits(world: World): void {
   const [{ roles }, members] = [world.model, world.opens.filter(({ isMember, hasRoles }) => isMember && hasRoles)];
-  for (const { room, reign, listed, device, group } of members) {
+  for (const open of members) {
+    const { room, reign, listed, device, group } = open;
     const isEstranged = (other: Open): boolean =>
-      other.room === room && other.reign !== reign && !listed.includes(other.device) && !other.listed.includes(device);
+      other.room === room &&
+      other.reign !== reign &&
+      ((!listed.includes(other.device) && !other.listed.includes(device)) || roles.maySplitSilently(open));
     if (!roles.isContested(room) && (group.proposals.length > 0 || members.some(isEstranged))) roles.contest(room);
   }
   const rooms = [...membersByRoom(world)].map(([first]) => first!.room);
