@@ -17,7 +17,7 @@ export const LAYERS = [
     'runtime/broadcast/broadcast-chunk.js',
   ],
   [
-    'groups/group-code.js',
+    'groups/group-chunk.js',
     'groups/api/change-code.js',
     'groups/keepers/client/keeper-code.js',
     'groups/api/schema-code.js',

@@ -20,8 +20,8 @@ const ELSEWHERE = {
     ['How much smaller than that a status of `show` has to be', 'groups/presence/own-status.ts HEARTBEAT_BYTES'],
     [
       'Devices in all, and those that one person may let in',
-      'groups/membership/v1/roll.ts MAX_DEVICES',
-      'groups/membership/v1/roll.ts MAX_LET_IN',
+      'groups/membership/v1/v1-roster.ts MAX_DEVICES',
+      'groups/membership/v1/v1-roster.ts MAX_LET_IN',
     ],
     [
       'Messages with `ephemeral: true`: at once, and then a second',
@@ -49,7 +49,7 @@ const ELSEWHERE = {
     ],
     [
       'Invites, and removals, that one device can sign in a group without roles',
-      'groups/membership/v2/statements.ts MAX_SAID',
+      'groups/membership/statements.ts MAX_SAID',
     ],
     [
       'Take-backs that members remember after the history has dropped them',
@@ -79,28 +79,28 @@ const ELSEWHERE = {
   'Groups with roles': [
     [
       'Devices and open places of links, and admissions on record. A node invites up to half of the second.',
-      'groups/membership/v3/ranked-members.ts MAX_OPEN',
-      'groups/membership/v3/census.ts MAX_GRANTS',
+      'groups/membership/v3/v3-roster.ts MAX_OPEN',
+      'groups/membership/v3/evaluation.ts MAX_GRANTS',
     ],
     [
       'Devices and backups of one person on record. A node links up to half of them.',
-      'groups/membership/v3/census.ts MAX_CLAIMS',
+      'groups/membership/v3/evaluation.ts MAX_CLAIMS',
     ],
     [
       'Admissions, and removals, that one device has on record',
-      'groups/membership/v3/turn.ts QUOTAS.add',
-      'groups/membership/v3/turn.ts QUOTAS.remove',
+      'groups/membership/v3/evaluation-turn.ts QUOTAS.add',
+      'groups/membership/v3/evaluation-turn.ts QUOTAS.remove',
     ],
     [
       'Void messages of all readers in a group, and the bytes of those and of void app entries, each',
       'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
       'groups/roles/void-quota.ts MAX_VOID_BYTES',
     ],
-    ['Readers that one device has made, and has on record', 'groups/membership/v3/turn.ts QUOTAS.restrict'],
+    ['Readers that one device has made, and has on record', 'groups/membership/v3/evaluation-turn.ts QUOTAS.restrict'],
     [
       'Former members of one inviter whose messages stay, and the same from 1,024 admissions on',
-      'groups/membership/v3/forgetting.ts MAX_FORMER_AUTHORS',
-      'groups/membership/v3/forgetting.ts MIN_FORMER_AUTHORS',
+      'groups/membership/v3/garbage-collection.ts MAX_FORMER_AUTHORS',
+      'groups/membership/v3/garbage-collection.ts MIN_FORMER_AUTHORS',
     ],
   ],
   'Names and data': [
@@ -130,7 +130,7 @@ const ELSEWHERE = {
       'How long such a link keeps its places after it has expired, unless the inviter needs them',
       'groups/invites/any-member/link-keys.ts GRACE_MS',
     ],
-    ['Such links whose attempts a newcomer remembers', 'groups/invites/any-member/link-holder.ts MAX_ATTEMPTS'],
+    ['Such links whose attempts a newcomer remembers', 'groups/invites/any-member/link-redeemer.ts MAX_ATTEMPTS'],
     ['Invites of one node. Past it, the one that expires first ends.', 'pals/invite-table.ts MAX_INVITES'],
   ],
   Files: [

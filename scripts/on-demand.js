@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const NODE = 'src/node/node.ts';
-const GROUPS = 'src/groups/group-code.ts';
+const GROUPS = 'src/groups/group-chunk.ts';
 /** Only groups use it, so it shares their chunk. */
 const TOPICS = 'src/runtime/broadcast/broadcast-chunk.ts';
 /** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */

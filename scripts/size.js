@@ -36,7 +36,7 @@ const PAGES = {
       await group.send('hello');`,
     awaits: [
       'src/node/node.ts',
-      'src/groups/group-code.ts',
+      'src/groups/group-chunk.ts',
       'src/runtime/broadcast/broadcast-chunk.ts',
       'src/network/peers/overlays/topic-overlay.ts',
     ],

@@ -8,16 +8,16 @@ import { lazily } from '../base/util/lazy-import.ts';
 import type { SavedInvite } from '../pals/invite-table.ts';
 import { parseInvite } from '../pals/invite-link.ts';
 import { credentialsOf } from './keys/credentials.ts';
-import type { Welcome } from './invites/directory-agent.ts';
+import type { GroupWelcome } from './invites/directory-agent.ts';
 import { Directory } from './invites/directory.ts';
 import type { DirectoryHost } from './invites/directory.ts';
 import type { Keep } from './messages/kept-messages.ts';
 import { expectName, groupOptionsOf, keepOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group.ts';
-import { Inviter } from './invites/inviter.ts';
-import type { InviterPort } from './invites/inviter.ts';
-import type { AnyMemberLinks } from './invites/any-member/any-member.ts';
-import { Newcomer } from './invites/newcomer.ts';
+import { InviterClient } from './invites/inviter-client.ts';
+import type { InviterPort } from './invites/inviter-client.ts';
+import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
+import { GroupJoiner } from './invites/group-joiner.ts';
 import type { AnyHandle } from './lifecycle/open-groups.ts';
 import { offlineText } from './keepers/client/offline-text.ts';
 import { noGroupError } from './api/refusals.ts';
@@ -26,7 +26,7 @@ import type { RunningPort } from './lifecycle/running-groups.ts';
 import type { SchemaFaces } from './api/schema-faces.ts';
 import { loadSchemaCode, schemaCode } from './api/schema-loader.ts';
 
-const loadLinks = /* @__PURE__ */ lazily(() => import('./invites/any-member/any-member.ts'));
+const loadLinks = /* @__PURE__ */ lazily(() => import('./invites/any-member/any-member-chunk.ts'));
 
 export type GroupsPort = DirectoryHost & InviterPort & RunningPort;
 
@@ -52,7 +52,7 @@ export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
 const MAX_REOPENINGS = 100;
 
 /** What an app sees of a group. */
-const GROUP: Readonly<Record<keyof Group, true>> = {
+const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
   name: true,
   send: true,
   edit: true,
@@ -97,12 +97,12 @@ export class Groups {
   readonly #port: GroupsPort;
   readonly directory: Directory = new Directory();
   readonly running: RunningGroups;
-  readonly #newcomer: Newcomer;
+  readonly #newcomer: GroupJoiner;
   /** By the hash of the invite. */
   readonly #joining = new Map<string, Promise<AnyHandle>>();
   /** Resolves one turn after the latest caller got that handle. */
   readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
-  readonly #faces = new WeakMap<AnyHandle, SchemaFaces>();
+  readonly #facades = new WeakMap<AnyHandle, SchemaFaces>();
   #links: AnyMemberLinks | undefined;
 
   constructor(port: GroupsPort) {
@@ -110,7 +110,7 @@ export class Groups {
     this.running = new RunningGroups(port, this.directory, async (...given) =>
       (await this.#loadLinks()).own.make(...given),
     );
-    this.#newcomer = new Newcomer(port, this.directory, this.running);
+    this.#newcomer = new GroupJoiner(port, this.directory, this.running);
     // The key of a link has a grant, and is no member.
     const hasLinks = ({ shell }: AnyHandle): boolean =>
       shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
@@ -142,9 +142,9 @@ export class Groups {
   /** @param folder the id of the node's directory, if it has one */
   async start(folder?: string): Promise<void> {
     const admission = async () => (await this.#loadLinks()).admission;
-    await this.directory.start(this.#port, { letIn: (...newcomer) => this.#letIn(...newcomer), admission }, folder);
+    await this.directory.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
     // A page whose host is away starts all the same. The next `leave`, `accept` or start tries again.
-    this.running.resumeFarewells().catch(() => undefined);
+    this.running.resumePendingLeaves().catch(() => undefined);
   }
 
   get names(): readonly string[] {
@@ -175,7 +175,7 @@ export class Groups {
   }
 
   async #open<T>(name: string, create: boolean, options: GroupOptions<T>): Promise<AnyHandle> {
-    const keep = this.#keep(options);
+    const keep = this.#retentionOf(options);
     if (!create && !(await this.running.has(name))) throw noGroupError(name);
     return this.running.open(name, keep, (options.retention ?? options.keep) !== undefined);
   }
@@ -195,10 +195,10 @@ export class Groups {
       await earlier;
       if (!this.running.isEnding(handle)) {
         handle.use(options);
-        const face = facadeOf<Group>(handle, GROUP);
+        const face = facadeOf<Group>(handle, PUBLIC_MEMBERS);
         if (schemaCode === undefined) return face as Group<T>;
-        const faces = this.#faces.get(handle) ?? new schemaCode.SchemaFaces();
-        this.#faces.set(handle, faces);
+        const faces = this.#facades.get(handle) ?? new schemaCode.SchemaFaces();
+        this.#facades.set(handle, faces);
         return faces.for(handle, face, options.schema) as Group<T>;
       }
       handle = await this.#open(handle.name, create, options);
@@ -218,14 +218,14 @@ export class Groups {
         message: 'accept() got a promise. Did you forget "await" before invite()?',
       });
     if (as !== undefined) expectName('as', as);
-    const keep = this.#keep(options);
+    const keep = this.#retentionOf(options);
     // An expired link still opens the group of a member.
     const invite = parseInvite(link, 0);
     if (lacksCodeFor(options)) await loadForSchema();
     const inviter =
       invite.group === undefined
-        ? new Inviter(link, invite, this.#port, this.directory)
-        : (await this.#loadLinks()).holderOf(link, invite);
+        ? new InviterClient(link, invite, this.#port, this.directory)
+        : (await this.#loadLinks()).redeemerOf(link, invite);
     const { hash } = inviter;
     // Whoever is in already needs neither the friend nor a link that is still valid.
     const joined = this.directory.nameOf(({ invite }) => invite === hash);
@@ -239,7 +239,7 @@ export class Groups {
     }
   }
 
-  async #letIn(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<Welcome> {
+  async #admit(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<GroupWelcome> {
     const handle = await this.running.openForFriends(name);
     const { isOwn = false, by, again = [] } = invite;
     const before = by.filter((one) => one !== device || again.includes(one));
@@ -248,13 +248,13 @@ export class Groups {
     return { name, ...credentialsOf(group), person: isOwn ? (group.person ?? this.#port.our) : device };
   }
 
-  #keep<T>(options: GroupOptions<T>): Keep {
+  #retentionOf<T>(options: GroupOptions<T>): Keep {
     return keepOf(options, Math.floor(this.#port.limits.maxSavedBytes / 2));
   }
 }
 
 /** Beside the code of groups, so that a schema costs no second round trip. */
-const loadForSchema = (): Promise<unknown> => Promise.all([loadSchemaCode(), import('./group-code.ts')]);
+const loadForSchema = (): Promise<unknown> => Promise.all([loadSchemaCode(), import('./group-chunk.ts')]);
 
 /** Whether a page has yet to fetch the code for schemas. Node loads it with its first group. */
 function lacksCodeFor({ schema }: Pick<GroupOptions, 'schema'>): boolean {

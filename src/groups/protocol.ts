@@ -5,13 +5,13 @@
  */
 import type { PeerId } from '../base/ids.ts';
 import { lazily } from '../base/util/lazy-import.ts';
-import type { Credentials } from './keys/credentials.ts';
-import type * as EarlierRules from './membership/earlier-rules-code.ts';
+import type { GroupCredentials } from './keys/credentials.ts';
+import type * as EarlierRules from './membership/legacy-rules-chunk.ts';
 import { DETACHED_MESSAGES } from './messages/erasure/detached-messages.ts';
 import { Eraser } from './messages/erasure/eraser.ts';
 import type { EraserPort } from './messages/erasure/eraser.ts';
-import type { Membership } from './membership/membership.ts';
-import * as roleCode from './roles/role-code.ts';
+import type { MembershipLog } from './membership/membership-log.ts';
+import * as roleCode from './roles/role-support.ts';
 import { COUNTED_MESSAGES, TIMED_MESSAGES } from './messages/wire.ts';
 import type { MessageCodec } from './messages/wire.ts';
 
@@ -23,7 +23,7 @@ export interface GroupProtocol {
   /** The code for roles, if this version has them. */
   readonly roles?: typeof roleCode;
   /** Makes an empty membership log with this version's rules. Call {@link load} before. */
-  membership(our: PeerId, creator: PeerId): Membership;
+  membership(our: PeerId, creator: PeerId): MembershipLog;
   /** The format of stored messages. */
   readonly messages: MessageCodec;
   /** Makes the part that erases messages that were taken back. Without it, they are only hidden. */
@@ -62,20 +62,20 @@ export interface GroupProtocol {
   readonly revokesGrants: boolean;
 }
 
-let earlierRules: typeof EarlierRules;
-const loadEarlierRules = /* @__PURE__ */ lazily(async () =>
-  provideEarlierRules(await import('./membership/earlier-rules-code.ts')),
+let legacyRules: typeof EarlierRules;
+const loadLegacyRules = /* @__PURE__ */ lazily(async () =>
+  provideLegacyRules(await import('./membership/legacy-rules-chunk.ts')),
 );
 
 /** Takes the place of `load` for v1 and v2, for a caller that runs cores synchronously and imports the code itself. */
-export function provideEarlierRules(code: typeof EarlierRules): void {
-  earlierRules = code;
+export function provideLegacyRules(code: typeof EarlierRules): void {
+  legacyRules = code;
 }
 
 const V1: GroupProtocol = {
   version: 1,
-  load: loadEarlierRules,
-  membership: (our, creator) => new earlierRules.FirstMembers(our, creator),
+  load: loadLegacyRules,
+  membership: (our, creator) => new legacyRules.V1MembershipLog(our, creator),
   messages: TIMED_MESSAGES,
   firstReplicas: ['roll', 'secrets'],
   invitePurpose: undefined,
@@ -97,8 +97,8 @@ const V1: GroupProtocol = {
 
 const V2: GroupProtocol = {
   version: 2,
-  load: loadEarlierRules,
-  membership: (our, creator) => new earlierRules.LaterMembers(our, creator),
+  load: loadLegacyRules,
+  membership: (our, creator) => new legacyRules.V2MembershipLog(our, creator),
   messages: COUNTED_MESSAGES,
   // Statements from before the group moved come ahead of those that build on them.
   firstReplicas: ['more', 'roll', 'secrets'],
@@ -127,7 +127,7 @@ const V3: GroupProtocol = {
   isNewest: true,
   load: undefined,
   roles: roleCode,
-  membership: (our, creator) => new roleCode.RankedMembership(our, creator),
+  membership: (our, creator) => new roleCode.V3MembershipLog(our, creator),
   messages: DETACHED_MESSAGES,
   eraser: (port) => new Eraser(port),
 };
@@ -135,16 +135,16 @@ const V3: GroupProtocol = {
 /** v3 in a group that began under an earlier version, whose statements still count. */
 const UPGRADED: GroupProtocol = {
   ...V3,
-  load: loadEarlierRules,
-  membership: (our, creator) => new earlierRules.UpgradedMembership(our, creator),
+  load: loadLegacyRules,
+  membership: (our, creator) => new legacyRules.UpgradedMembershipLog(our, creator),
 };
 
 /** The version that a group speaks now. */
-export function protocolOf({ rules = 1, began }: Pick<Credentials, 'rules' | 'began'>): GroupProtocol {
+export function protocolOf({ rules = 1, began }: Pick<GroupCredentials, 'rules' | 'began'>): GroupProtocol {
   return rules === 1 ? V1 : rules === 2 ? V2 : began === undefined ? V3 : UPGRADED;
 }
 
 /** The version under which a group was created. It differs from {@link protocolOf} once the group has moved. */
-export function firstProtocolOf({ rules, began = rules }: Credentials): GroupProtocol {
+export function originalProtocolOf({ rules, began = rules }: GroupCredentials): GroupProtocol {
   return protocolOf({ rules: began });
 }

@@ -3,12 +3,12 @@ import { describe, expect, test } from '@jest/globals';
 import { BURST, FairShare } from '../../src/groups/presence/fair-share.ts';
 import { concat } from '../../src/base/util/concat.ts';
 import { contextOf } from '../../src/groups/keys/credentials.ts';
-import type { Credentials } from '../../src/groups/keys/credentials.ts';
-import * as earlierRules from '../../src/groups/membership/earlier-rules-code.ts';
-import { provideEarlierRules } from '../../src/groups/protocol.ts';
+import type { GroupCredentials } from '../../src/groups/keys/credentials.ts';
+import * as earlierRules from '../../src/groups/membership/legacy-rules-chunk.ts';
+import { provideLegacyRules } from '../../src/groups/protocol.ts';
 import { GroupCore } from '../../src/groups/core/group-core.ts';
 import type { News } from '../../src/groups/core/news.ts';
-import { Keyring, linkTo, newSecret, signed } from '../../src/groups/keys/seal.ts';
+import { Keyring, linkTo, newSecret, signed } from '../../src/groups/keys/group-crypto.ts';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
@@ -17,11 +17,11 @@ import { createIdentity } from '../../src/transport/identity.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { Friends, history } from './support/friends.ts';
 
-provideEarlierRules(earlierRules);
+provideLegacyRules(earlierRules);
 
 const [annKey, malKey, eveKey] = [createIdentity(), createIdentity(), createIdentity()];
 const secret = new Uint8Array(32).fill(1);
-const credentials: Credentials = { creator: annKey.id, secret };
+const credentials: GroupCredentials = { creator: annKey.id, secret };
 const NOW = 1_700_000_000_000;
 const YEAR_MS = 31_536_000_000;
 

@@ -10,9 +10,9 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { concat } from '../../src/base/util/concat.ts';
 import { primitives } from '../../src/base/crypto/index.ts';
 import { contextOf } from '../../src/groups/keys/credentials.ts';
-import type { Credentials } from '../../src/groups/keys/credentials.ts';
-import { authorOf, bodyOf, isGenuine, Keyring, signed } from '../../src/groups/keys/seal.ts';
-import type { Use } from '../../src/groups/keys/seal.ts';
+import type { GroupCredentials } from '../../src/groups/keys/credentials.ts';
+import { authorOf, bodyOf, hasValidSignature, Keyring, signed } from '../../src/groups/keys/group-crypto.ts';
+import type { EnvelopeUse } from '../../src/groups/keys/group-crypto.ts';
 import { protocolOf } from '../../src/groups/protocol.ts';
 import { passingOf, syncMessagesOf } from '../../src/groups/messages/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
@@ -43,7 +43,7 @@ interface Conversation extends Recorded {
 }
 
 type Done = HandshakeStep & { readonly type: 'done' };
-type Sealed = readonly [Use, Uint8Array];
+type Sealed = readonly [EnvelopeUse, Uint8Array];
 
 const FIXTURES = new URL('../fixtures/', import.meta.url);
 const fileOf = (version: number): URL => new URL(`conversation-${version}.json`, FIXTURES);
@@ -143,7 +143,7 @@ function findSealed(said: Conversation['said']): {
   const marked = said
     .map(([, message]) => fromJson(message) as Marked)
     .flatMap((message) => [message, ...(message.records ?? [])]);
-  const credentials = marked.find(({ mark }) => mark === 'welcome')?.payload as Credentials;
+  const credentials = marked.find(({ mark }) => mark === 'welcome')?.payload as GroupCredentials;
   const { secret, rules = 1 } = credentials;
   const sealed = marked.flatMap(({ mark, payload }) =>
     mark === 'said' || mark === 'now' || mark === 'sync' ? [[mark, payload as Uint8Array] as const] : [],
@@ -165,7 +165,7 @@ function openSealed(
   }
   const [author, body] = [authorOf(content), bodyOf(content)];
   expect([
-    isGenuine([context], content),
+    hasValidSignature([context], content),
     use === 'said' ? protocolOf({ rules }).messages.entryOf(content) : passingOf(content),
   ]).toEqual([true, expect.objectContaining({ author })]);
   const identity = identityOf(keys, author === identityOf(keys, 'ann').id ? 'ann' : 'bob');

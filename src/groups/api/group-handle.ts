@@ -20,7 +20,7 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { after } from './after.ts';
-import { hasBytes } from '../lifecycle/bring-along.ts';
+import { hasBytes } from '../lifecycle/pending-copies.ts';
 import { changeCode, loadChangeCode } from './change-loader.ts';
 import { Closing } from './closing.ts';
 import type { Departures } from '../membership/departures.ts';

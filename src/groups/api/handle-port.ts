@@ -4,7 +4,7 @@ import type { FilesPlace } from '../files/port.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
 import type { Invites } from '../../pals/invites.ts';
-import type { Past } from '../membership/membership.ts';
+import type { PastMembership } from '../membership/membership-log.ts';
 
 /** Something that stands on a group, such as a document that is open. For `hearsay/yjs`. */
 export interface Companion {
@@ -38,7 +38,7 @@ export interface HandlePort {
   /** Whether our user has accepted a link to the group, and the grant may not have arrived. */
   isAwaited(name: string): boolean;
   /** This device has signed its goodbye. */
-  remembers(name: string, past: Past): Promise<void>;
+  remembers(name: string, past: PastMembership): Promise<void>;
   /** Goes on under that protocol version, in the same handle, unless the group has reached it. */
   moves(version: number): Promise<void>;
   /** The group was left for good. @param isHeard `false` if the goodbye has yet to reach somebody */

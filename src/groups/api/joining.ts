@@ -4,7 +4,7 @@
  */
 import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
-import { waitingIn } from '../lifecycle/bring-along.ts';
+import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import { changeCode, loadChangeCode } from './change-loader.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Heartbeats } from '../presence/heartbeats.ts';
@@ -96,7 +96,7 @@ export class Joining<T> {
     const over = (): void => {
       this.#saying = undefined;
       // Another device of ours may have said some of them.
-      view.history.wait(waitingIn(group.shell!));
+      view.history.wait(pendingCopiesIn(group.shell!));
       view.listSoon();
       group.files.erase();
     };

@@ -12,7 +12,7 @@ import { INVITED } from '../sync/group-map.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
-import { MOVED } from '../lifecycle/moved.ts';
+import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { closedError, refusalOf } from './refusals.ts';
 import type { Standing } from './standing.ts';
@@ -87,7 +87,7 @@ export class MembershipCalls {
     await group.admitted();
     const { protocol } = group;
     if (!protocol.isSuperseded) return;
-    await group.command((core) => core.protocol.isSuperseded && core.say({ data: MOVED }));
+    await group.command((core) => core.protocol.isSuperseded && core.say({ data: UPGRADE_TEXT }));
     await this.#port.moves(protocol.successor);
   }
 

@@ -2,7 +2,7 @@
 import { Subject } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
-import { waitingIn } from '../lifecycle/bring-along.ts';
+import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { MessageFiles } from '../attachments/group-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -162,7 +162,7 @@ export class NewsFeed<T> {
     view.history.reread({ people: news.people });
     view.show(view.history.restore(news.entries, joining.isLive));
     group.personal.begin(news.entries, standing.isIn);
-    view.history.wait(waitingIn(this.shell));
+    view.history.wait(pendingCopiesIn(this.shell));
     if (sharing.all.size > 0) group.command((core) => core.share(sharing.all)).catch(() => undefined);
     for (const companion of group.companions.values()) companion.restored();
     heartbeats.listPeople();

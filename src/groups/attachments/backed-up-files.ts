@@ -9,13 +9,13 @@ import { chunksIn, HashList } from '../files/reading.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SavedView } from '../../runtime/broadcast/saved-view.ts';
 import { Blocks } from '../messages/blocks.ts';
-import type { Credentials } from '../keys/credentials.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
 import { FileIndex } from './file-index.ts';
 import { MessageLog } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { protocolOf } from '../protocol.ts';
 import { APP_VALUES, ERASED_FILES, restore } from '../core/saved-group.ts';
-import { Keyring } from '../keys/seal.ts';
+import { Keyring } from '../keys/group-crypto.ts';
 import { TakenBackFiles } from './taken-back-files.ts';
 
 /** All files of one backup. It is sealed in one piece, in RAM, also in a phone's browser (our choice). */
@@ -41,11 +41,11 @@ export type BackedUpFiles = readonly (readonly [group: string, content: Uint8Arr
 /** A group as it is saved. */
 export interface GroupOnDisk {
   readonly name: string;
-  readonly credentials: Credentials;
+  readonly credentials: GroupCredentials;
   /** By key, in CBOR. */
   readonly values: Readonly<Record<string, Uint8Array>>;
   /** Knows no statement yet. */
-  readonly members: Membership;
+  readonly members: MembershipLog;
 }
 
 interface Candidate {

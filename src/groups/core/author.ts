@@ -11,14 +11,14 @@ import { sendReceipts } from '../messages/group-receipts.ts';
 import type { ReceiptsPort } from '../messages/group-receipts.ts';
 import type { KeptMessages } from '../messages/kept-messages.ts';
 import type { Entry, MessageLog, Said } from '../messages/log.ts';
-import type { Membership, Past } from '../membership/membership.ts';
+import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import type { Now } from '../presence/now.ts';
 import { OwnMessages } from '../messages/own-messages.ts';
 import type { Packets } from '../sync/packets.ts';
 import type { Plan } from '../presence/presence.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { NEXT_NUMBER } from './saved-group.ts';
-import type { Keyring } from '../keys/seal.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
 import type { SharedData } from '../sync/shared-data.ts';
 import type { Sync } from '../sync/sync.ts';
 
@@ -28,7 +28,7 @@ export interface AuthorPort {
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
   readonly event: CurrentEvent;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal'>;
   readonly kept: Pick<KeptMessages, 'take' | 'apps'>;
@@ -53,14 +53,14 @@ export class Author {
    * @param ordersByTime true if the group began with an order by wall-clock time, which later timestamps continue
    * @param past if this device has left the group before
    */
-  constructor(port: AuthorPort, ordersByTime: boolean, past: Past | undefined) {
+  constructor(port: AuthorPort, ordersByTime: boolean, past: PastMembership | undefined) {
     this.#port = port;
     this.#ordersByTime = ordersByTime;
     this.numbers = new OwnMessages(port.our, port.log, port.saved.get(NEXT_NUMBER) as number | undefined, past);
   }
 
   /** The record that this device keeps after it has left. */
-  get past(): Past {
+  get past(): PastMembership {
     const { number, order } = this.numbers.next(0);
     return { goodbyes: this.#port.members.goodbyes, number: number - 1, order: order - 1 };
   }

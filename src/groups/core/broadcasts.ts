@@ -1,17 +1,17 @@
 /** Decrypts and verifies what members broadcast to everybody who is online, for a group's core. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GossipMark } from './outcome.ts';
-import { authorOf, preverify } from '../keys/seal.ts';
-import type { Keyring } from '../keys/seal.ts';
+import { authorOf, preverify } from '../keys/group-crypto.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
 
 export interface BroadcastsPort {
   /** The prefixes of signed messages, and of ephemeral ones. */
   readonly contexts: readonly Uint8Array[];
   readonly ephemeralContexts: readonly Uint8Array[];
   readonly ring: Keyring;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   /** The messages with valid signatures among these. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   /** Stores a message with a valid signature. */

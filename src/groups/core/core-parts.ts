@@ -8,7 +8,7 @@ import { APP_HOLES } from '../messages/app-entries.ts';
 import { Author } from './author.ts';
 import { Broadcasts } from './broadcasts.ts';
 import { contextsOf } from '../keys/credentials.ts';
-import type { Credentials, SignedKind } from '../keys/credentials.ts';
+import type { GroupCredentials, SignedKind } from '../keys/credentials.ts';
 import { CurrentEvent } from './current-event.ts';
 import { FORK, Forks } from '../messages/forks.ts';
 import { GroupKeepers } from '../keepers/client/group-keepers.ts';
@@ -19,19 +19,19 @@ import { KeptMessages } from '../messages/kept-messages.ts';
 import type { Keep } from '../messages/kept-messages.ts';
 import { MessageLog } from '../messages/log.ts';
 import type { Entry } from '../messages/log.ts';
-import type { Membership, Profile } from '../membership/membership.ts';
+import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
 import { Neighbours } from '../sync/neighbours.ts';
 import { Now } from '../presence/now.ts';
 import type { NowPort } from '../presence/now.ts';
 import type { Outcome } from './outcome.ts';
 import type { OwnDevice } from './own-device.ts';
 import type { Packets } from '../sync/packets.ts';
-import { firstProtocolOf, protocolOf } from '../protocol.ts';
+import { originalProtocolOf, protocolOf } from '../protocol.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { logReplica, rollReplicas, secretsReplica } from '../sync/replicas.ts';
 import { RETRACTIONS } from '../messages/retractions.ts';
 import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
-import { isGenuine, Keyring, signed } from '../keys/seal.ts';
+import { hasValidSignature, Keyring, signed } from '../keys/group-crypto.ts';
 import { SharedData } from '../sync/shared-data.ts';
 import type { Replica, Sync } from '../sync/sync.ts';
 import { TOLD, ToldKeepers } from '../keepers/client/told-keepers.ts';
@@ -61,7 +61,7 @@ export class CoreParts {
   /** Signs a message with the key of the device, for this group. */
   readonly sign: (body: unknown) => Uint8Array;
   readonly event: CurrentEvent;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Keyring;
   readonly kept: KeptMessages;
@@ -83,8 +83,8 @@ export class CoreParts {
   constructor(
     { our, saved, limits, sign }: OwnDevice,
     nowMs: number,
-    credentials: Credentials,
-    profile: Profile,
+    credentials: GroupCredentials,
+    profile: OwnProfile,
     keep: Keep,
     newSecret: () => Uint8Array,
   ) {
@@ -93,7 +93,7 @@ export class CoreParts {
       return {
         contexts: all,
         sign: (body) => signed(our, (message) => sign(concat([all[0]!, message])), body),
-        isGenuine: (bytes) => isGenuine(all, bytes),
+        isGenuine: (bytes) => hasValidSignature(all, bytes),
       };
     };
     const { contexts, sign: signMessage } = this.#signer('message');
@@ -145,7 +145,7 @@ export class CoreParts {
     const entries = restore(saved, protocol.messages, members, ring, log, kept.blocks);
     this.map = this.#makeMap(common, credentials, entries);
     this.#addReplicas(take);
-    this.author = new Author(this, firstProtocolOf(credentials).ordersByTime, profile.past);
+    this.author = new Author(this, originalProtocolOf(credentials).ordersByTime, profile.past);
     this.ephemeral = this.#makeEphemeral(common);
     // From now on, neighbours only have to learn of changes.
     sync.changed();
@@ -190,7 +190,7 @@ export class CoreParts {
     });
   }
 
-  #makeMap(common: Common, credentials: Credentials, saved: readonly Uint8Array[]): GroupMap {
+  #makeMap(common: Common, credentials: GroupCredentials, saved: readonly Uint8Array[]): GroupMap {
     const port: GroupMapPort = {
       ...common,
       ...this.#signer('map'),
@@ -223,7 +223,7 @@ export class CoreParts {
     return new Now(port, this.saved.get(LAST_PASSING) as number | undefined, this.event.nowMs);
   }
 
-  #makeMembership(common: Common, profile: Profile, newSecret: () => Uint8Array): GroupMembers {
+  #makeMembership(common: Common, profile: OwnProfile, newSecret: () => Uint8Array): GroupMembers {
     return new GroupMembers({
       ...common,
       ...this.#signer('statement'),

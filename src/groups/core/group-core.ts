@@ -14,8 +14,8 @@ import type { GroupMembers } from '../membership/group-members.ts';
 import { directReceipt } from '../messages/group-receipts.ts';
 import type { Keep } from '../messages/kept-messages.ts';
 import type { Entry, MessageLog, Said } from '../messages/log.ts';
-import type { Membership, Past } from '../membership/membership.ts';
-import { MOVED, UPGRADE_NOTICE } from '../lifecycle/moved.ts';
+import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
+import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/upgrade-notice.ts';
 import type { Neighbours } from '../sync/neighbours.ts';
 import type { News } from './news.ts';
 import type { GossipMark, Outcome } from './outcome.ts';
@@ -35,7 +35,7 @@ const KEEPERS = 'keeper';
 export class GroupCore {
   readonly protocol: GroupProtocol;
   /** The membership log, for questions. Change it through {@link membership}. */
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly membership: GroupMembers;
   readonly keepers: GroupKeepers;
   readonly log: Pick<MessageLog, 'get' | 'floor' | 'lineOf'>;
@@ -119,7 +119,8 @@ export class GroupCore {
       entries: this.roles?.voids.visible(kept.entries) ?? kept.entries,
       people: peopleIn(this.members),
       map: this.map.values,
-      hasMoved: this.members.hasMoved ?? (this.protocol.isSuperseded && log.last.some(({ data }) => data === MOVED)),
+      hasMoved:
+        this.members.isUpgraded ?? (this.protocol.isSuperseded && log.last.some(({ data }) => data === UPGRADE_TEXT)),
       ...neighbours.state,
     };
   }
@@ -169,7 +170,7 @@ export class GroupCore {
 
   // This device's messages: see `author.ts`.
 
-  get past(): Past {
+  get past(): PastMembership {
     return this.#parts.author.past;
   }
 
@@ -205,7 +206,7 @@ export class GroupCore {
   }
 
   letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[] = []): void {
-    this.membership.letIn(device, isOwn, name, before);
+    this.membership.admit(device, isOwn, name, before);
   }
 
   readonly mayRemove = (devices: readonly PeerId[]): boolean => this.membership.refusalToRemove(devices) === undefined;
@@ -216,13 +217,13 @@ export class GroupCore {
 
   /** Tells the members of a group of protocol v2 that it goes on under v3. */
   announceUpgrade(): void {
-    if (this.members.hasMoved !== false) return;
+    if (this.members.isUpgraded !== false) return;
     this.say(UPGRADE_NOTICE);
     this.membership.announceUpgrade();
   }
 
   opens(letter: Uint8Array): boolean {
-    return this.membership.opens(letter);
+    return this.membership.receiveSealedBox(letter);
   }
 
   // The app's replicas: see `shared-data.ts`.

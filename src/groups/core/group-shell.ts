@@ -17,11 +17,11 @@ import type { AppEntries } from '../messages/app-entries.ts';
 import { BatchedCommands } from './batched-commands.ts';
 import type { Answer } from './batched-commands.ts';
 import { isBelow, topicOf, versionOf } from '../keys/credentials.ts';
-import type { Credentials } from '../keys/credentials.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import { GroupCore } from './group-core.ts';
 import type { Keep } from '../messages/kept-messages.ts';
-import type { Membership, Profile } from '../membership/membership.ts';
+import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
 import type { Keeper } from '../group.ts';
 import { keeperCode$, loadKeeperCode } from '../keepers/client/keeper-loader.ts';
 import { KeeperTalk } from '../keepers/client/keeper-talk.ts';
@@ -68,7 +68,7 @@ export async function runGroup(
   keep: Keep,
   isOwn: (device: PeerId) => boolean = () => false,
 ): Promise<GroupShell> {
-  const profile: Profile = {
+  const profile: OwnProfile = {
     person: saved.person ?? port.our,
     isOwn,
     past: saved.past,
@@ -96,8 +96,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   /** Members may ask for them. */
   files: Pick<GroupFiles, 'asked'> | undefined;
   readonly #port: GroupShellPort;
-  readonly #credentials: Credentials;
-  readonly #profile: Profile;
+  readonly #credentials: GroupCredentials;
+  readonly #profile: OwnProfile;
   readonly #keep: Keep;
   #values!: DurableValues;
   #core!: GroupCore;
@@ -112,7 +112,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     runOne: (run, answer) => this.#do(run, answer),
   });
 
-  constructor(port: GroupShellPort, credentials: Credentials, profile: Profile, keep: Keep) {
+  constructor(port: GroupShellPort, credentials: GroupCredentials, profile: OwnProfile, keep: Keep) {
     this.name = topicOf(credentials);
     this.#port = port;
     this.#credentials = credentials;
@@ -259,7 +259,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /** The membership log. It may be ahead of the disk by the commit that is being written. */
-  get members(): Membership {
+  get members(): MembershipLog {
     return this.#core.members;
   }
 

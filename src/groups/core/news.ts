@@ -2,7 +2,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupEvent, Keeper } from '../group.ts';
 import type { Entry } from '../messages/log.ts';
-import type { Member, Role } from '../membership/membership.ts';
+import type { Member, MemberRole } from '../membership/membership-log.ts';
 import type { Passing } from '../messages/wire.ts';
 
 /** Somebody who is, or was, in the group. */
@@ -11,7 +11,7 @@ export interface KnownPerson {
   readonly name: string;
   readonly isIn: boolean;
   /** `undefined` in a group without roles, and for somebody who is out. */
-  readonly role?: Role | undefined;
+  readonly role?: MemberRole | undefined;
   readonly devices: readonly PeerId[];
   /** The devices that are in the group. */
   readonly inside: readonly PeerId[];

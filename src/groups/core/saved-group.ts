@@ -6,10 +6,10 @@ import type { ClosedBlock } from '../messages/app-log.ts';
 import { BLOCK, indexOf, messageKey, savedMessage } from '../messages/blocks.ts';
 import type { Blocks } from '../messages/blocks.ts';
 import type { Entry, MessageLog } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { SavedEntry } from '../messages/saved-entry.ts';
 import type { SavedPlace } from '../messages/saved-entry.ts';
-import type { Keyring } from '../keys/seal.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
 import type { MessageCodec } from '../messages/wire.ts';
 
 /** The keys of the app's values begin like this. */
@@ -59,7 +59,7 @@ export interface SavedValues extends ReadonlyMap<string, unknown> {
 export function restore(
   saved: SavedValues,
   codec: MessageCodec,
-  members: Membership,
+  members: MembershipLog,
   ring: Keyring,
   log: MessageLog,
   blocks: Blocks,

@@ -2,7 +2,7 @@
 import type { Store } from '../../store/store.ts';
 
 /** How the store's meta keys begin that mark an app. */
-const MARK = 'app/';
+const APP_MARKER_PREFIX = 'app/';
 
 /** Whether the name is neither that of a group's topic nor of a part of the node that may hold much data. */
 export function mayBeApp(name: string): boolean {
@@ -11,9 +11,9 @@ export function mayBeApp(name: string): boolean {
 
 /** Notes that `node.run` has started an agent, outside of any group. */
 export function markApp(store: Store, name: string): void {
-  store.writeMeta(MARK + name, Uint8Array.of(1));
+  store.writeMeta(APP_MARKER_PREFIX + name, Uint8Array.of(1));
 }
 
 export async function isMarked(store: Store, name: string): Promise<boolean> {
-  return (await store.readMeta(MARK + name)) !== undefined;
+  return (await store.readMeta(APP_MARKER_PREFIX + name)) !== undefined;
 }

@@ -5,7 +5,7 @@
 import { fact, forget, refuse, save } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect } from '../../base/agent.ts';
 import type { HearsayError } from '../../base/errors.ts';
-import { NEWEST_RULES, RULES } from '../keys/credentials.ts';
+import { NEWEST_PROTOCOL, PROTOCOL_V2 } from '../keys/credentials.ts';
 import { decodeName } from '../invites/directory-agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
@@ -28,20 +28,20 @@ export const IS_RESTORED = 'restored';
 /** Where the credentials of the group of our devices are saved. */
 export const OUR_GROUP = 'group';
 
-/** Where a new device gets its {@link Answer}s. @param token of the link, in hex @param name of the device */
+/** Where a new device gets its {@link DeviceLinkAnswer}s. @param token of the link, in hex @param name of the device */
 export function linkPath(token: string, device: PeerId, name: string): string {
-  return `${LINK_PATH}/${token}/${device}/${encodeURIComponent(name)}/${NEWEST_RULES}`;
+  return `${LINK_PATH}/${token}/${device}/${encodeURIComponent(name)}/${NEWEST_PROTOCOL}`;
 }
 
 /** What a device that knocked gets to know. */
-export type Answer =
+export type DeviceLinkAnswer =
   /** Our user is asked, and sees the same digits. */
   | { readonly type: 'code'; readonly code: string }
   | { readonly type: 'no' }
   /** It is in. See `Welcome`. */
   | { readonly type: 'welcome'; readonly welcome: unknown };
 
-export interface Knock {
+export interface DeviceLinkRequest {
   /** Where the device hears us. */
   readonly path: string;
   readonly token: string;
@@ -53,26 +53,26 @@ export interface Knock {
 
 export interface MeAgentPort {
   /** @returns `undefined` if the link is of no use */
-  knocked(knock: Knock): Answer | undefined;
+  onLinkRequest(knock: DeviceLinkRequest): DeviceLinkAnswer | undefined;
   /** A peer shows its devices. @returns what to save, or `undefined` if it is no friend */
-  shown(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
+  onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
   /** A peer has statements about our devices that this one did not show. */
-  returned(peer: PeerId, data: unknown): Promise<void>;
+  onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
 }
 
 export type MeCommand =
   | { readonly type: 'save'; readonly key: string; readonly value: unknown }
-  | { readonly type: 'answer'; readonly path: string; readonly answer: Answer };
+  | { readonly type: 'answer'; readonly path: string; readonly answer: DeviceLinkAnswer };
 
 export function meAgent(port: MeAgentPort): Agent {
   return {
     open: { paths: [LINK_PATH], pokes: [DEVICES, YOUR_DEVICES] },
     onPoke: async ({ mark, data }, bowl) => {
-      if (bowl.src === bowl.our) return obey(data as MeCommand);
-      if (mark === YOUR_DEVICES) return port.returned(bowl.src, data).then(() => undefined);
+      if (bowl.src === bowl.our) return runCommand(data as MeCommand);
+      if (mark === YOUR_DEVICES) return port.onMissingStatements(bowl.src, data).then(() => undefined);
       if (mark !== DEVICES) return refuse('forbidden');
       try {
-        return (await port.shown(bowl.src, data, bowl.saved)) ?? refuse('forbidden');
+        return (await port.onDeviceList(bowl.src, data, bowl.saved)) ?? refuse('forbidden');
       } catch (error) {
         // The friend shows them again at the next link.
         if ((error as HearsayError).code === 'HEARSAY_OVERLOADED') return refuse('full');
@@ -83,14 +83,14 @@ export function meAgent(port: MeAgentPort): Agent {
     onWatch: (path, { src }) => {
       const [, , token = '', device, encoded = '', speaks] = path.split('/');
       const name = decodeName(encoded);
-      const knock = { path, token, device: src, speaks: Math.max(RULES, Number(speaks) || 0) };
-      const answer = device === src && name !== undefined ? port.knocked({ ...knock, name }) : undefined;
+      const knock = { path, token, device: src, speaks: Math.max(PROTOCOL_V2, Number(speaks) || 0) };
+      const answer = device === src && name !== undefined ? port.onLinkRequest({ ...knock, name }) : undefined;
       return answer === undefined ? refuse('link-over') : fact([], 'answer', answer);
     },
   };
 }
 
-function obey(command: MeCommand): Effect {
+function runCommand(command: MeCommand): Effect {
   if (command.type === 'answer') return fact([command.path], 'answer', command.answer);
   return command.value === undefined ? forget(command.key) : save(command.key, command.value);
 }

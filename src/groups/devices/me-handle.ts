@@ -9,24 +9,24 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { facadeOf } from '../../base/util/facade.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
-import type { GroupApp } from '../invites/group-app.ts';
+import type { RunningAgent } from '../invites/running-agent.ts';
 import type { GroupsPort } from '../groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';
 import type { NodeEvent } from '../../network/peers/events.ts';
 import type { Backup } from './backup/backup.ts';
-import type { DevicePort, Linking, LinkingPort } from './linking.ts';
+import type { DevicePort, DeviceLinking, LinkingPort } from './device-linking.ts';
 import { FRIEND, ME, meAgent, OUR_GROUP } from './me-agent.ts';
-import type { Knock, MeCommand } from './me-agent.ts';
+import type { DeviceLinkRequest, MeCommand } from './me-agent.ts';
 import type { Device, Me, SavedBackup, StillThere } from './me.ts';
 import type { MyDevices, MyDevicesPort } from './my-devices.ts';
-import type { KnownDevices } from './shown-devices.ts';
+import type { KnownDevices } from './signed-device-lists.ts';
 
-const load = /* @__PURE__ */ lazily(() => import('./linking.ts'));
+const load = /* @__PURE__ */ lazily(() => import('./device-linking.ts'));
 const loadFriends = /* @__PURE__ */ lazily(async () => ({
-  ...(await import('./shown-devices.ts')),
-  ...(await import('./lost-by-friends.ts')),
+  ...(await import('./signed-device-lists.ts')),
+  ...(await import('./lost-devices-of-friends.ts')),
 }));
 
 /** What `node.me` needs besides the parts that all groups need. */
@@ -37,7 +37,7 @@ export interface MePort
   readonly events$: Observable<NodeEvent>;
 }
 
-const FACE: Readonly<Record<keyof Me, true>> = {
+const PUBLIC_MEMBERS: Readonly<Record<keyof Me, true>> = {
   devices: true,
   devices$: true,
   hidden: true,
@@ -61,8 +61,8 @@ export class MeHandle implements Me {
   readonly #port: LinkingPort;
   readonly #devices$: BehaviorSubject<readonly Device[]>;
   readonly devices$: Observable<readonly Device[]>;
-  #app!: GroupApp;
-  #linking: Linking | undefined;
+  #app!: RunningAgent;
+  #linking: DeviceLinking | undefined;
   /** The devices of each friend who has several, by each of them. */
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
   /** Set while a starting device may lack a block or a config that another one has. Never rejects. */
@@ -88,16 +88,16 @@ export class MeHandle implements Me {
   }
 
   /** What an app sees. */
-  get face(): Me {
-    return facadeOf<Me>(this, FACE);
+  get facade(): Me {
+    return facadeOf<Me>(this, PUBLIC_MEMBERS);
   }
 
   async start(): Promise<void> {
     this.#app = await this.#port.run(
       ME,
       meAgent({
-        knocked: (knock: Knock) => this.#linking?.door?.knocked(knock),
-        shown: async (...shown) => {
+        onLinkRequest: (knock: DeviceLinkRequest) => this.#linking?.linkServer?.onRequest(knock),
+        onDeviceList: async (...shown) => {
           const { meetDevices, removeLost, returnMissing } = await loadFriends();
           const known = await meetDevices(
             this.#port.pals,
@@ -108,7 +108,7 @@ export class MeHandle implements Me {
           if (known !== undefined) returnMissing(this.#port, shown[0], shown[1], known[1]);
           return known && [save(...known)];
         },
-        returned: async (peer, data) => this.#mine?.returned(peer, data),
+        onMissingStatements: async (peer, data) => this.#myDevices?.onMissingStatements(peer, data),
       }),
     );
     for (const [key, known] of this.#app.peek('/') as ReadonlyMap<string, unknown>)
@@ -138,7 +138,7 @@ export class MeHandle implements Me {
   async remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]> {
     const { now = false } = optionsOf(options);
     expect(typeof now !== 'string', 'now', 'to be true or false', now);
-    if (this.#mine === undefined) throw noneYet('HEARSAY_NOT_A_MEMBER', 'other device', id);
+    if (this.#myDevices === undefined) throw noneYet('HEARSAY_NOT_A_MEMBER', 'other device', id);
     return (await this.#linking!.begin()).remove(id, now);
   }
 
@@ -147,16 +147,16 @@ export class MeHandle implements Me {
   }
 
   get backedUpMs(): number | undefined {
-    const [last] = this.#mine?.revocation.backups.filter(({ by }) => by === this.#port.our) ?? [];
+    const [last] = this.#myDevices?.revocation.backups.filter(({ by }) => by === this.#port.our) ?? [];
     return last && (last.atMs ?? this.#linking!.backedUpMs);
   }
 
   get backups(): readonly SavedBackup[] {
-    return this.#mine?.revocation.backups.map(({ id, device, atMs }) => ({ id, device, atMs })) ?? [];
+    return this.#myDevices?.revocation.backups.map(({ id, device, atMs }) => ({ id, device, atMs })) ?? [];
   }
 
   async revoke(id: string): Promise<readonly StillThere[]> {
-    if (this.#mine === undefined) throw noneYet('HEARSAY_BAD_BACKUP', 'backup', id);
+    if (this.#myDevices === undefined) throw noneYet('HEARSAY_BAD_BACKUP', 'backup', id);
     return (await this.#linking!.begin()).revocation.revoke(id);
   }
 
@@ -167,7 +167,7 @@ export class MeHandle implements Me {
 
   /** Our user has another name, which the other devices take, too. */
   async renamed(): Promise<void> {
-    await this.#mine?.settled();
+    await this.#myDevices?.reconciled();
   }
 
   /** All devices of the friend who has this one, as that friend signed it. */
@@ -197,26 +197,26 @@ export class MeHandle implements Me {
   }
 
   isOurs(peer: PeerId): boolean {
-    return this.#mine?.inside.includes(peer) === true;
+    return this.#myDevices?.inside.includes(peer) === true;
   }
 
   /** Before the node closes. */
   async close(): Promise<void> {
     this.#devices$.complete();
     this.#linking?.trust.close();
-    await this.#mine?.close().catch(() => undefined);
+    await this.#myDevices?.close().catch(() => undefined);
   }
 
-  async #load(): Promise<Linking> {
+  async #load(): Promise<DeviceLinking> {
     const code = await load();
-    return (this.#linking ??= new code.Linking(this.#port, this.#app, {
+    return (this.#linking ??= new code.DeviceLinking(this.#port, this.#app, {
       devices: () => this.devices,
       changed: () => this.#changed(),
     }));
   }
 
-  get #mine(): MyDevices | undefined {
-    return this.#linking?.mine;
+  get #myDevices(): MyDevices | undefined {
+    return this.#linking?.myDevices;
   }
 
   #learn({ creator, inside, removed }: KnownDevices): void {
@@ -226,10 +226,10 @@ export class MeHandle implements Me {
 
   #changed(): void {
     this.trustChanged();
-    const devices = this.#mine?.devices ?? [];
+    const devices = this.#myDevices?.devices ?? [];
     // One that was removed only knows itself.
     if (devices.some(({ isThis }) => isThis)) this.#devices$.next(devices);
-    else if (this.#mine !== undefined) this.#devices$.next(this.devices.filter(({ isThis }) => isThis));
+    else if (this.#myDevices !== undefined) this.#devices$.next(this.devices.filter(({ isThis }) => isThis));
   }
 
   #command(command: MeCommand): Promise<void> {

@@ -8,8 +8,8 @@ import type { Observable, Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { backoff } from '../../base/util/backoff.ts';
 import { after } from '../api/after.ts';
-import { credentialsOf, idOfGroup, isSpoken, NEWEST_RULES } from '../keys/credentials.ts';
-import type { Credentials } from '../keys/credentials.ts';
+import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/credentials.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import type { Directory } from '../invites/directory.ts';
 import { GroupHandle } from '../api/group-handle.ts';
@@ -20,15 +20,15 @@ import type { OwnDevices, RunningGroups, RunningPort } from '../lifecycle/runnin
 import type { PeerId } from '../../base/ids.ts';
 import { isPersonName } from '../../marks/names.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
-import type { Welcome } from './knock.ts';
+import type { DeviceWelcome } from './device-link-client.ts';
 import type { Device, StillThere } from './me.ts';
 import { MyFriends } from './my-friends.ts';
 import type { MyFriendsPort } from './my-friends.ts';
 import { mergedKey, MyGroups } from './my-groups.ts';
-import { missesGroups } from './noted-groups.ts';
-import { DEVICE, FOLLOWS, leftKey, NAME, Notes, SPEAKS, UPDATE_NOTICE } from './notes.ts';
+import { missesGroups } from './device-map-groups.ts';
+import { DEVICE, FOLLOWS, leftKey, NAME, DeviceMap, SPEAKS, UPDATE_NOTICE } from './device-map.ts';
 import { Revocation } from './revocation.ts';
-import { returnedStatements, shownDevices } from './shown-devices.ts';
+import { returnedStatements, signedDeviceList } from './signed-device-lists.ts';
 
 export interface MyDevicesPort extends RunningPort, MyFriendsPort {
   readonly deviceName: string;
@@ -43,12 +43,12 @@ export interface MyDevicesPort extends RunningPort, MyFriendsPort {
 }
 
 /** Everything in the map is in RAM, and there are no messages. */
-const KEEP = { messages: 1, bytes: 1_024 };
+const RETENTION = { messages: 1, bytes: 1_024 };
 /**
  * One device is enough to let another one into a group, or to remove it. The next one waits for so long, in ms (our
  * choice: longer than a statement takes).
  */
-const PATIENCE_MS = 2_000;
+const TAKEOVER_DELAY_MS = 2_000;
 /** The longest pause before a failed step is tried again, in ms (our choice). */
 const MAX_PAUSE_MS = 300_000;
 /** How long a new device waits for everything, in ms: as long as somebody who joins a group. */
@@ -61,18 +61,18 @@ export class MyDevices implements OwnDevices {
   readonly #changed: () => void;
   readonly #group: SavedGroup;
   readonly #handle: DeviceGroup;
-  readonly #notes: Notes;
+  readonly #map: DeviceMap;
   readonly #friends: MyFriends;
   #known: readonly KnownPerson[] = [];
   #online: ReadonlySet<PeerId> = new Set();
-  readonly #news: Subscription;
+  readonly #subscriptions: Subscription;
   readonly #groups: MyGroups;
   readonly revocation: Revocation;
-  #settling: Promise<void> = Promise.resolve();
+  #reconciling: Promise<void> = Promise.resolve();
   #isDue = false;
   #isNew: boolean;
   /** How often we have waited for another device to do its work. */
-  #patience = 0;
+  #retries = 0;
   #cancelWait: () => void = () => undefined;
 
   /**
@@ -91,7 +91,7 @@ export class MyDevices implements OwnDevices {
       left: done,
     };
     const handle = new GroupHandle('', { our, name: port.name, clock, invites, files, keepers, ...ends });
-    await handle.followShell(await runGroup(port, group, KEEP));
+    await handle.followShell(await runGroup(port, group, RETENTION));
     return new MyDevices(port, group, handle, changed, isNew);
   }
 
@@ -108,42 +108,44 @@ export class MyDevices implements OwnDevices {
     this.#changed = changed;
     this.#group = group;
     this.#handle = handle;
-    this.#notes = new Notes(handle);
+    this.#map = new DeviceMap(handle);
     const inside = (): readonly PeerId[] => this.inside;
-    this.#groups = new MyGroups(port, this.#notes, {
+    this.#groups = new MyGroups(port, this.#map, {
       get members() {
         return shell.members;
       },
       get inside() {
         return inside();
       },
-      changed: () => this.#settleSoon(),
+      changed: () => this.#reconcileSoon(),
     });
     this.revocation = new Revocation({
       our: port.our,
       handle,
       id: idOfGroup(group),
-      notes: this.#notes,
+      map: this.#map,
       groups: this.#groups,
-      nameOf: (device) => this.#notes.nameOf(device),
+      nameOf: (device) => this.#map.nameOf(device),
     });
-    this.#friends = new MyFriends(port, this.#notes, () => ({
+    this.#friends = new MyFriends(port, this.#map, () => ({
       inside: this.inside,
       all: this.all,
       groups: () => this.#groups.ids,
-      shown: () => shownDevices(group, shell.statements),
+      deviceList: () => signedDeviceList(group, shell.statements),
       isCurrent: this.inside.every((device) => shell.members.isIn(device)),
     }));
-    this.#news = shell.news$.subscribe({ next: (news) => this.#hear(news), error: () => undefined });
-    this.#news.add(
+    this.#subscriptions = shell.news$.subscribe({ next: (news) => this.#onUpdate(news), error: () => undefined });
+    this.#subscriptions.add(
       handle.online$.subscribe((online) => {
         this.#online = online;
         changed();
       }),
     );
-    this.#news.add(port.linked$.subscribe((peer) => this.#friends.linked(peer)));
-    this.#news.add(merge(port.directory.changes$, PalsHandle.labelled$(port.pals)).subscribe(() => this.#settleSoon()));
-    this.#settleSoon();
+    this.#subscriptions.add(port.linked$.subscribe((peer) => this.#friends.linked(peer)));
+    this.#subscriptions.add(
+      merge(port.directory.changes$, PalsHandle.labelled$(port.pals)).subscribe(() => this.#reconcileSoon()),
+    );
+    this.#reconcileSoon();
   }
 
   /** The devices that are in. */
@@ -152,8 +154,8 @@ export class MyDevices implements OwnDevices {
   }
 
   /** The map that our devices share. */
-  get notes(): Notes {
-    return this.#notes;
+  get map(): DeviceMap {
+    return this.#map;
   }
 
   /**
@@ -163,7 +165,7 @@ export class MyDevices implements OwnDevices {
   async answered(): Promise<void> {
     const { our, clock } = this.#port;
     const isAnswered = (): boolean =>
-      [...this.#notes.all(FOLLOWS)].some(
+      [...this.#map.all(FOLLOWS)].some(
         ([id, known]) => id !== our && Array.isArray(known) && known.includes(short(our)),
       );
     const answers$ = this.#handle.shell!.news$.pipe(
@@ -175,7 +177,7 @@ export class MyDevices implements OwnDevices {
   }
 
   /** A friend has statements about our devices that this one lacks. Only a friend may make us verify signatures. */
-  async returned(peer: PeerId, data: unknown): Promise<void> {
+  async onMissingStatements(peer: PeerId, data: unknown): Promise<void> {
     if (!this.#port.pals.targets().includes(peer)) return;
     const statements = returnedStatements(this.#group, data);
     await this.#handle.command((core) => core.bring(statements, []));
@@ -191,7 +193,7 @@ export class MyDevices implements OwnDevices {
     return this.inside
       .map((id) => ({
         id,
-        name: this.#notes.nameOf(id) ?? id.slice(0, 8),
+        name: this.#map.nameOf(id) ?? id.slice(0, 8),
         isThis: id === our,
         online: id === our || this.#online.has(id),
       }))
@@ -202,16 +204,16 @@ export class MyDevices implements OwnDevices {
    * Makes a device one of ours. It is in all groups before it hears of them, so it gets everything at once.
    * @param speaks the newest group protocol version of the device. It stays out of newer groups
    */
-  async letIn(device: PeerId, speaks: number): Promise<Welcome> {
+  async admit(device: PeerId, speaks: number): Promise<DeviceWelcome> {
     const { our, name, pals } = this.#port;
     await this.#handle.command((core) => core.letIn(device, true, name));
     await pals.meet(device);
     const groups = (await this.#groups.openAll()).flatMap(({ handle }) => handle ?? []);
     await Promise.all(
-      groups.map((group) => this.#groups.letInto(group, isSpoken(group.shell!, speaks) ? [device] : [])),
+      groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell!, speaks) ? [device] : [])),
     );
     // The new device finds our read marks in the map.
-    await this.settled();
+    await this.reconciled();
     return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
   }
 
@@ -219,13 +221,13 @@ export class MyDevices implements OwnDevices {
   async joined(): Promise<void> {
     await this.#handle.joined(HISTORY_MS);
     this.#isNew = false;
-    await this.settled();
+    await this.reconciled();
     const groups = await this.#groups.openAll();
     await Promise.all(groups.map(async ({ handle }) => handle?.joined(HISTORY_MS)));
   }
 
   /** Whether this is the group of devices that has these credentials. */
-  is(group: Credentials): boolean {
+  is(group: GroupCredentials): boolean {
     return idOfGroup(group) === idOfGroup(this.#group);
   }
 
@@ -234,7 +236,7 @@ export class MyDevices implements OwnDevices {
     const group = this.#port.directory.groups.get(name);
     if (group === undefined || !this.inside.includes(this.#port.our)) return;
     const keys = this.inside.filter((one) => devices.includes(one)).map((one) => leftKey(idOfGroup(group), one));
-    await this.#notes.write(Object.fromEntries(keys.map((key) => [key, true])));
+    await this.#map.write(Object.fromEntries(keys.map((key) => [key, true])));
   }
 
   /** This device gives a private group up for another one. It returns if the group turns out to be shared. */
@@ -242,7 +244,7 @@ export class MyDevices implements OwnDevices {
     const { our, directory } = this.#port;
     const group = directory.groups.get(name);
     if (group === undefined || !this.inside.includes(our)) return;
-    await this.#notes.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
+    await this.#map.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
   }
 
   /** See {@link Me.remove}. */
@@ -260,14 +262,14 @@ export class MyDevices implements OwnDevices {
   }
 
   /** Resolves once this device does what the map says. */
-  settled(): Promise<void> {
-    this.#settleSoon();
-    return this.#settling;
+  reconciled(): Promise<void> {
+    this.#reconcileSoon();
+    return this.#reconciling;
   }
 
   /** Ends everything here. The group stays on disk. */
   async close(): Promise<void> {
-    this.#news.unsubscribe();
+    this.#subscriptions.unsubscribe();
     this.#friends.close();
     this.#groups.close();
     this.#cancelWait();
@@ -279,59 +281,59 @@ export class MyDevices implements OwnDevices {
     await this.close();
   }
 
-  #hear(news: News): void {
+  #onUpdate(news: News): void {
     if (news.type === 'all' || news.type === 'people') this.#known = news.people;
     if (news.type === 'people') this.#groups.devicesChanged();
-    if (news.type === 'all' || news.type === 'map') this.#notes.heard(news.map);
+    if (news.type === 'all' || news.type === 'map') this.#map.update(news.map);
     if (news.type !== 'all' && news.type !== 'people' && news.type !== 'map') return;
     this.#changed();
-    this.#settleSoon();
+    this.#reconcileSoon();
   }
 
-  #settleSoon(): void {
+  #reconcileSoon(): void {
     if (this.#isDue) return;
     this.#isDue = true;
-    this.#settling = this.#settling.then(async () => {
+    this.#reconciling = this.#reconciling.then(async () => {
       this.#isDue = false;
-      const isDone = await this.#settle().catch(() => false);
+      const isDone = await this.#reconcile().catch(() => false);
       this.#cancelWait();
-      if (isDone || this.#news.closed) this.#patience = 0;
+      if (isDone || this.#subscriptions.closed) this.#retries = 0;
       else this.#cancelWait = this.#port.clock.after(this.#pauseMs, () => this.#tryAgain());
     });
   }
 
   /** Each device gets its turn. After that the cause is a failure, such as a full disk, and the pause doubles. */
   get #pauseMs(): number {
-    return backoff(PATIENCE_MS, Math.max(0, this.#patience - this.inside.length), MAX_PAUSE_MS);
+    return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);
   }
 
   #tryAgain(): void {
-    this.#patience += 1;
-    this.#settleSoon();
+    this.#retries += 1;
+    this.#reconcileSoon();
   }
 
   /** @returns `false` if something has failed, or waits for another device */
-  async #settle(): Promise<boolean> {
+  async #reconcile(): Promise<boolean> {
     const { our, deviceName } = this.#port;
-    if (this.#isNew || !this.inside.includes(our) || this.#news.closed) return true;
-    const isAhead = this.inside.some((device) => device !== our && missesGroups(this.#notes, device));
-    await this.#notes.write({
-      [SPEAKS + our]: NEWEST_RULES,
+    if (this.#isNew || !this.inside.includes(our) || this.#subscriptions.closed) return true;
+    const isAhead = this.inside.some((device) => device !== our && missesGroups(this.#map, device));
+    await this.#map.write({
+      [SPEAKS + our]: NEWEST_PROTOCOL,
       [FOLLOWS + our]: this.inside.map(short).sort(),
       [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
     });
-    await this.#settleName();
+    await this.#reconcileName();
     // A failure with the friends must not hold up the groups.
-    const [friends] = await Promise.allSettled([this.#friends.settle()]);
-    return (await this.#groups.settle(this.#patience)) && friends.status === 'fulfilled';
+    const [friends] = await Promise.allSettled([this.#friends.reconcile()]);
+    return (await this.#groups.reconcile(this.#retries)) && friends.status === 'fulfilled';
   }
 
   /** Whichever device changed the name since they agreed has the new one. */
-  async #settleName(): Promise<void> {
+  async #reconcileName(): Promise<void> {
     const { agreedName, agree, rename } = this.#port;
-    const [ours, noted, before] = [this.#port.name, this.#notes.get(NAME), agreedName()];
+    const [ours, noted, before] = [this.#port.name, this.#map.get(NAME), agreedName()];
     if (noted !== ours && before === ours && isPersonName(noted)) await rename(noted);
-    else if (noted !== ours) await this.#notes.write({ [NAME]: ours });
+    else if (noted !== ours) await this.#map.write({ [NAME]: ours });
     if (this.#port.name !== before) await agree(this.#port.name);
   }
 }

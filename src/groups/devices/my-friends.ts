@@ -1,19 +1,19 @@
 /** Makes the friends of all our devices the same, and shows them which devices are ours. */
 import type { Subscription } from 'rxjs';
-import { shortHash } from '../keys/seal.ts';
+import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
-import { takeCause } from './inherited-friends.ts';
-import type { Cause } from './inherited-friends.ts';
-import { groupTag } from './lost-by-friends.ts';
+import { takeCause } from './friend-change-causes.ts';
+import type { FriendChangeCause } from './friend-change-causes.ts';
+import { groupTag } from './lost-devices-of-friends.ts';
 import { DEVICES } from './me-agent.ts';
-import { endedKey, PAL, VIA } from './notes.ts';
-import type { Notes } from './notes.ts';
-import { isRemoval, MAX_COVERED } from './shown-devices.ts';
-import type { ShownDevices } from './shown-devices.ts';
+import { endedKey, PAL, VIA } from './device-map.ts';
+import type { DeviceMap } from './device-map.ts';
+import { isRemoval, MAX_COVERED } from './signed-device-lists.ts';
+import type { SignedDeviceList } from './signed-device-lists.ts';
 
 export interface MyFriendsPort {
   readonly our: PeerId;
@@ -24,25 +24,25 @@ export interface MyFriendsPort {
 }
 
 /** Our devices. */
-export interface Ours {
+export interface OwnDeviceState {
   readonly inside: readonly PeerId[];
   /** Also those that are out. */
   readonly all: readonly PeerId[];
   /** Ids of the groups that one of them is in. */
   groups(): readonly string[];
   /** What friends get to see. */
-  shown(): ShownDevices;
+  deviceList(): SignedDeviceList;
   /** `false` while `shown` has a removal that is still being written, and `inside` does not reflect it yet. */
   readonly isCurrent: boolean;
 }
 
 /** Our user's labels for a friend. */
-type Lists = readonly string[];
+type Labels = readonly string[];
 
-/** Values for the map, and for {@link Notes.agreed}. */
+/** Values for the map, and for {@link DeviceMap.agreed}. */
 interface Writes {
-  readonly news: Record<string, unknown>;
-  readonly agreed: Record<string, Lists | undefined>;
+  readonly entries: Record<string, unknown>;
+  readonly agreed: Record<string, Labels | undefined>;
 }
 
 /** Where this device alone saves that a friend was dropped, while the map has no room for that. */
@@ -52,77 +52,77 @@ const MAX_LINKS = 256;
 
 export class MyFriends {
   readonly #port: MyFriendsPort;
-  readonly #notes: Notes;
-  readonly #ours: () => Ours;
+  readonly #map: DeviceMap;
+  readonly #ours: () => OwnDeviceState;
   /** Peers that may have a link. */
   readonly #links = new Set<PeerId>();
   /** The last list of our devices that each friend got, and whether the friend took it. */
-  readonly #shown = new Map<PeerId, { readonly hash: string; isTaken: boolean }>();
+  readonly #sentLists = new Map<PeerId, { readonly hash: string; isTaken: boolean }>();
   #changes: Subscription | undefined;
-  /** Our devices at the latest {@link settle}. */
+  /** Our devices at the latest {@link reconcile}. */
   #inside: readonly PeerId[] = [];
 
-  constructor(port: MyFriendsPort, notes: Notes, ours: () => Ours) {
+  constructor(port: MyFriendsPort, notes: DeviceMap, ours: () => OwnDeviceState) {
     this.#port = port;
-    this.#notes = notes;
+    this.#map = notes;
     this.#ours = ours;
   }
 
   linked(peer: PeerId): void {
     // Perhaps the friend has updated, or added us.
-    if (this.#shown.get(peer)?.isTaken !== true) this.#shown.delete(peer);
+    if (this.#sentLists.get(peer)?.isTaken !== true) this.#sentLists.delete(peer);
     this.#links.delete(peer);
     this.#links.add(peer);
     keepNewest(this.#links, MAX_LINKS);
-    if (this.#changes !== undefined) this.#show(peer);
+    if (this.#changes !== undefined) this.#sendDeviceList(peer);
   }
 
   /** Adds, drops and labels friends as the map says, and writes there what our user has done here. */
-  async settle(): Promise<void> {
+  async reconcile(): Promise<void> {
     const { our, pals } = this.#port;
     const { inside, all } = this.#ours();
     this.#inside = inside;
     const targets = new Set<string>(pals.targets());
     const devices = all.filter((device) => device !== our && inside.includes(device) !== targets.has(device));
-    const notes = this.#notes.all<Lists | false>(PAL);
+    const notes = this.#map.all<Labels | false>(PAL);
     const friends = new Set([...notes.keys(), ...targets]);
     for (const device of all) friends.delete(device);
-    const [lists, agreed] = [this.#lists, this.#notes.agreed<Lists>(PAL)];
-    const writes: Writes = { news: {}, agreed: {} };
-    for (const [pal, [cause]] of this.#notes.agreed<readonly Cause[]>(DROPPED)) {
+    const [lists, agreed] = [this.#lists, this.#map.agreed<Labels>(PAL)];
+    const writes: Writes = { entries: {}, agreed: {} };
+    for (const [pal, [cause]] of this.#map.agreed<readonly FriendChangeCause[]>(DROPPED)) {
       writes.agreed[DROPPED + pal] = undefined;
       if (targets.has(pal)) continue;
       friends.delete(pal);
-      Object.assign(writes.news, parted(pal as PeerId, cause).news);
+      Object.assign(writes.entries, parted(pal as PeerId, cause).entries);
     }
     // Somebody for whom there is no room does not hold up the others.
     await Promise.allSettled([
       ...devices.map((device) => (inside.includes(device) ? pals.meet(device) : PalsHandle.drop(pals, device))),
       ...Array.from(friends, (pal) => {
         const ours = targets.has(pal) ? (lists.get(pal) ?? []) : undefined;
-        return this.#settleFriend(pal as PeerId, ours, agreed.get(pal) ?? [], writes);
+        return this.#reconcileFriend(pal as PeerId, ours, agreed.get(pal) ?? [], writes);
       }),
     ]);
-    await this.#notes.write(writes.news, writes.agreed);
+    await this.#map.write(writes.entries, writes.agreed);
     // Only now, or we would tell the others to add a friend whom we still had to drop.
     this.#changes ??= this.#follow();
-    for (const peer of this.#links) this.#show(peer);
+    for (const peer of this.#links) this.#sendDeviceList(peer);
   }
 
   /**
    * @param ours the labels here; `undefined` for somebody who is no friend here
    * @param agreed the labels when this device last agreed with the map
    */
-  async #settleFriend(pal: PeerId, ours: Lists | undefined, agreed: Lists, writes: Writes): Promise<void> {
-    const noted = this.#notes.get(PAL + pal) as Lists | false | undefined;
+  async #reconcileFriend(pal: PeerId, ours: Labels | undefined, agreed: Labels, writes: Writes): Promise<void> {
+    const noted = this.#map.get(PAL + pal) as Labels | false | undefined;
     const cause = noted === undefined ? takeCause(this.#port.pals, pal) : undefined;
-    if (cause !== undefined && cause !== 'lost') writes.news[VIA + pal] = cause;
+    if (cause !== undefined && cause !== 'lost') writes.entries[VIA + pal] = cause;
     const before = cause === undefined ? agreed : ours!;
     const scope = this.#scopeOf(pal, cause);
-    const isEnded = (label: string): boolean => scope.some((one) => this.#notes.get(endedKey(one, label)) === true);
+    const isEnded = (label: string): boolean => scope.some((one) => this.#map.get(endedKey(one, label)) === true);
     if (noted === false || isEnded('')) {
       if (agreed.length > 0) writes.agreed[PAL + pal] = undefined;
-      if (noted !== false) Object.assign(writes.news, parted(pal).news);
+      if (noted !== false) Object.assign(writes.entries, parted(pal).entries);
       return ours && PalsHandle.drop(this.#port.pals, pal);
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
@@ -130,12 +130,12 @@ export class MyFriends {
     // Only those that are here now: one that arrives while this waits for the disk has not been overruled.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
-      .filter((key) => this.#notes.get(key) === true);
+      .filter((key) => this.#map.get(key) === true);
     await this.#label(pal, ours, next);
-    for (const key of overruled) writes.news[key] = null;
+    for (const key of overruled) writes.entries[key] = null;
     for (const label of [...without(before, ours ?? before), ...without(all, next)])
-      writes.news[endedKey(pal, label)] = true;
-    if (noted === undefined || !isSame(next, noted)) writes.news[PAL + pal] = next;
+      writes.entries[endedKey(pal, label)] = true;
+    if (noted === undefined || !isSame(next, noted)) writes.entries[PAL + pal] = next;
     if (!isSame(next, agreed)) writes.agreed[PAL + pal] = next;
   }
 
@@ -143,14 +143,14 @@ export class MyFriends {
    * The devices whose tombstones apply to this one. Its own do not while a device of ours runs release 9ff840f, which
    * cannot clear one, and so could never add that friend or label again.
    */
-  #scopeOf(pal: PeerId, cause: Cause | undefined): readonly string[] {
-    const isOutdated = (id: PeerId): boolean => this.#notes.isOutdated(id);
-    const via = cause ?? (this.#notes.get(VIA + pal) as PeerId | undefined);
+  #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
+    const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
+    const via = cause ?? (this.#map.get(VIA + pal) as PeerId | undefined);
     return [...(this.#inside.some(isOutdated) ? [] : [pal]), ...(via === undefined ? [] : [via])];
   }
 
   /** @param before `undefined` for somebody who is no friend yet */
-  async #label(pal: PeerId, before: Lists | undefined, next: Lists): Promise<void> {
+  async #label(pal: PeerId, before: Labels | undefined, next: Labels): Promise<void> {
     const { pals } = this.#port;
     const [added, gone] = [without(next, before ?? []), without(before ?? [], next)];
     if (before === undefined || added.length > 0) await pals.meet(pal, added);
@@ -158,7 +158,7 @@ export class MyFriends {
   }
 
   /** The labels of each friend who has some. */
-  get #lists(): ReadonlyMap<string, Lists> {
+  get #lists(): ReadonlyMap<string, Labels> {
     const { pals } = this.#port;
     const found = new Map<string, string[]>();
     for (const list of pals.lists())
@@ -175,15 +175,16 @@ export class MyFriends {
     return pals.changes$.subscribe({
       next: ({ type, peer }) => {
         if ((type !== 'meet' && type !== 'part') || this.#ours().all.includes(peer)) return;
-        const isFriend = (this.#notes.get(PAL + peer) ?? false) !== false;
+        const isFriend = (this.#map.get(PAL + peer) ?? false) !== false;
         const cause = takeCause(pals, peer);
         if (isFriend === (type === 'meet')) return;
-        const { news, agreed } = type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
+        const { entries: news, agreed } =
+          type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
         // `settle` notes a new friend anyway, but would take a dropped one for news from another device.
         const forLater = type === 'part' ? { [DROPPED + peer]: cause === undefined ? [] : [cause] } : {};
-        this.#notes
+        this.#map
           .write(news, agreed)
-          .catch(() => this.#notes.write({}, forLater))
+          .catch(() => this.#map.write({}, forLater))
           // The disk has failed, which the node reports.
           .catch(() => undefined);
       },
@@ -192,9 +193,9 @@ export class MyFriends {
   }
 
   /** Tells a friend which devices are ours, unless it knows. Older versions refuse it. */
-  #show(peer: PeerId): void {
+  #sendDeviceList(peer: PeerId): void {
     const { pals, peers, place } = this.#port;
-    const { all, inside, shown, groups, isCurrent } = this.#ours();
+    const { all, inside, deviceList: shown, groups, isCurrent } = this.#ours();
     // A friend acts on a loss only when it first hears of it, so `covered` has to be right by then.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = shown();
@@ -205,37 +206,37 @@ export class MyFriends {
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
     const hash = shortHash(payload);
-    if (this.#shown.get(peer)?.hash === hash) return;
+    if (this.#sentLists.get(peer)?.hash === hash) return;
     const showing = { hash, isTaken: false };
-    this.#shown.set(peer, showing);
+    this.#sentLists.set(peer, showing);
     peers.poke(peer, place, DEVICES, payload, (refused) => (showing.isTaken = refused === undefined));
   }
 }
 
 /** A device has become a friend here. Only our user's own word clears tombstones of its labels. */
-function met(pal: PeerId, lists: Lists, cause: Cause | undefined): Writes {
+function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): Writes {
   const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
   return {
-    news: { [PAL + pal]: lists, [VIA + pal]: cause ?? null, ...Object.fromEntries(cleared) },
+    entries: { [PAL + pal]: lists, [VIA + pal]: cause ?? null, ...Object.fromEntries(cleared) },
     agreed: cause === undefined || lists.length === 0 ? {} : { [PAL + pal]: lists },
   };
 }
 
 /** A device is no friend any more. If its owner has lost it, the devices that inherited from it stay. */
-function parted(pal: PeerId, cause?: Cause): Writes {
-  return { news: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };
+function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
+  return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };
 }
 
 /** What the map says, with what our user has changed here since we last agreed. */
-function merged(noted: Lists, before: Lists, ours: Lists): Lists {
+function merged(noted: Labels, before: Labels, ours: Labels): Labels {
   const added = without(ours, before);
   return [...without(without(noted, without(before, ours)), added), ...added].sort();
 }
 
-function without(lists: Lists, others: Lists): Lists {
+function without(lists: Labels, others: Labels): Labels {
   return lists.filter((list) => !others.includes(list));
 }
 
-function isSame(one: Lists, other: Lists): boolean {
+function isSame(one: Labels, other: Labels): boolean {
   return without(one, other).length + without(other, one).length === 0;
 }

@@ -6,22 +6,22 @@ import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rx
 import type { Clock } from '../../base/clock.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import { after } from '../api/after.ts';
-import { credentialsOf, idOfGroup, isBelow, isNewer, isSpoken, versionOf } from '../keys/credentials.ts';
+import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import type { Directory } from '../invites/directory.ts';
 import { DEFAULT_KEEP } from '../api/group-options.ts';
 import { INVITED } from '../sync/group-map.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
 import type { RunningGroups } from '../lifecycle/running-groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
-import { groupKey, isTooOld, notedGroups, speaks, withoutGroup } from './noted-groups.ts';
-import type { NotedGroup } from './noted-groups.ts';
-import { DEVICE, leftKey, STATE, stateKey } from './notes.ts';
-import type { Notes } from './notes.ts';
-import { differencesIn, withStrays } from './own-members.ts';
+import { groupKey, isTooOld, groupEntries, speaks, withoutGroup } from './device-map-groups.ts';
+import type { GroupEntry } from './device-map-groups.ts';
+import { DEVICE, leftKey, STATE, stateKey } from './device-map.ts';
+import type { DeviceMap } from './device-map.ts';
+import { differencesIn, withDependentDevices } from './device-differences.ts';
 
 export interface MyGroupsPort {
   readonly our: PeerId;
@@ -32,16 +32,16 @@ export interface MyGroupsPort {
 }
 
 /** The group of our devices, as far as other groups depend on it. */
-export interface Mine {
-  readonly members: Membership;
+export interface DeviceGroupView {
+  readonly members: MembershipLog;
   /** Our devices that are in, without backup keys. */
   readonly inside: readonly PeerId[];
-  /** Something calls for another {@link MyGroups.settle}. */
+  /** Something calls for another {@link MyGroups.reconcile}. */
   changed(): void;
 }
 
 /** A saved group, with its handle unless it could not be opened. */
-export interface Opened {
+export interface OpenedGroup {
   readonly name: string;
   readonly id: string;
   readonly handle: DeviceGroup | undefined;
@@ -63,8 +63,8 @@ const FAILURES = {
 
 export class MyGroups {
   readonly #port: MyGroupsPort;
-  readonly #notes: Notes;
-  readonly #mine: Mine;
+  readonly #map: DeviceMap;
+  readonly #devices: DeviceGroupView;
   /** Ids of groups that were open since our devices last changed. If the app closes one, it stays closed. */
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<DeviceGroup>();
@@ -74,33 +74,33 @@ export class MyGroups {
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
 
-  constructor(port: MyGroupsPort, notes: Notes, mine: Mine) {
-    [this.#port, this.#notes, this.#mine] = [port, notes, mine];
+  constructor(port: MyGroupsPort, notes: DeviceMap, mine: DeviceGroupView) {
+    [this.#port, this.#map, this.#devices] = [port, notes, mine];
     const { running } = port;
     running.opened$.pipe(takeUntil(this.#closed$)).subscribe(() => this.#hasSiblings && mine.changed());
     running.accepted$.pipe(takeUntil(this.#closed$)).subscribe((handle) => void this.#readmit(handle));
   }
 
   get #hasSiblings(): boolean {
-    return this.#mine.inside.length + this.#out.length > 1;
+    return this.#devices.inside.length + this.#out.length > 1;
   }
 
   /** Devices and backup keys that were ours. */
   get #out(): readonly PeerId[] {
-    const { members, uncounted } = this.#mine.members;
+    const { members, uncounted } = this.#devices.members;
     return [...[...members.values()].flatMap(({ device, isIn }) => (isIn ? [] : device)), ...uncounted];
   }
 
   /** Ids of the groups that one of our devices is in, as far as this one knows. */
   get ids(): readonly string[] {
-    const noted = [...notedGroups(this.#notes)].flatMap(([id, group]) => (this.#haveAllLeft(id, group) ? [] : id));
+    const noted = [...groupEntries(this.#map)].flatMap(([id, group]) => (this.#haveAllLeft(id, group) ? [] : id));
     return [...new Set([...noted, ...this.#here.keys()])];
   }
 
   /** Noted groups that this device is not in, and that one has not left. */
-  elsewhere(device: PeerId): readonly NotedGroup[] {
+  elsewhere(device: PeerId): readonly GroupEntry[] {
     const here = this.#here;
-    const all = [...notedGroups(this.#notes)];
+    const all = [...groupEntries(this.#map)];
     return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
   }
 
@@ -110,8 +110,8 @@ export class MyGroups {
   }
 
   /** Opens every saved group, whether the app has it open or not. */
-  async openAll(): Promise<readonly Opened[]> {
-    const all: Opened[] = [];
+  async openAll(): Promise<readonly OpenedGroup[]> {
+    const all: OpenedGroup[] = [];
     for (const [id, [name]] of this.#here) {
       const handle = await this.#open(id, name).catch(() => undefined);
       // It may have been left meanwhile.
@@ -121,7 +121,7 @@ export class MyGroups {
   }
 
   /** Lets devices into a group. Whoever calls this has the user's word, so they may have been removed before. */
-  async letInto(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
+  async admitTo(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
     // If a device is still missing, the next `settle` lets it in, or reports why it cannot.
     await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
@@ -129,9 +129,9 @@ export class MyGroups {
 
   /** Removes those of these devices that are in a group, with the devices that only they vouch for. */
   async removeFrom(group: DeviceGroup, id: string, lost: readonly PeerId[]): Promise<void> {
-    const unseen = this.#notes.unseenBy(lost, id);
+    const unseen = this.#map.backupGrantsOf(lost, id);
     await group.command((core) => {
-      const devices = withStrays(core.members, this.#mine.members, lost, unseen);
+      const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
       // If none is, the refusal says why.
       if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
@@ -143,14 +143,14 @@ export class MyGroups {
    * @param patience how often this device has waited for another one to act
    * @returns `false` if something waits for another device
    */
-  async settle(patience: number): Promise<boolean> {
-    const hasAll = await this.#settleList(patience);
+  async reconcile(patience: number): Promise<boolean> {
+    const hasAll = await this.#reconcileList(patience);
     // A single device has nobody to let in, so it only has open what the app opens.
     if (!this.#hasSiblings) return hasAll;
     const open = new Set(this.#port.running.handles.filter(({ isClosed }) => !isClosed).map(({ name }) => name));
     const due = [...this.#here].filter(([id, [name]]) => open.has(name) || !this.#wereOpen.has(id));
     const results = await Promise.allSettled(
-      due.map(async ([id, [name]]) => this.#settleGroup(await this.#open(id, name), id, patience)),
+      due.map(async ([id, [name]]) => this.#reconcileGroup(await this.#open(id, name), id, patience)),
     );
     return hasAll && results.every((result) => result.status === 'fulfilled' && result.value);
   }
@@ -164,31 +164,31 @@ export class MyGroups {
   }
 
   #hasLeft(id: string, device: PeerId): boolean {
-    return this.#notes.get(leftKey(id, device)) === true;
+    return this.#map.get(leftKey(id, device)) === true;
   }
 
   #hasMerged(id: string, device: PeerId): boolean {
-    return this.#notes.get(mergedKey(id, device)) === true;
+    return this.#map.get(mergedKey(id, device)) === true;
   }
 
-  #staysOut(id: string, group: NotedGroup, device: PeerId): boolean {
-    return this.#hasLeft(id, device) || isTooOld(this.#notes, device, versionOf(group));
+  #staysOut(id: string, group: GroupEntry, device: PeerId): boolean {
+    return this.#hasLeft(id, device) || isTooOld(this.#map, device, versionOf(group));
   }
 
-  #haveAllLeft(id: string, group: NotedGroup): boolean {
-    return this.#mine.inside.every((device) => this.#staysOut(id, group, device));
+  #haveAllLeft(id: string, group: GroupEntry): boolean {
+    return this.#devices.inside.every((device) => this.#staysOut(id, group, device));
   }
 
   /** @returns whether this device is in all groups */
-  async #settleList(patience: number): Promise<boolean> {
+  async #reconcileList(patience: number): Promise<boolean> {
     const { our, directory, running } = this.#port;
-    const notes = notedGroups(this.#notes);
+    const notes = groupEntries(this.#map);
     const outdated = [...this.#here].filter(([id, [, group]]) => isBelow(group, versionOf(notes.get(id) ?? group)));
     const renewed = await Promise.allSettled(
-      outdated.map(([id, [name]]) => running.move(name, versionOf(notes.get(id)!))),
+      outdated.map(([id, [name]]) => running.upgrade(name, versionOf(notes.get(id)!))),
     );
-    const others = this.#mine.inside.filter((device) => device !== our);
-    const busy = new Set([...this.#here.keys(), ...directory.farewells.map(({ group }) => idOfGroup(group))]);
+    const others = this.#devices.inside.filter((device) => device !== our);
+    const busy = new Set([...this.#here.keys(), ...directory.pendingLeaves.map(({ group }) => idOfGroup(group))]);
     // Without a device of ours in it, nobody would let us in.
     const isLeftByAll = (id: string): boolean => others.length > 0 && others.every((one) => this.#hasLeft(id, one));
     const missing = [...notes].filter(
@@ -198,31 +198,33 @@ export class MyGroups {
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, patience)));
     // Our user did not ask for these, so a note of leaving that came meanwhile stands.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
-    await this.#settleLeft(others);
+    await this.#reconcileLeft(others);
     const here = this.#here;
     const news = [...here].filter(([id, [, group]]) => !notes.has(id) || isBelow(notes.get(id)!, versionOf(group)));
     // The others are in before they hear of the group, so they get everything at once.
     if (others.length > 0)
-      await Promise.allSettled(news.map(async ([id, [name]]) => this.#settleMembers(await this.#open(id, name), id)));
+      await Promise.allSettled(
+        news.map(async ([id, [name]]) => this.#reconcileMembers(await this.#open(id, name), id)),
+      );
     const noted = news.map(([id, [name, group]]) => {
       const { person = our, replaces } = group;
-      return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies NotedGroup] as const;
+      return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
     });
     // The note holds the group's first secret, which must not outlive the last of our devices there.
     const over = [...notes].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
-    const gone = [...this.#notes.all(STATE).keys()]
+    const gone = [...this.#map.all(STATE).keys()]
       .map((key) => key.split('/'))
       .flatMap(([id = '', device]) => (device === our && !here.has(id) ? stateKey(id, our) : []));
     const deleted = [...over.flatMap((id) => Object.keys(withoutGroup(id))), ...gone].map(
       (key) => [key, null] as const,
     );
-    await this.#notes.write(Object.fromEntries([...noted, ...deleted]));
+    await this.#map.write(Object.fromEntries([...noted, ...deleted]));
     const hasAll = joined.every((result) => result.status === 'fulfilled' && result.value);
     return hasAll && renewed.every(({ status }) => status === 'fulfilled');
   }
 
   /** Hides the groups that our user left on another device, and forgets that for those joined again. */
-  async #settleLeft(others: readonly PeerId[]): Promise<void> {
+  async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
     const here = this.#here;
     // A group that is about to be left is here, too, but is not new.
@@ -236,9 +238,9 @@ export class MyGroups {
     }
   }
 
-  #forgetLeft(ids: readonly string[], devices: readonly PeerId[] = this.#mine.inside): Promise<void> {
+  #forgetLeft(ids: readonly string[], devices: readonly PeerId[] = this.#devices.inside): Promise<void> {
     const keys = ids.flatMap((id) => devices.flatMap((device) => [leftKey(id, device), mergedKey(id, device)]));
-    return this.#notes.write(Object.fromEntries(keys.map((key) => [key, null])));
+    return this.#map.write(Object.fromEntries(keys.map((key) => [key, null])));
   }
 
   /** A member has invited our user, perhaps anew. That is the one thing that brings removed devices back. */
@@ -249,13 +251,13 @@ export class MyGroups {
     // If this fails, the group stays hidden on the others, and `settle` tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
     const { members } = group.shell!.members;
-    const out = this.#mine.inside.filter((one) => members.get(one)?.isIn === false && !this.#hasLeft(id, one));
-    await this.letInto(group, out);
+    const out = this.#devices.inside.filter((one) => members.get(one)?.isIn === false && !this.#hasLeft(id, one));
+    await this.admitTo(group, out);
   }
 
   /** Joins a group that another device is in. @returns `false` if it has to wait */
   async #join(
-    { name, person, replaces, ...credentials }: NotedGroup,
+    { name, person, replaces, ...credentials }: GroupEntry,
     taken: Set<string>,
     patience: number,
   ): Promise<boolean> {
@@ -269,7 +271,7 @@ export class MyGroups {
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group, DEFAULT_KEEP)).release();
-        await this.#notes.write(withoutGroup(idOfGroup(same!)));
+        await this.#map.write(withoutGroup(idOfGroup(same!)));
         return true;
       }
       if (verdict === 'later' && patience === 0) return false;
@@ -295,10 +297,10 @@ export class MyGroups {
     const { running, clock, our, directory } = this.#port;
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
-    if (!this.#isPrivate(local.shell!) || !this.#mine.members.members.has(other.creator)) return 'no';
+    if (!this.#isPrivate(local.shell!) || !this.#devices.members.members.has(other.creator)) return 'no';
     // The other device replaces its group with ours. A group with roles never gives way to one without.
-    const isFirst = this.#notes.isSaid(groupKey(ours, same)) && idOfGroup(other) > ours;
-    if (isNewer(same) === isNewer(other) ? isFirst : isNewer(same)) return 'later';
+    const isFirst = this.#map.isPublished(groupKey(ours, same)) && idOfGroup(other) > ours;
+    if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
     return running.visit(other, async (shell) => {
       const known$ = shell.news$.pipe(
@@ -317,7 +319,7 @@ export class MyGroups {
   }
 
   #isOnlyOurs({ members }: GroupShell): boolean {
-    return [...members.members.keys()].every((one) => this.#mine.members.members.has(one) || members.isSpare(one));
+    return [...members.members.keys()].every((one) => this.#devices.members.members.has(one) || members.isSpare(one));
   }
 
   /** Whether nobody else was ever in a group, or invited to it. */
@@ -335,12 +337,12 @@ export class MyGroups {
     const hasOtherMembers = (): boolean => grants !== (grants = handle.shell!.members.members);
     merge(handle.people$.pipe(filter(hasOtherMembers)), handle.personal.changes$)
       .pipe(takeUntil(this.#closed$))
-      .subscribe(() => this.#hasSiblings && this.#mine.changed());
+      .subscribe(() => this.#hasSiblings && this.#devices.changed());
     return handle;
   }
 
   /** @returns `false` if something waits for another device */
-  async #settleGroup(group: DeviceGroup, id: string, patience: number): Promise<boolean> {
+  async #reconcileGroup(group: DeviceGroup, id: string, patience: number): Promise<boolean> {
     const { our } = this.#port;
     // Another group has taken the name meanwhile, and the notes of this id say nothing about that one.
     if (!this.#here.has(id)) return false;
@@ -350,32 +352,32 @@ export class MyGroups {
       return true;
     }
     await this.#recallMerged(group.shell!, id);
-    for (const [device, state] of this.#notes.all(stateKey(id, '')))
+    for (const [device, state] of this.#map.all(stateKey(id, '')))
       if (device !== our) await group.personal.merge(state);
-    const isDone = await this.#settleMembers(group, id, patience);
-    if (this.#mine.inside.length > 1) await this.#notes.write({ [stateKey(id, our)]: group.personal.state });
+    const isDone = await this.#reconcileMembers(group, id, patience);
+    if (this.#devices.inside.length > 1) await this.#map.write({ [stateKey(id, our)]: group.personal.state });
     return isDone;
   }
 
   /** Our user invited somebody to a group while other devices gave it up as private. So those have to come back. */
   async #recallMerged(shell: GroupShell, id: string): Promise<void> {
-    const merged = this.#mine.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
+    const merged = this.#devices.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
     if (merged.length === 0 || this.#isPrivate(shell)) return;
-    const isBroughtAlong = [...notedGroups(this.#notes).values()].some(({ replaces }) => replaces === id);
+    const isBroughtAlong = [...groupEntries(this.#map).values()].some(({ replaces }) => replaces === id);
     if (!isBroughtAlong || !this.#isOnlyOurs(shell)) await this.#forgetLeft([id], merged);
   }
 
   /** Makes our devices in a group the same as here. One device is enough for that, so they take turns. */
-  async #settleMembers(group: DeviceGroup, id: string, patience: number = Infinity): Promise<boolean> {
+  async #reconcileMembers(group: DeviceGroup, id: string, patience: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell!;
     const { version } = group.protocol;
-    const staying = this.#mine.inside.filter((device) => !this.#hasLeft(id, device));
+    const staying = this.#devices.inside.filter((device) => !this.#hasLeft(id, device));
     // A device that cannot run the group would be a member who never speaks.
-    const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#notes, device, version));
-    const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#notes, device, version));
+    const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#map, device, version));
+    const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#map, device, version));
     if (tooOld.length > 0) {
-      const names = tooOld.map((device) => `"${String(this.#notes.get(DEVICE + device))}"`).join(', ');
+      const names = tooOld.map((device) => `"${String(this.#map.get(DEVICE + device))}"`).join(', ');
       this.#report(group, 'not-linked', `hearsay on ${names} is too old for group protocol v${version}. Update it`);
     }
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
@@ -383,7 +385,7 @@ export class MyGroups {
     // A lost device goes at once.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
-    const present = this.#mine.inside.filter((device) => members.isIn(device));
+    const present = this.#devices.inside.filter((device) => members.isIn(device));
     const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
     if (turn > patience) return false;
     const claimed = group.command((core) => {

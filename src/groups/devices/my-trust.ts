@@ -5,7 +5,7 @@
  */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
-import { isRecord } from '../group-code.ts';
+import { isRecord } from '../group-chunk.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { choicesIn, configPermissiveness, VERSIONS_KEY } from '../../marks/saved-config.ts';
@@ -18,8 +18,8 @@ import type { Register, Registers } from '../../base/register-crdt.ts';
 import type { Store } from '../../store/store.ts';
 import { mayBeApp } from './app-names.ts';
 import { APP_TRUST, TRUST } from './me-agent.ts';
-import { isEqual } from './notes.ts';
-import type { Notes } from './notes.ts';
+import { isEqual } from './device-map.ts';
+import type { DeviceMap } from './device-map.ts';
 
 export interface MyTrustPort {
   readonly our: PeerId;
@@ -31,7 +31,7 @@ export interface MyTrustPort {
   saved(): ReadonlyMap<string, unknown>;
   save(key: string, value: unknown): Promise<void>;
   /** `undefined` before this device has joined others. */
-  devices(): { readonly notes: Notes; readonly inside: readonly PeerId[] } | undefined;
+  devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
   /** Apps have to read their settings and warnings again. */
   trustChanged(): void;
 }
@@ -57,7 +57,7 @@ export class MyTrust {
   /** Devices that our user has just blocked. Doing so again overrules an unblocking that this device has not seen. */
   readonly #justBlocked = new Set<string>();
   #warnings: readonly AgentEvent[] = [];
-  #turn: Promise<void> = Promise.resolve();
+  #queue: Promise<void> = Promise.resolve();
   #isDue = false;
   #isClosed = false;
   #cancelRetry: () => void = () => undefined;
@@ -78,9 +78,9 @@ export class MyTrust {
     else for (const id of what?.devices ?? []) this.#justBlocked[what?.type === 'block' ? 'add' : 'delete'](id);
     if (this.#isDue) return;
     this.#isDue = true;
-    this.#inTurn(() => {
+    this.#enqueue(() => {
       this.#isDue = false;
-      return this.#settle({});
+      return this.#reconcile({});
     }).catch(() => undefined);
   }
 
@@ -89,13 +89,13 @@ export class MyTrust {
    * @param given registers that came with the welcome
    * @throws HearsayError if the disk takes nothing
    */
-  settled(given?: unknown): Promise<void> {
-    return this.#inTurn(() => this.#settle(isRecord(given) ? given : {}));
+  reconciled(given?: unknown): Promise<void> {
+    return this.#enqueue(() => this.#reconcile(isRecord(given) ? given : {}));
   }
 
   /** For a new device, before it runs an app. Configs come first, and the map brings the rest. */
   async forWelcome(maxBytes: number): Promise<AllTrust> {
-    await this.settled();
+    await this.reconciled();
     let bytes = 0;
     const all = this.#savedKeys.sort().map((key) => [key, this.#saved(key)] as const);
     return Object.fromEntries(all.filter((entry) => (bytes += encodePayload(entry, Infinity).length) <= maxBytes));
@@ -106,15 +106,15 @@ export class MyTrust {
     this.#cancelRetry();
   }
 
-  #inTurn(run: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(() => (this.#isClosed ? undefined : run()));
-    this.#turn = done.catch(() => undefined);
+  #enqueue(run: () => Promise<void>): Promise<void> {
+    const done = this.#queue.then(() => (this.#isClosed ? undefined : run()));
+    this.#queue = done.catch(() => undefined);
     return done;
   }
 
-  async #settle(given: Readonly<Record<string, unknown>>): Promise<void> {
+  async #reconcile(given: Readonly<Record<string, unknown>>): Promise<void> {
     const { our, devices, clock } = this.#port;
-    const notes = devices()?.notes;
+    const notes = devices()?.map;
     let isShared = false;
     try {
       const local = { ...(await this.#configs()), ...this.#blocks() };
@@ -123,7 +123,7 @@ export class MyTrust {
       const all: Record<string, Registers> = {};
       for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || one.startsWith(BLOCKS)))
         all[key] = mergedAt(key, [this.#saved(key), local[key], notes?.get(key), given[key]]);
-      await this.#take(all);
+      await this.#apply(all);
       const isIn = devices()?.inside.includes(our) === true;
       isShared =
         !isIn ||
@@ -142,7 +142,7 @@ export class MyTrust {
   }
 
   /** Blocks take effect before their registers are saved. Otherwise a crash would look like the user's unblocking. */
-  async #take(all: AllTrust): Promise<void> {
+  async #apply(all: AllTrust): Promise<void> {
     const { our, pals, invites, save, trustChanged } = this.#port;
     const blocked = new Set<string>(pals.blocked());
     const changes = Object.entries(all).flatMap(([key, registers]) => {
@@ -196,7 +196,7 @@ export class MyTrust {
   }
 
   #warn(isShared: boolean): void {
-    const { notes, inside = [] } = this.#port.devices() ?? {};
+    const { map: notes, inside = [] } = this.#port.devices() ?? {};
     const outdated = inside.filter((id) => notes?.isOutdated(id) === true);
     const reason = 'this device of yours has a version of hearsay that ignores your blocks and config: update it';
     const warnings = [

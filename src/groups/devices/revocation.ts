@@ -2,29 +2,29 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { Unseen } from './backup/backup.ts';
+import type { BackupGrants } from './backup/backup.ts';
 import type { SavedBackup, StillThere } from './me.ts';
-import type { MyGroups, Opened } from './my-groups.ts';
-import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './notes.ts';
-import type { Notes } from './notes.ts';
-import { withStrays } from './own-members.ts';
+import type { MyGroups, OpenedGroup } from './my-groups.ts';
+import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './device-map.ts';
+import type { DeviceMap } from './device-map.ts';
+import { withDependentDevices } from './device-differences.ts';
 
 export interface RevocationPort {
   readonly our: PeerId;
   /** The group of our devices, and its id. */
   readonly handle: DeviceGroup;
   readonly id: string;
-  readonly notes: Notes;
+  readonly map: DeviceMap;
   readonly groups: MyGroups;
   nameOf(device: PeerId): string | undefined;
 }
 
 /** A backup as the map has it, by the id of its grant among our devices. */
-interface NotedBackup {
+interface BackupEntry {
   readonly by: PeerId;
   readonly atMs?: number;
   /** The ids of its grants, by group id. */
-  readonly grants?: Unseen;
+  readonly grants?: BackupGrants;
 }
 
 /** Backups of one device whose grants in each group stay in the map (our choice: 70 bytes for each group). */
@@ -38,28 +38,28 @@ export class Revocation {
   }
 
   /** Notes a backup that this device has made. Nobody else can see its grants before somebody restores it. */
-  async note(grants: Unseen, atMs: number): Promise<void> {
-    const { our, notes, id } = this.#port;
-    const ours = [...this.#noted].filter(([, { by, grants: known }]) => by === our && known !== undefined);
+  async recordBackup(grants: BackupGrants, atMs: number): Promise<void> {
+    const { our, map: notes, id } = this.#port;
+    const ours = [...this.#entries].filter(([, { by, grants: known }]) => by === our && known !== undefined);
     const older = ours.sort(([, a], [, b]) => (b.atMs ?? 0) - (a.atMs ?? 0));
     const kept = older.map(([key, { grants: known, ...rest }], i) => [
       BACKUPS + key,
       i < MAX_DETAILED - 1 ? { ...rest, grants: known } : rest,
     ]);
-    const made: NotedBackup = { by: our, atMs, grants };
+    const made: BackupEntry = { by: our, atMs, grants };
     await notes.write({ ...Object.fromEntries(kept), [BACKUP + our]: grants, [BACKUPS + grants[id]]: made });
   }
 
   /** See {@link Me.backups}. */
   get backups(): readonly (SavedBackup & { readonly by: PeerId })[] {
-    const { handle, notes, id: mine, nameOf } = this.#port;
+    const { handle, map: notes, id: mine, nameOf } = this.#port;
     const { members } = handle.shell!;
-    const all = new Map(this.#noted);
+    const all = new Map(this.#entries);
     for (const { id, device, under } of members.grants)
       if (members.isSpare(device) && !all.has(id)) all.set(id, { by: under!.device });
-    const works = (id: string, { by }: NotedBackup): boolean =>
+    const works = (id: string, { by }: BackupEntry): boolean =>
       members.grants.find((grant) => grant.id === id)?.isOpen ??
-      (!members.isRevoked(id) && (members.isIn(by) || notes.unseenBy([by], mine).includes(id)));
+      (!members.isRevoked(id) && (members.isIn(by) || notes.backupGrantsOf([by], mine).includes(id)));
     return [...all]
       .filter((entry) => works(...entry))
       .map(([id, { by, atMs }]) => ({ id, by, device: nameOf(by), atMs }))
@@ -67,25 +67,25 @@ export class Revocation {
   }
 
   /** The notes of this device's backups that still work, for the map of the devices that it is about to join. */
-  get notes(): Readonly<Record<string, unknown>> {
-    const { our, notes } = this.#port;
-    const noted = this.#noted;
+  get backupEntries(): Readonly<Record<string, unknown>> {
+    const { our, map: notes } = this.#port;
+    const noted = this.#entries;
     const all = this.backups.map(({ id }) => [BACKUPS + id, { ...noted.get(id), by: our }] as const);
     return { ...Object.fromEntries(all), [BACKUP + our]: notes.get(BACKUP + our) ?? null };
   }
 
   /** Takes over the {@link notes} from before this device was linked. */
   adopt(notes: Readonly<Record<string, unknown>>): Promise<void> {
-    return this.#port.notes.write(notes);
+    return this.#port.map.write(notes);
   }
 
   /** Versions up to data format 5 noted only the last backup of each device, without a time. */
-  get #noted(): ReadonlyMap<string, NotedBackup> {
-    const { notes, id } = this.#port;
-    const last = [...notes.all<Unseen>(BACKUP)].flatMap(([by, grants]) =>
+  get #entries(): ReadonlyMap<string, BackupEntry> {
+    const { map: notes, id } = this.#port;
+    const last = [...notes.all<BackupGrants>(BACKUP)].flatMap(([by, grants]) =>
       grants[id] === undefined ? [] : [[grants[id], { by: by as PeerId, grants }] as const],
     );
-    return new Map([...last, ...notes.all<NotedBackup>(BACKUPS)]);
+    return new Map([...last, ...notes.all<BackupEntry>(BACKUPS)]);
   }
 
   /** See {@link Me.revoke}. */
@@ -99,7 +99,7 @@ export class Revocation {
         value: id,
       });
     const key = handle.shell!.members.grants.find((grant) => grant.id === id)?.device;
-    const { grants } = this.#noted.get(id) ?? {};
+    const { grants } = this.#entries.get(id) ?? {};
     const [all, elsewhere] = [await groups.openAll(), groups.elsewhere(maker)];
     await Promise.all(
       [handle, ...all.flatMap((one) => one.handle ?? [])].map(async (group) =>
@@ -112,7 +112,11 @@ export class Revocation {
   }
 
   /** @param key of the backup, once somebody has restored it */
-  async #revokeIn(opened: Opened, grants: Unseen | undefined, key: PeerId | undefined): Promise<StillThere[]> {
+  async #revokeIn(
+    opened: OpenedGroup,
+    grants: BackupGrants | undefined,
+    key: PeerId | undefined,
+  ): Promise<StillThere[]> {
     const { name, id, handle } = opened;
     if (handle === undefined) return [stillThere(name, 'failed', [])];
     const { members } = handle.shell!;
@@ -135,7 +139,7 @@ export class Revocation {
 
   /** See {@link Me.remove}. */
   async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
-    const { handle, notes, groups, id } = this.#port;
+    const { handle, map: notes, groups, id } = this.#port;
     const all = await groups.openAll();
     const open = all.flatMap((group) => (group.handle?.shell!.members.isIn(lost) === true ? group.handle : []));
     await this.#catchUp([handle, ...open], lost, isUrgent);
@@ -147,7 +151,7 @@ export class Revocation {
     await handle.command((core) => {
       // Its entries in the map end with it. Those that we need are ours from now on.
       const written = Object.entries(core.map.replica.valuesBy(lost));
-      core.remove(devices, notes.unseenBy([lost], id));
+      core.remove(devices, notes.backupGrantsOf([lost], id));
       // A thief may have filled the map, and that must not stop the removal.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
@@ -155,11 +159,12 @@ export class Revocation {
     return [...(await Promise.all(all.map((group) => this.#removeFrom(group, devices)))).flat(), ...elsewhere];
   }
 
-  async #removeFrom({ name, id, handle }: Opened, lost: readonly PeerId[]): Promise<StillThere[]> {
+  async #removeFrom({ name, id, handle }: OpenedGroup, lost: readonly PeerId[]): Promise<StillThere[]> {
     if (handle === undefined) return [stillThere(name, 'failed', lost)];
-    const { groups, notes } = this.#port;
+    const { groups, map: notes } = this.#port;
     const mine = this.#port.handle.shell!.members;
-    const left = (): readonly PeerId[] => withStrays(handle.shell!.members, mine, lost, notes.unseenBy(lost, id));
+    const left = (): readonly PeerId[] =>
+      withDependentDevices(handle.shell!.members, mine, lost, notes.backupGrantsOf(lost, id));
     try {
       // Group protocol v1 protects the first device. If only our devices are there, nobody else has to update.
       const isProtected = left().some((device) => !handle.shell!.members.mayRemove(device));

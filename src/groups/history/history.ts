@@ -13,14 +13,14 @@ import { appliesTo, Copies, forkOrigin } from '../messages/copies.ts';
 import type { GroupEvent, Message } from '../group.ts';
 import { idOf } from '../messages/log.ts';
 import type { Change, Entry } from '../messages/log.ts';
-import { isNoticeOfMove } from '../lifecycle/moved.ts';
+import { isUpgradeNotice } from '../lifecycle/upgrade-notice.ts';
 import type { KnownPerson } from '../core/news.ts';
 import { OlderMessages } from './older-messages.ts';
 import { Order, timeOfTie } from '../messages/order.ts';
 import { Receipts } from '../messages/receipts.ts';
 import type { Numbers } from '../messages/receipts.ts';
 import { schemaCode } from '../api/schema-loader.ts';
-import { hashOfMessage } from '../keys/seal.ts';
+import { hashOfMessage } from '../keys/group-crypto.ts';
 import type { Passing } from '../messages/wire.ts';
 
 /** Something that we wrote alone, before we joined the group. It waits until we can say it here. */
@@ -501,7 +501,7 @@ export class History<T> {
 
 /** Edits, take-backs, erased entries and the notice of a protocol upgrade are entries, but no messages. */
 function isForReaders(entry: Entry): boolean {
-  return entry.changes === undefined && entry.takeBack === undefined && !isNoticeOfMove(entry);
+  return entry.changes === undefined && entry.takeBack === undefined && !isUpgradeNotice(entry);
 }
 
 /** A schema that answers with a promise is no reason to lose an event. */

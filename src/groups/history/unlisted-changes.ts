@@ -1,17 +1,17 @@
 /** Edits and take-backs of own messages that `history` lacks, or that are in no log yet. */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
-import { waitingIn } from '../lifecycle/bring-along.ts';
+import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import { discardFiles } from '../attachments/discarded-files.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { idOf, isTakeBack } from '../messages/log.ts';
 import type { Change, Entry } from '../messages/log.ts';
-import { hashOfMessage } from '../keys/seal.ts';
+import { hashOfMessage } from '../keys/group-crypto.ts';
 
 /** A message that still waits to be said is in no log, so no take-back would erase it. */
 export function dropWaiting(core: GroupCore, group: Pick<GroupShell, 'saved'>, origin: string): void {
-  const all = waitingIn(group);
+  const all = pendingCopiesIn(group);
   const dropped = all.filter((one) => one.origin === origin);
   const others = all.filter((one) => one.origin !== origin);
   core.save(Object.fromEntries(dropped.map(({ key }) => [key, undefined])));

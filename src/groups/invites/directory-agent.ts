@@ -11,20 +11,20 @@ import type { PeerId } from '../../base/ids.ts';
 import { isPersonName } from '../../marks/names.ts';
 import { refusalOf } from '../../pals/invite-table.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
-import { credentialsOf, idOfGroup, isSpoken, NEWEST_RULES } from '../keys/credentials.ts';
-import type { Credentials } from '../keys/credentials.ts';
-import { earlierInvites, forgetEarlier } from './earlier-invites.ts';
-import type { Past } from '../membership/membership.ts';
+import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/credentials.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
+import { legacyInvites, forgetLegacyInvites } from './legacy-invites.ts';
+import type { PastMembership } from '../membership/membership-log.ts';
 
 /** The name under which every node runs it. */
 export const GROUPS = 'groups';
-/** Where we get each {@link Answer}. */
+/** Where we get each {@link DirectoryAnswer}. */
 export const ANSWERS_PATH = '/answers';
 const GROUP_PATH = '/group';
 const WELCOME_PATH = '/welcome';
 export const LINK_PATH = '/link';
 /** The mark of the poke that precedes a question at {@link LINK_PATH}. */
-const SHOW = 'link';
+const LINK_REQUEST_MARK = 'link';
 const ATTEMPTS = 'attempts';
 const ASK_WIRE = '/ask';
 
@@ -35,25 +35,25 @@ export function groupPath(token: string): string {
 
 /** Where a friend lets us in, if we know the rules of the group. @param name of our user */
 export function welcomePath(token: string, name: string): string {
-  return `${WELCOME_PATH}/${token}/${encodeURIComponent(name)}/${NEWEST_RULES}`;
+  return `${WELCOME_PATH}/${token}/${encodeURIComponent(name)}/${NEWEST_PROTOCOL}`;
 }
 
 /** A peer, and where it could be dialled. */
-export interface Contact {
+export interface PeerContact {
   readonly id: PeerId;
   readonly addresses: readonly string[];
 }
 
 /** A group as we saved it, by the name that we gave it. */
-export interface SavedGroup extends Credentials {
+export interface SavedGroup extends GroupCredentials {
   /** The person whom this device belongs to, if that is not itself. */
   readonly person?: PeerId;
   /** The invite that let us in, by the hash of its token. */
   readonly invite?: string;
   /** The member who let us in without becoming our friend. */
-  readonly guestOf?: Contact;
+  readonly guestOf?: PeerContact;
   /** The maker of the link, if another member honoured it. */
-  readonly invitedBy?: Contact;
+  readonly invitedBy?: PeerContact;
   /**
    * The group that this one takes the place of: itself under the previous protocol version, or one that we wrote in
    * alone. It goes once nobody needs it.
@@ -66,29 +66,29 @@ export interface SavedGroup extends Credentials {
   /** This device has accepted another link to it, and did not see the grant arrive. */
   readonly isAwaited?: boolean | undefined;
   /** This device has been in the group before, and left. The directory fills it in. */
-  readonly past?: Past;
+  readonly past?: PastMembership;
   /** The node runs on a copy of its directory since we last opened the group. */
   readonly isRestored?: boolean;
 }
 
-export interface Predecessor extends Credentials {
+export interface Predecessor extends GroupCredentials {
   /** Earlier releases noted here that the successor has everything. */
   readonly isCopied?: boolean;
   readonly before?: Predecessor;
 }
 
 /** The credentials of a group, with those of the topics in which it ran under earlier protocol versions. */
-export function withEarlier(group: SavedGroup | Predecessor): Predecessor {
+export function withPreviousVersions(group: SavedGroup | Predecessor): Predecessor {
   const { before } = group;
   const isSame = before !== undefined && idOfGroup(before) === idOfGroup(group);
-  return { ...credentialsOf(group), ...(isSame && { before: withEarlier(before) }) };
+  return { ...credentialsOf(group), ...(isSame && { before: withPreviousVersions(before) }) };
 }
 
 /** A group that this device has left, and whose members have yet to hear of that. */
-export interface SavedFarewell {
+export interface SavedPendingLeave {
   readonly group: SavedGroup;
   readonly sinceMs: number;
-  /** There are {@link MAX_FAREWELLS} newer ones, so its data are to be deleted. */
+  /** There are {@link MAX_PENDING_LEAVES} newer ones, so its data are to be deleted. */
   readonly isGivenUp: boolean;
 }
 
@@ -104,7 +104,7 @@ export interface InvitedTo {
 }
 
 /** What a newcomer gets. */
-export interface Welcome extends Credentials {
+export interface GroupWelcome extends GroupCredentials {
   readonly name: string;
   readonly person: PeerId;
 }
@@ -113,7 +113,7 @@ export interface Welcome extends Credentials {
 export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly atMs: number }>>;
 
 /** The answer of a friend whom we asked. */
-export interface Answer {
+export interface DirectoryAnswer {
   readonly peer: PeerId;
   readonly path: string;
   readonly refused?: string;
@@ -129,7 +129,7 @@ export type DirectoryCommand =
   /** Frees the name of a group that was left, and saves it as a farewell. */
   | { readonly type: 'farewell'; readonly name: string }
   /** This device has left the group of that name. */
-  | { readonly type: 'past'; readonly name: string; readonly past: Past }
+  | { readonly type: 'past'; readonly name: string; readonly past: PastMembership }
   | { readonly type: 'farewell-over'; readonly id: string }
   /** Where the node runs now. Copies of its directory have other ids. */
   | { readonly type: 'folder'; readonly id: string }
@@ -140,10 +140,10 @@ export interface DirectoryPort {
   /** Our invite with that token, in hex. */
   invite(token: string): SavedInvite | undefined;
   /** Lets the device into the group. Rejects with the reason if there is no room. */
-  letIn(group: string, invite: SavedInvite, device: PeerId, name: string): Promise<Welcome>;
+  admit(group: string, invite: SavedInvite, device: PeerId, name: string): Promise<GroupWelcome>;
   /** Loads the member's side of links that any member can honour. */
   admission(): Promise<{
-    take(from: PeerId, shown: unknown): Promise<void>;
+    receive(from: PeerId, shown: unknown): Promise<void>;
     answer(from: PeerId, path: string): Promise<Effect>;
   }>;
 }
@@ -151,10 +151,10 @@ export interface DirectoryPort {
 /** Where the keys of groups begin. */
 export const GROUP = 'group/';
 /** Where the keys of farewells begin. */
-export const FAREWELL = 'farewell/';
+export const PENDING_LEAVE = 'farewell/';
 /** Groups that run on after they were left (our choice: more than somebody leaves while offline). */
-export const MAX_FAREWELLS = 32;
-/** Where the keys of {@link Past}s begin, and how many stay (our choice: the newest, of some hundred bytes each). */
+export const MAX_PENDING_LEAVES = 32;
+/** Where the keys of {@link PastMembership}s begin, and how many stay (our choice: the newest, of some hundred bytes each). */
 const PAST = 'past/';
 const MAX_PASTS = 256;
 /** Where the agent notes which directory it runs in. */
@@ -170,34 +170,34 @@ function groupsIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, Save
 }
 
 /** The newest first. */
-function farewellsIn(saved: ReadonlyMap<string, unknown>): readonly SavedFarewell[] {
+function pendingLeavesIn(saved: ReadonlyMap<string, unknown>): readonly SavedPendingLeave[] {
   return [...saved.keys()]
-    .filter((key) => key.startsWith(FAREWELL))
-    .map((key) => saved.get(key) as SavedFarewell)
+    .filter((key) => key.startsWith(PENDING_LEAVE))
+    .map((key) => saved.get(key) as SavedPendingLeave)
     .sort((a, b) => b.sinceMs - a.sinceMs)
-    .map((farewell, i) => ({ ...farewell, isGivenUp: i >= MAX_FAREWELLS }));
+    .map((farewell, i) => ({ ...farewell, isGivenUp: i >= MAX_PENDING_LEAVES }));
 }
 
 export function directoryAgent(port: DirectoryPort): Agent {
   return {
-    open: { pokes: [SHOW], paths: [GROUP_PATH, WELCOME_PATH, LINK_PATH] },
+    open: { pokes: [LINK_REQUEST_MARK], paths: [GROUP_PATH, WELCOME_PATH, LINK_PATH] },
     onPoke: ({ data }, bowl) => {
       const { src, our } = bowl;
-      if (src === our) return obey(data as DirectoryCommand, bowl);
+      if (src === our) return runCommand(data as DirectoryCommand, bowl);
       return port
         .admission()
-        .then((admission) => admission.take(src, data))
+        .then((admission) => admission.receive(src, data))
         .catch(refusalFor);
     },
     onPeek: (path, { saved }) => {
       if (path === '/attempts') return saved.get(ATTEMPTS) ?? {};
-      if (path === '/farewells') return farewellsIn(saved);
-      return path === '/groups' ? groupsIn(saved) : earlierInvites(saved);
+      if (path === '/farewells') return pendingLeavesIn(saved);
+      return path === '/groups' ? groupsIn(saved) : legacyInvites(saved);
     },
     onAgent: (wire, sign, { src }) => {
       const refused = 'refused' in sign ? sign.refused : undefined;
       if (!wire.startsWith(ASK_WIRE) || (sign.type !== 'fact' && refused === undefined)) return undefined;
-      const answer: Answer = {
+      const answer: DirectoryAnswer = {
         peer: src,
         path: wire.slice(ASK_WIRE.length),
         ...(sign.type === 'fact' ? { said: sign.data } : { refused: refused! }),
@@ -225,7 +225,7 @@ export function directoryAgent(port: DirectoryPort): Agent {
       if (!invite.by.includes(src)) return refuse('bad-invite');
       // A link that is older than the group can lead an old node here.
       if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');
-      return port.letIn(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
+      return port.admit(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };
 }
@@ -235,16 +235,16 @@ function refusalFor(error: unknown): Effect {
   return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');
 }
 
-function obey(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[] {
+function runCommand(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[] {
   if (command.type === 'ask') {
     const { peer, path, shown } = command;
     const asking = watch(ASK_WIRE + path, peer, GROUPS, path);
-    return shown === undefined ? [asking] : [poke(LINK_PATH, peer, GROUPS, SHOW, shown), asking];
+    return shown === undefined ? [asking] : [poke(LINK_PATH, peer, GROUPS, LINK_REQUEST_MARK, shown), asking];
   }
   if (command.type === 'attempts') return [save(ATTEMPTS, command.attempts)];
   if (command.type === 'group') {
     if (command.group === undefined) return [forget(GROUP + command.name)];
-    const past = saved.get(PAST + idOfGroup(command.group)) as Past | undefined;
+    const past = saved.get(PAST + idOfGroup(command.group)) as PastMembership | undefined;
     return [save(GROUP + command.name, { ...command.group, ...(past !== undefined && { past }) })];
   }
   if (command.type === 'past') return remember(command.name, { ...command.past, atMs: now }, saved);
@@ -257,14 +257,18 @@ function obey(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[
     if (group === undefined) return [];
     return [
       forget(GROUP + command.name),
-      save(FAREWELL + idOfGroup(group), { group: withEarlier(group), sinceMs: now }),
+      save(PENDING_LEAVE + idOfGroup(group), { group: withPreviousVersions(group), sinceMs: now }),
     ];
   }
-  if (command.type === 'farewell-over') return [forget(FAREWELL + command.id)];
-  return command.type === 'folder' ? moveTo(command.id, saved) : forgetEarlier(saved);
+  if (command.type === 'farewell-over') return [forget(PENDING_LEAVE + command.id)];
+  return command.type === 'folder' ? moveTo(command.id, saved) : forgetLegacyInvites(saved);
 }
 
-function remember(name: string, past: Past & { readonly atMs: number }, saved: Bowl['saved']): readonly Effect[] {
+function remember(
+  name: string,
+  past: PastMembership & { readonly atMs: number },
+  saved: Bowl['saved'],
+): readonly Effect[] {
   const group = saved.get(GROUP + name) as SavedGroup | undefined;
   if (group === undefined) return [];
   const key = PAST + idOfGroup(group);

@@ -6,28 +6,28 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Invites } from '../../pals/invites.ts';
-import { isNewer } from '../keys/credentials.ts';
+import { isAboveV2 } from '../keys/credentials.ts';
 import { ANSWERS_PATH, directoryAgent, GROUPS } from './directory-agent.ts';
 import type {
-  Answer,
+  DirectoryAnswer,
   Attempts,
   DirectoryCommand,
   DirectoryPort,
   GroupChange,
-  SavedFarewell,
+  SavedPendingLeave,
   SavedGroup,
 } from './directory-agent.ts';
-import type { GroupApp } from './group-app.ts';
+import type { RunningAgent } from './running-agent.ts';
 
 export interface DirectoryHost {
   readonly invites: Invites;
   /** The part of the store that keeps release 9ff840f away from groups that it would misread. */
   readonly schema: { readonly hasNewestSchema: boolean; raiseSchema(): Promise<void> };
-  run(name: string, agent: Agent): Promise<GroupApp>;
+  run(name: string, agent: Agent): Promise<RunningAgent>;
 }
 
 export class Directory {
-  #app!: GroupApp;
+  #app!: RunningAgent;
   #schema!: DirectoryHost['schema'];
   /** Names of new groups that are not on disk. The agent shows them at once, and for a while after a failed write. */
   readonly #unsaved = new Set<string>();
@@ -60,16 +60,16 @@ export class Directory {
   }
 
   /** Groups that this device has left, and whose members have yet to hear of that. */
-  get farewells(): readonly SavedFarewell[] {
-    return this.#app.peek('/farewells') as readonly SavedFarewell[];
+  get pendingLeaves(): readonly SavedPendingLeave[] {
+    return this.#app.peek('/farewells') as readonly SavedPendingLeave[];
   }
 
   get attempts(): Attempts {
     return this.#app.peek('/attempts') as Attempts;
   }
 
-  /** Frees the name of a group that was left, and keeps the group among the {@link farewells}. */
-  async sayFarewell(name: string): Promise<void> {
+  /** Frees the name of a group that was left, and keeps the group among the {@link pendingLeaves}. */
+  async savePendingLeave(name: string): Promise<void> {
     await this.command({ type: 'farewell', name });
     this.#changes.next();
   }
@@ -88,7 +88,7 @@ export class Directory {
     this.#changes.next();
   }
 
-  readonly #needsNewestSchema = (group: SavedGroup): boolean => isNewer(group) && !this.#schema.hasNewestSchema;
+  readonly #needsNewestSchema = (group: SavedGroup): boolean => isAboveV2(group) && !this.#schema.hasNewestSchema;
 
   /** Changes some fields of a group, if we are still in it, and leaves the others as they are by then. */
   change(name: string, change: GroupChange): Promise<void> {
@@ -100,9 +100,9 @@ export class Directory {
   }
 
   /** Subscribes to a path of a friend's directory. @param shown goes ahead, in a poke */
-  ask(peer: PeerId, path: string, shown?: object): Observable<Answer> {
+  ask(peer: PeerId, path: string, shown?: object): Observable<DirectoryAnswer> {
     const answers = this.#app.watch(ANSWERS_PATH).pipe(
-      map(({ data }) => data as Answer),
+      map(({ data }) => data as DirectoryAnswer),
       filter((answer) => answer.peer === peer && answer.path === path),
       throwIfEmpty(() => new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' })),
     );

@@ -6,7 +6,7 @@ import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 /** Nodes hand it over on an encrypted link, never in an invite. */
-export interface Credentials {
+export interface GroupCredentials {
   readonly creator: PeerId;
   readonly secret: Uint8Array;
   /** Which rules the group has. By default, the first ones. */
@@ -18,9 +18,9 @@ export interface Credentials {
 }
 
 /** The newest version of the group protocol that release 9ff840f speaks. It takes every higher number for this one. */
-export const RULES = 2;
+export const PROTOCOL_V2 = 2;
 /** The newest version that this node speaks. */
-export const NEWEST_RULES = 3;
+export const NEWEST_PROTOCOL = 3;
 
 /** The kinds of signed payloads. From group protocol v3 on, a signature of one kind is invalid for the others. */
 export type SignedKind = 'statement' | 'message' | 'ephemeral' | 'map';
@@ -28,32 +28,32 @@ export type SignedKind = 'statement' | 'message' | 'ephemeral' | 'map';
 const encoder = new TextEncoder();
 
 /** Without what else we know of the group. */
-export function credentialsOf({ creator, secret, rules, began, purpose }: Credentials): Credentials {
+export function credentialsOf({ creator, secret, rules, began, purpose }: GroupCredentials): GroupCredentials {
   return { creator, secret, rules, began, purpose };
 }
 
 /** The protocol version of a group. */
-export function versionOf({ rules = 1 }: Pick<Credentials, 'rules'>): number {
+export function versionOf({ rules = 1 }: Pick<GroupCredentials, 'rules'>): number {
   return rules;
 }
 
 /** Whether a node can run the group. @param newest the newest version that it speaks. `NaN` speaks none */
-export function isSpoken(group: Pick<Credentials, 'rules'>, newest: number = NEWEST_RULES): boolean {
+export function isSpoken(group: Pick<GroupCredentials, 'rules'>, newest: number = NEWEST_PROTOCOL): boolean {
   return versionOf(group) <= newest;
 }
 
 /** Whether release 9ff840f must not see the group, which it would take for one of v2. */
-export function isNewer(group: Pick<Credentials, 'rules'>): boolean {
-  return !isSpoken(group, RULES);
+export function isAboveV2(group: Pick<GroupCredentials, 'rules'>): boolean {
+  return !isSpoken(group, PROTOCOL_V2);
 }
 
 /** Whether the group has yet to move to that version. */
-export function isBelow(group: Pick<Credentials, 'rules'>, version: number): boolean {
+export function isBelow(group: Pick<GroupCredentials, 'rules'>, version: number): boolean {
   return versionOf(group) < version;
 }
 
 /** Where a group goes on under the next protocol version. */
-export function successorOf({ rules = 1, began = rules, ...group }: Credentials): Credentials {
+export function successorOf({ rules = 1, began = rules, ...group }: GroupCredentials): GroupCredentials {
   return { ...group, rules: rules + 1, began };
 }
 
@@ -66,7 +66,7 @@ export function tagOf(rules: number, use: string): Uint8Array {
 }
 
 /** The domain tag of letters. A device keeps its key for letters in an upgrade, and v2 must not read those of v3. */
-export function letterTagOf(rules: number): Uint8Array {
+export function sealedBoxTagOf(rules: number): Uint8Array {
   return rules < 3 ? encoder.encode('hearsay/1 letter\0') : tagOf(rules, 'letter');
 }
 
@@ -76,7 +76,7 @@ export function secretDigitsOf(rules: number): number {
 }
 
 /** The name of a group's topic, which only members know. It also stands for its creator. */
-export function topicOf(credentials: Credentials): string {
+export function topicOf(credentials: GroupCredentials): string {
   return `group/${readHex(nameFor('group', credentials), 0, 24)}`;
 }
 
@@ -84,14 +84,14 @@ export function topicOf(credentials: Credentials): string {
  * What stands before everything that members sign, so that it counts in no other group. It never changes, and says
  * nothing about the topic.
  */
-export function contextOf(credentials: Credentials, kind: SignedKind = 'statement'): Uint8Array {
+export function contextOf(credentials: GroupCredentials, kind: SignedKind = 'statement'): Uint8Array {
   const { rules = 1, purpose = 'group' } = credentials;
   if (rules === 1) return signaturePrefix(topicOf(credentials));
   return concat([tagOf(rules, `${rules === 2 ? purpose : kind} signature`), nameFor(`${purpose} name`, credentials)]);
 }
 
 /** Members know a group again by this, also when it has moved. Nobody else learns anything from it. */
-export function idOfGroup({ began, ...credentials }: Credentials): string {
+export function idOfGroup({ began, ...credentials }: GroupCredentials): string {
   const topic = topicOf({ ...credentials, rules: began ?? credentials.rules });
   return primitives()
     .sha256Hex(encoder.encode(`hearsay/1 group id ${topic}`))
@@ -99,14 +99,14 @@ export function idOfGroup({ began, ...credentials }: Credentials): string {
 }
 
 /** The same, and then the context of each earlier version that the group has had, the newest first. */
-export function contextsOf({ began, ...credentials }: Credentials, kind?: SignedKind): readonly Uint8Array[] {
+export function contextsOf({ began, ...credentials }: GroupCredentials, kind?: SignedKind): readonly Uint8Array[] {
   const now = versionOf(credentials);
   return [3, 2, 1]
     .filter((rules) => rules <= now && rules >= (began ?? now))
     .map((rules) => contextOf({ ...credentials, rules }, kind));
 }
 
-function nameFor(use: string, { creator, secret, rules = 1 }: Credentials): Uint8Array {
+function nameFor(use: string, { creator, secret, rules = 1 }: GroupCredentials): Uint8Array {
   const author = new Uint8Array(ID_BYTES);
   writeHex(creator, author, 0);
   return primitives().sha256(concat([tagOf(rules, use), author, secret]));

@@ -7,29 +7,29 @@
  */
 import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { personAt } from '../membership/places.ts';
-import type { Census, Place } from '../membership/places.ts';
-import { CREATION } from '../membership/v2/statements.ts';
-import type { NewSecret, Removal, Said } from '../membership/v2/statements.ts';
+import { personAt } from '../membership/membership-state.ts';
+import type { MembershipState, EvaluatedGrant } from '../membership/membership-state.ts';
+import { CREATION } from '../membership/statements.ts';
+import type { NewSecret, Removal, SignedStatement } from '../membership/statements.ts';
 
 /** Bytes of a grant's id that `out` holds. A member who wants to match another grant needs 2^64 signatures. */
 const TAG_BYTES = 8;
 
 export interface Secrets {
   /** All `secret` statements that count. */
-  readonly counted: readonly Said<NewSecret>[];
+  readonly counted: readonly SignedStatement<NewSecret>[];
   /** The ones that make the key now. */
-  readonly current: readonly Said<NewSecret>[];
+  readonly current: readonly SignedStatement<NewSecret>[];
 }
 
 /** The rules that differ between the versions of the group protocol. */
 export interface KeyRules {
   /** The stored removals of a grant by people with authority over it, whether they count or not. */
-  removalsOf(grant: string): readonly Said<Removal>[];
+  removalsOf(grant: string): readonly SignedStatement<Removal>[];
   /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
   isOverruled?(grant: string): boolean;
   /** Whether the author of a current secret may have known that this grant is gone, although it names no removal. */
-  isWithheld?(place: Place): boolean;
+  isWithheld?(place: EvaluatedGrant): boolean;
   /** Ids of grants that do not count, although their devices may have been welcomed. */
   readonly refused?: readonly string[];
 }
@@ -39,14 +39,14 @@ export class KeyAccess {
    * Open grants that a removal should have ended, each with that removal. It stopped counting because its author was
    * removed in turn, or a node signed the grant on its own before it had heard of the removal.
    */
-  readonly undone: ReadonlyMap<Place, Said<Removal>>;
+  readonly undone: ReadonlyMap<EvaluatedGrant, SignedStatement<Removal>>;
   /** Devices that would be out if those removals counted: their targets, and those whom these let in afterwards. */
   readonly suspended: readonly PeerId[];
   /** Open grants that the current key excludes, although their removal, which may keep nothing, has not arrived. */
-  readonly #announced: ReadonlySet<Place>;
+  readonly #announced: ReadonlySet<EvaluatedGrant>;
   /** Those of them whose removal may never arrive, since it was overruled. The next key includes them again. */
-  readonly #overruled: readonly Place[];
-  readonly #places: readonly Place[];
+  readonly #overruled: readonly EvaluatedGrant[];
+  readonly #places: readonly EvaluatedGrant[];
   /** Tags of grants that the key of a link signed and that do not count. Their devices may have been welcomed. */
   readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
@@ -54,16 +54,16 @@ export class KeyAccess {
   readonly isStale: boolean;
 
   /** @param witnessed ids of grants that this device has seen ended */
-  constructor(rules: KeyRules, census: Census, secrets: Secrets, witnessed: ReadonlySet<string>) {
-    const { places } = census;
+  constructor(rules: KeyRules, census: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
+    const { grants: places } = census;
     const open = places.filter(({ ends }) => ends.length === 0);
     // The target of a removal could otherwise name the same secret again, without `out`.
-    const isInUse = ({ statement }: Said<NewSecret>): boolean =>
+    const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
     // A removed member can sign removals at will. They matter only if this device or a key's author saw them count.
     const doubtful = open.filter((place) => named.has(tagOf(place)) || witnessed.has(place.add));
-    const isByOtherPerson = (place: Place, { statement }: Said): boolean =>
+    const isByOtherPerson = (place: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !places.some((one) => one.add === statement.place && personAt(one) === personAt(place));
     this.undone = new Map([
       ...open.flatMap((place) => overtaken(place, census)),
@@ -78,9 +78,9 @@ export class KeyAccess {
     this.#overruled = [...this.#announced].filter(({ add }) => rules.isOverruled?.(add) === true);
     this.#places = places;
     this.#voided = [...new Set([...voidedIn(census), ...(rules.refused ?? [])])].map(voidTagOf);
-    const isAnnounced = (place: Place): boolean =>
+    const isAnnounced = (place: EvaluatedGrant): boolean =>
       lineOf(place).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
-    const devicesOf = (some: readonly Place[]): Set<PeerId> => new Set(some.map(({ device }) => device));
+    const devicesOf = (some: readonly EvaluatedGrant[]): Set<PeerId> => new Set(some.map(({ device }) => device));
     this.#readers = devicesOf(open.filter((place) => !this.#isUndone(place) && !isAnnounced(place)));
     this.suspended = [...devicesOf(open.filter((place) => this.#isUndone(place) && !this.#readers.has(place.device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
@@ -98,7 +98,7 @@ export class KeyAccess {
    * its own grants out.
    * @param by the grant of the secret's author
    */
-  outFor(by: Place | undefined): Uint8Array | undefined {
+  outFor(by: EvaluatedGrant | undefined): Uint8Array | undefined {
     const cleared = new Set([...lineOf(by), ...this.#overruled]);
     const places = [...this.#ended, ...[...this.#announced].filter((place) => !cleared.has(place))];
     const out = [...places.map(tagOf), ...this.#voided];
@@ -108,12 +108,12 @@ export class KeyAccess {
   }
 
   /** The key of a link never had a secret, so its end needs no new one. */
-  get #ended(): readonly Place[] {
+  get #ended(): readonly EvaluatedGrant[] {
     return this.#places.filter((place) => !isLinkKey(place) && (place.ends.length > 0 || this.undone.has(place)));
   }
 
   /** A removal also ends the grants that its target signed, unless it keeps them. */
-  #isUndone(place: Place): boolean {
+  #isUndone(place: EvaluatedGrant): boolean {
     return (
       this.undone.has(place) ||
       lineOf(place).some((one) => this.undone.get(one.under!)?.statement.keeps.includes(one.add) === false)
@@ -122,7 +122,10 @@ export class KeyAccess {
 }
 
 /** The grant with a removal of its device that its signer had not heard of, if no user asked for the grant. */
-function overtaken(place: Place, { places, counted }: Census): readonly (readonly [Place, Said<Removal>])[] {
+function overtaken(
+  place: EvaluatedGrant,
+  { grants: places, counted }: MembershipState,
+): readonly (readonly [EvaluatedGrant, SignedStatement<Removal>])[] {
   const add = counted.get(place.add)?.statement;
   if (add?.type !== 'add' || add.knew === undefined) return [];
   const ended = places.filter(({ device, ends }) => device === place.device && ends.length > 0);
@@ -130,7 +133,7 @@ function overtaken(place: Place, { places, counted }: Census): readonly (readonl
   return ended.length > add.knew ? [[place, last!]] : [];
 }
 
-export function isLinkKey({ isKey, home }: Place): boolean {
+export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
   return isKey && home === undefined;
 }
 
@@ -139,7 +142,7 @@ function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);
 }
 
-function voidedIn({ places, counted, stored }: Census): readonly string[] {
+function voidedIn({ grants: places, counted, stored }: MembershipState): readonly string[] {
   const keys = new Set(places.filter(isLinkKey).map(({ add }) => add));
   return [...(keys.size === 0 ? [] : stored.values())]
     .filter(({ id, statement }) => statement.type === 'add' && keys.has(statement.place) && !counted.has(id))
@@ -147,17 +150,17 @@ function voidedIn({ places, counted, stored }: Census): readonly string[] {
 }
 
 /** A grant, the grant of its signer, and so on up to the creator. */
-export function lineOf(place: Place | undefined): readonly Place[] {
-  const line: Place[] = [];
+export function lineOf(place: EvaluatedGrant | undefined): readonly EvaluatedGrant[] {
+  const line: EvaluatedGrant[] = [];
   for (let one = place; one !== undefined; one = one.under) line.push(one);
   return line;
 }
 
-function tagOf({ add }: Place): string {
+function tagOf({ add }: EvaluatedGrant): string {
   return add === CREATION ? '0'.repeat(2 * TAG_BYTES) : add.slice(0, 2 * TAG_BYTES);
 }
 
-function tagsIn(secrets: readonly Said<NewSecret>[]): ReadonlySet<string> {
+function tagsIn(secrets: readonly SignedStatement<NewSecret>[]): ReadonlySet<string> {
   const tags = new Set<string>();
   for (const { statement } of secrets) {
     const { out = new Uint8Array(0) } = statement;

@@ -1,6 +1,6 @@
 /** Copies a group into the one that takes its name. `say-waiting.ts` says the copied messages there. */
 import { firstValueFrom } from 'rxjs';
-import { WAITING, waitingIn } from './bring-along.ts';
+import { PENDING_COPY_PREFIX, pendingCopiesIn } from './pending-copies.ts';
 import { Changes, isFinal } from '../messages/changes.ts';
 import { discardFiles } from '../attachments/discarded-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -8,7 +8,7 @@ import { idOf } from '../history/history.ts';
 import type { Waiting } from '../history/history.ts';
 import type { News } from '../core/news.ts';
 import { protocolOf } from '../protocol.ts';
-import { hashOfMessage } from '../keys/seal.ts';
+import { hashOfMessage } from '../keys/group-crypto.ts';
 
 /** Where a group notes the one whose content it has, in the same commit. */
 const COPIED = 'copied';
@@ -41,14 +41,14 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     },
   );
   // This group may have replaced another one, whose messages still wait.
-  const waiting = waitingIn(from);
+  const waiting = pendingCopiesIn(from);
   // App entries carry their own ids, by which readers skip a second copy.
   const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
   const all = [...waiting.map(({ key: _key, ...rest }) => rest), ...texts, ...calls];
   const values = {
     ...from.saved(''),
     ...Object.fromEntries(waiting.map(({ key }) => [key, undefined])),
-    ...Object.fromEntries(all.map((text, i) => [WAITING + String(i).padStart(9, '0'), text])),
+    ...Object.fromEntries(all.map((text, i) => [PENDING_COPY_PREFIX + String(i).padStart(9, '0'), text])),
     ...note,
   };
   await to.command((core) => {

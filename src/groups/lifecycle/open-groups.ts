@@ -13,24 +13,24 @@ interface OpenGroup {
 }
 
 export class OpenGroups {
-  readonly #places = new Map<string, OpenGroup>();
+  readonly #entries = new Map<string, OpenGroup>();
   /** By handle, since the name may belong to a successor already. */
   readonly #closing = new WeakMap<AnyHandle, Promise<unknown>>();
 
   /** Also those that still close. */
   get handles(): readonly AnyHandle[] {
-    return [...this.#places.values()].flatMap(({ handle }) => handle ?? []);
+    return [...this.#entries.values()].flatMap(({ handle }) => handle ?? []);
   }
 
   /** Whether one is open, or opens now. If it closes, the answer comes after that. */
   async has(name: string): Promise<boolean> {
     await this.closed(name);
-    return this.#places.has(name);
+    return this.#entries.has(name);
   }
 
   /** Resolves once that group has closed, or failed to. `undefined` unless it closes now. */
   closed(name: string): Promise<unknown> | undefined {
-    return this.#places.get(name)?.closing?.catch(() => undefined);
+    return this.#entries.get(name)?.closing?.catch(() => undefined);
   }
 
   /** Whether that group has closed, or closes now. */
@@ -40,7 +40,7 @@ export class OpenGroups {
 
   /** The open group, or the one that opens now. @param open starts one if there is none */
   get(name: string, open: () => Promise<AnyHandle>): Promise<AnyHandle> {
-    const place = this.#places.get(name);
+    const place = this.#entries.get(name);
     if (place?.closing === undefined) return place?.opened ?? this.set(name, open());
     const { handle, closing } = place;
     const over = closing.catch(() => undefined);
@@ -54,7 +54,7 @@ export class OpenGroups {
   /** From now on, everybody gets this one. @param handle if it is known already */
   set(name: string, opened: Promise<AnyHandle>, handle?: AnyHandle): Promise<AnyHandle> {
     const place: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
-    this.#places.set(name, place);
+    this.#entries.set(name, place);
     opened.then(
       (found) => {
         place.handle = found;
@@ -69,7 +69,7 @@ export class OpenGroups {
 
   /** The group closes, and has closed once the promise settles. */
   closes(handle: AnyHandle, closing: Promise<unknown>): void {
-    const found = this.#places.get(handle.name);
+    const found = this.#entries.get(handle.name);
     const place = found?.handle === handle ? found : undefined;
     this.#closing.set(handle, closing);
     if (place !== undefined) place.closing = closing;
@@ -86,6 +86,6 @@ export class OpenGroups {
 
   /** Only this place: by now, another group may have the name. */
   #forget(name: string, place: OpenGroup): void {
-    if (this.#places.get(name) === place) this.#places.delete(name);
+    if (this.#entries.get(name) === place) this.#entries.delete(name);
   }
 }

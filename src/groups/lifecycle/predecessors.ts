@@ -4,7 +4,7 @@ import { topicOf } from '../keys/credentials.ts';
 import type { Predecessor } from '../invites/directory-agent.ts';
 import type { Directory } from '../invites/directory.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import { stayBehind } from './moving.ts';
+import { bridgeToSuccessor } from './upgrade-bridge.ts';
 import type { AnyHandle } from './open-groups.ts';
 
 export class Predecessors {
@@ -47,7 +47,7 @@ export class Predecessors {
   async #forget(old: GroupShell, app: GroupShell): Promise<void> {
     if (app.succeeds(old)) {
       app.earlier = old;
-      await stayBehind(old, app);
+      await bridgeToSuccessor(old, app);
       app.earlier = undefined;
     }
     await old.commandEarlier((core) => core.wipe());

@@ -8,13 +8,13 @@ import type { FilesPlace } from '../files/port.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { Invites } from '../../pals/invites.ts';
-import { isBelow, NEWEST_RULES, successorOf, topicOf } from '../keys/credentials.ts';
-import { withEarlier } from '../invites/directory-agent.ts';
+import { isBelow, NEWEST_PROTOCOL, successorOf, topicOf } from '../keys/credentials.ts';
+import { withPreviousVersions } from '../invites/directory-agent.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import type { Directory } from '../invites/directory.ts';
-import type { Farewells } from './farewells.ts';
+import type { PendingLeaves } from './pending-leaves.ts';
 import type { Person } from '../group.ts';
-import type { GroupApp } from '../invites/group-app.ts';
+import type { RunningAgent } from '../invites/running-agent.ts';
 import type { LinkOptions } from '../api/handle-port.ts';
 import type { Keep } from '../messages/kept-messages.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
@@ -24,12 +24,12 @@ import { noGroupError } from '../api/refusals.ts';
 
 /** Load this before changing anything, since a page's host may be unreachable. */
 const load = /* @__PURE__ */ lazily(async () => {
-  const code = await import('../group-code.ts');
+  const code = await import('../group-chunk.ts');
   // Where it costs no download, leaving and removing never wait for their code.
   if (isCodeLocal) await code.loadChangeCode();
   return code;
 });
-const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-code.ts'));
+const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-chunk.ts'));
 type Code = Awaited<ReturnType<typeof load>>;
 
 export interface RunningPort extends GroupShellPort {
@@ -39,7 +39,7 @@ export interface RunningPort extends GroupShellPort {
   readonly groupProtocol: number;
   readonly invites: Invites;
   readonly files: FilesPlace;
-  run(name: string, agent: Agent): Promise<GroupApp>;
+  run(name: string, agent: Agent): Promise<RunningAgent>;
 }
 
 /** The part of `node.me` that groups need. */
@@ -68,9 +68,9 @@ export class RunningGroups {
   readonly #visits = new Map<string, Promise<unknown>>();
   /** Settle when an {@link enter} is over, by group id. */
   readonly #entering = new Map<string, Promise<unknown>>();
-  /** Settle when a {@link move} is over, by name. */
-  readonly #moves = new Map<string, Promise<unknown>>();
-  #farewells: Farewells | undefined;
+  /** Settle when a {@link upgrade} is over, by name. */
+  readonly #upgrades = new Map<string, Promise<unknown>>();
+  #pendingLeaves: PendingLeaves | undefined;
   /** Set by `node.me` once this device has others, or a backup. */
   own: OwnDevices | undefined;
   readonly #opened = new Subject<AnyHandle>();
@@ -96,35 +96,35 @@ export class RunningGroups {
   }
 
   /** Goes on telling the groups that this device left while it was offline. */
-  async resumeFarewells(): Promise<void> {
-    if (this.#directory.farewells.length === 0) return;
+  async resumePendingLeaves(): Promise<void> {
+    if (this.#directory.pendingLeaves.length === 0) return;
     const code = await loadEnding();
     if (this.#isClosed) return;
     const run = async (group: SavedGroup): Promise<GroupShell> => {
-      const shell = await code.runGroup(this.#port, group, this.#everything);
+      const shell = await code.runGroup(this.#port, group, this.#fullRetention);
       shell.earlier = group.before && (await run(group.before).catch(() => undefined));
       return shell;
     };
-    this.#farewells ??= new code.Farewells({
+    this.#pendingLeaves ??= new code.PendingLeaves({
       our: this.#port.our,
       clock: this.#port.clock,
       directory: this.#directory,
       run,
     });
-    this.#farewells.resume();
+    this.#pendingLeaves.resume();
   }
 
   /** Waits until a member has heard that this device left that group. @returns `false` if none has by then */
-  async farewellEnded(id: string, withinMs: number): Promise<boolean> {
-    await this.resumeFarewells();
-    return (await this.#farewells?.ended(id, withinMs)) ?? true;
+  async pendingLeaveEnded(id: string, withinMs: number): Promise<boolean> {
+    await this.resumePendingLeaves();
+    return (await this.#pendingLeaves?.ended(id, withinMs)) ?? true;
   }
 
   /** Runs a group that has no name here yet, for as long as `look` takes. It can only be opened after that. */
   visit<T>(group: SavedGroup, look: (shell: GroupShell) => Promise<T>): Promise<T> {
     const topic = topicOf(group);
     const visit = async (): Promise<T> => {
-      const shell = await (await load()).runGroup(this.#port, group, this.#everything, this.#isOwn);
+      const shell = await (await load()).runGroup(this.#port, group, this.#fullRetention, this.#isOwn);
       try {
         return await look(shell);
       } finally {
@@ -147,7 +147,7 @@ export class RunningGroups {
   readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
 
   /** For a group that the app has not opened: it loses no messages that the app may want. */
-  get #everything(): Keep {
+  get #fullRetention(): Keep {
     return { messages: Number.MAX_SAFE_INTEGER, bytes: Math.floor(this.#port.limits.maxSavedBytes / 2) };
   }
 
@@ -183,7 +183,7 @@ export class RunningGroups {
     let isOurs = false;
     const handle = await this.#open.get(name, () => {
       isOurs = true;
-      return this.#start(name, this.#everything, false);
+      return this.#start(name, this.#fullRetention, false);
     });
     if (isOurs) this.#unclaimed.add(handle);
     return handle;
@@ -200,14 +200,14 @@ export class RunningGroups {
   }
 
   /** Takes a group to that protocol version, one version at a time. Callers take turns. */
-  async move(name: string, version: number): Promise<void> {
-    while (this.#moves.has(name)) await this.#moves.get(name);
-    const moving = this.#move(name, Math.min(version, NEWEST_RULES)).finally(() => this.#moves.delete(name));
-    this.#moves.set(name, Promise.allSettled([moving]));
+  async upgrade(name: string, version: number): Promise<void> {
+    while (this.#upgrades.has(name)) await this.#upgrades.get(name);
+    const moving = this.#upgrade(name, Math.min(version, NEWEST_PROTOCOL)).finally(() => this.#upgrades.delete(name));
+    this.#upgrades.set(name, Promise.allSettled([moving]));
     return moving;
   }
 
-  async #move(name: string, version: number): Promise<void> {
+  async #upgrade(name: string, version: number): Promise<void> {
     const due = (): SavedGroup | undefined => {
       const group = this.#directory.groups.get(name);
       return group !== undefined && isBelow(group, version) ? group : undefined;
@@ -227,7 +227,7 @@ export class RunningGroups {
     const old = this.#directory.groups.get(name);
     const early = old && (await this.openForFriends(name));
     const handle = early ?? this.#handle(name, code);
-    const before = old && withEarlier(old);
+    const before = old && withPreviousVersions(old);
     handle.hold();
     const saved = this.#directory.save(name, { ...group, ...(before && { before }) });
     const follow = async (): Promise<AnyHandle> => {
@@ -265,7 +265,7 @@ export class RunningGroups {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#farewells?.close();
+    this.#pendingLeaves?.close();
     await Promise.all(this.#open.handles.map((handle) => handle.end()));
   }
 
@@ -292,11 +292,11 @@ export class RunningGroups {
       leaves: async (group, devices) => this.own?.leaves(group, devices),
       isAwaited: (group) => this.#directory.groups.get(group)?.isAwaited === true,
       remembers: (group, past) => this.#directory.command({ type: 'past', name: group, past }),
-      moves: (version) => this.move(name, version),
+      moves: (version) => this.upgrade(name, version),
       left: async (group, isHeard) => {
         await this.#port.invites.leave(group);
-        await (isHeard ? this.#directory.save(group, undefined) : this.#directory.sayFarewell(group));
-        await this.resumeFarewells();
+        await (isHeard ? this.#directory.save(group, undefined) : this.#directory.savePendingLeave(group));
+        await this.resumePendingLeaves();
       },
     });
     return handle;

@@ -9,8 +9,8 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent, Keeper, Person } from '../group.ts';
 import type { HandlePort } from '../api/handle-port.ts';
-import { goodbyeTaken$, stayOut } from '../lifecycle/leaving.ts';
-import type { Past } from './membership.ts';
+import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
+import type { PastMembership } from './membership-log.ts';
 import { refusalOf } from '../api/refusals.ts';
 import { RoleChanges } from '../roles/role-changes.ts';
 
@@ -33,7 +33,7 @@ export interface DeparturesHost {
 /** How long a removal waits for members to come online, and then for their news, in ms (our choice). */
 export const CATCH_UP_MS = 2_000;
 /** The polling interval while a removal waits to be in step, in ms (our choice). */
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** How long `leave` waits for somebody to take the goodbye, in ms (our choice). Then a farewell takes over. */
 const GOODBYE_MS = 2_000;
 
@@ -108,12 +108,12 @@ export class Departures {
 
   /** Members show a restored device their messages only once they have its grant, which takes a few round trips. */
   async #isInStep(): Promise<boolean> {
-    for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
+    for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
       let isInStep = false;
       // A failed command proves nothing, so it counts as not in step.
       await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => undefined);
       if (isInStep || waitedMs >= CATCH_UP_MS) return isInStep;
-      await firstValueFrom(this.#group.after(LOOK_MS));
+      await firstValueFrom(this.#group.after(POLL_INTERVAL_MS));
     }
   }
 
@@ -165,7 +165,7 @@ export class Departures {
       return true;
     }
     const out = stayOut(group.shell!, our);
-    const taken = group.people.length === 0 ? Promise.resolve(true) : this.isGoodbyeTaken(GOODBYE_MS);
+    const taken = group.people.length === 0 ? Promise.resolve(true) : this.isGoodbyeDelivered(GOODBYE_MS);
     const isTaken = await taken.finally(() => out.unsubscribe());
     await this.#remember();
     return isTaken;
@@ -173,15 +173,15 @@ export class Departures {
 
   /** Saves what this device needs if it returns. @param known the last message number that members can tell it */
   async #remember(known: number = -1): Promise<void> {
-    let past!: Past;
+    let past!: PastMembership;
     await this.#group.command((core) => void ({ past } = core));
     if (past.number > known) await this.#port.remembers(this.#group.name, past);
   }
 
   /** Waits until a member has this device's goodbye. @returns `false` if none has by then */
-  async isGoodbyeTaken(withinMs: number): Promise<boolean> {
+  async isGoodbyeDelivered(withinMs: number): Promise<boolean> {
     const shell = this.#group.shell!;
-    const taken$ = goodbyeTaken$(shell, this.#port.clock).pipe(
+    const taken$ = goodbyeDelivered$(shell, this.#port.clock).pipe(
       filter((taker) => taker === 'member'),
       map(() => true),
     );

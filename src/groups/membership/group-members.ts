@@ -6,23 +6,23 @@ import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
 import type { GroupEvent } from '../group.ts';
-import { letterKeyOf, openLetter } from '../keys/letters.ts';
+import { boxPublicKeyOf, openBox } from '../keys/sealed-box.ts';
 import type { Entry } from '../messages/log.ts';
-import type { Member, Membership, Profile } from './membership.ts';
+import type { Member, MembershipLog, OwnProfile } from './membership-log.ts';
 import type { Outcome } from '../core/outcome.ts';
 import { peopleIn } from './people.ts';
-import { Renewal } from '../keys/renewal.ts';
-import type { Since } from '../keys/renewal.ts';
+import { RotationSchedule } from '../keys/rotation-schedule.ts';
+import type { EpochStart } from '../keys/rotation-schedule.ts';
 import { LETTERS, RENEWAL } from '../core/saved-group.ts';
-import type { Keyring } from '../keys/seal.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
 import type { Sync } from '../sync/sync.ts';
 import { listOf } from '../messages/wire.ts';
 
 export interface GroupMembersPort {
   readonly our: PeerId;
-  readonly profile: Profile;
+  readonly profile: OwnProfile;
   readonly saved: ReadonlyMap<string, unknown>;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly ring: Keyring;
   readonly sync: Pick<Sync, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
   readonly keepers: GroupKeepers;
@@ -42,11 +42,11 @@ export interface GroupMembersPort {
 
 export class GroupMembers {
   readonly #port: GroupMembersPort;
-  readonly #members: Membership;
-  readonly #renewal: Renewal;
+  readonly #members: MembershipLog;
+  readonly #rotation: RotationSchedule;
   /** The secret and the public half of this device's key for letters. */
-  #letters: Uint8Array | undefined;
-  #letterKey: Uint8Array | undefined;
+  #boxSecretKey: Uint8Array | undefined;
+  #boxPublicKey: Uint8Array | undefined;
   /** Whether this device was a member, and not suspended, after the last merge. */
   isIn: boolean;
   /** Counts the changes of the members and the secrets. After each, more of what others broadcast may be readable. */
@@ -56,8 +56,8 @@ export class GroupMembers {
   constructor(port: GroupMembersPort) {
     this.#port = port;
     this.#members = port.members;
-    this.#letters = port.saved.get(LETTERS) as Uint8Array | undefined;
-    this.#renewal = new Renewal(port.our, port.saved.get(RENEWAL) as Since | undefined);
+    this.#boxSecretKey = port.saved.get(LETTERS) as Uint8Array | undefined;
+    this.#rotation = new RotationSchedule(port.our, port.saved.get(RENEWAL) as EpochStart | undefined);
     this.isIn = this.#isActive(port.our);
   }
 
@@ -69,11 +69,11 @@ export class GroupMembers {
   /** Call it every few seconds. */
   tick(): void {
     this.introduce();
-    this.#renew();
+    this.#rotateIfDue();
   }
 
   /** @param before devices that came by the same link. If one of them was removed, the link lets in nobody else */
-  letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
+  admit(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
     if (this.#isActive(device)) return;
     if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
     this.#grant(device, isOwn, name, false);
@@ -87,7 +87,7 @@ export class GroupMembers {
   #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
     if (!this.isIn || !this.#members.mayAdd(isOwn)) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
     if (!isOwn && this.#members.roles?.mayInvite === false) return this.#refuse('may-not-invite');
-    this.say(this.#members.letIn(device, isOwn, name, this.#port.now(), isAutomatic));
+    this.publish(this.#members.admit(device, isOwn, name, this.#port.now(), isAutomatic));
   }
 
   /** Why this device cannot remove these, if it cannot. The last removal that it can sign is kept for leaving. */
@@ -114,7 +114,7 @@ export class GroupMembers {
     // After its own removal, a device can sign nothing.
     const inOrder = [...devices].sort((a, b) => Number(a === our) - Number(b === our));
     const last = new Map(inOrder.map((device) => [device, lastMessageOf(device)] as const));
-    this.#sayWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
+    this.#publishWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
     assert(!devices.some((device) => this.#members.isIn(device)), 'a removal that was allowed ends its devices');
     if (this.isIn) return;
     keepers.writeGoodbye();
@@ -125,7 +125,7 @@ export class GroupMembers {
   revoke(grant: string): void {
     if (!this.isIn) return this.#refuse('not-a-member');
     if (this.#members.removalsLeft <= 1) return this.#refuse('no-removals-left');
-    if (this.say(this.#members.revoke(grant))) this.rotate();
+    if (this.publish(this.#members.revoke(grant))) this.rotate();
   }
 
   /**
@@ -142,9 +142,9 @@ export class GroupMembers {
    * Reads a letter with secrets and the statements that name them. Without secrets, its writer asks for them.
    * @returns whether it is for this device
    */
-  opens(letter: Uint8Array): boolean {
+  receiveSealedBox(letter: Uint8Array): boolean {
     const { ring, sync, keepers, isGenuine } = this.#port;
-    const content = this.#letters && openLetter(this.#letters, letter, ring.letterTag);
+    const content = this.#boxSecretKey && openBox(this.#boxSecretKey, letter, ring.sealedBoxTag);
     if (content === undefined) return false;
     const list = listOf(content);
     const isNews = list.filter((one) => ring.add(one)).length > 0;
@@ -158,7 +158,7 @@ export class GroupMembers {
   merge(statements: readonly Uint8Array[]): boolean {
     const { our, sync, outcome } = this.#port;
     const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
-    const { members: before, suspended, hasMoved } = this.#members;
+    const { members: before, suspended, isUpgraded: hasMoved } = this.#members;
     const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter(
       (one) => !this.#members.has(this.#members.idOf(one)),
     );
@@ -167,7 +167,7 @@ export class GroupMembers {
     this.useSecrets();
     const dropped = this.#port.changed(inside);
     outcome().news.push({ type: 'people', people: peopleIn(this.#members) });
-    if (hasMoved === false && this.#members.hasMoved === true) outcome().news.push({ type: 'moved' });
+    if (hasMoved === false && this.#members.isUpgraded === true) outcome().news.push({ type: 'moved' });
     const wasIn = this.isIn;
     this.isIn = this.#isActive(our);
     if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
@@ -178,7 +178,7 @@ export class GroupMembers {
   }
 
   /** Takes those secrets from the group's earlier topic that a statement names, and that this device lacks. */
-  bringSecrets(secrets: readonly Uint8Array[]): void {
+  importSecrets(secrets: readonly Uint8Array[]): void {
     const { ring, sync } = this.#port;
     if (!ring.addNamed(secrets, this.#members.secrets)) return;
     this.useSecrets();
@@ -188,8 +188,8 @@ export class GroupMembers {
   /** Signs that the group goes on under protocol v3, unless a member has. */
   announceUpgrade(): void {
     const { keepers, now } = this.#port;
-    if (!this.isIn || this.#members.hasMoved !== false) return;
-    this.say(this.#members.upgrade!());
+    if (!this.isIn || this.#members.isUpgraded !== false) return;
+    this.publish(this.#members.upgrade!());
     keepers.run((keeping) => keeping.hurry(now(), 'roll'));
   }
 
@@ -244,7 +244,7 @@ export class GroupMembers {
   }
 
   /** Signs statements, and merges each before it takes the next. @returns whether any was new */
-  say(statements: Iterable<object>): boolean {
+  publish(statements: Iterable<object>): boolean {
     let isNews = false;
     for (const statement of statements) isNews = this.merge([this.#port.sign(statement)]) || isNews;
     if (isNews) this.#port.sync.changed();
@@ -252,7 +252,7 @@ export class GroupMembers {
   }
 
   /** Members who are away get the new secret in letters. */
-  #sayWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
+  #publishWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
     const { ring, keepers, newSecret } = this.#port;
     const before = this.#members.secrets.join();
     const makeSecret = (): string => {
@@ -260,13 +260,13 @@ export class GroupMembers {
       ring.add(secret);
       return ring.hashOf(secret);
     };
-    this.say(make(makeSecret));
+    this.publish(make(makeSecret));
     if (this.#members.secrets.join() !== before) keepers.writeSecrets();
   }
 
   /** Replaces the key. Call it only while this device is a member. */
   rotate(): void {
-    this.#sayWithSecret((makeSecret) => this.#members.renew(makeSecret));
+    this.#publishWithSecret((makeSecret) => this.#members.rotateKey(makeSecret));
     assert(
       !this.#members.isKeyStale || !this.#members.mayRead(this.#port.our),
       'a new key excludes everybody who is out',
@@ -274,26 +274,26 @@ export class GroupMembers {
   }
 
   /** Rotates the key monthly, and when no member who is online has it. */
-  #renew(): void {
+  #rotateIfDue(): void {
     const { ring, sync, keepers, now } = this.#port;
     const { secrets, members } = this.#members;
-    const since = this.#renewal.look(secrets.join(), now());
+    const since = this.#rotation.observe(secrets.join(), now());
     if (since !== undefined) this.#save(RENEWAL, since);
     const isShared = [...members.values()].filter(({ isIn }) => isIn).length > 1;
     if (!isShared || !this.isIn) return;
-    if (this.#renewal.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
+    if (this.#rotation.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
   }
 
   /** Signs what others should know about this device, and do not. */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;
     // Each device has a key for letters of its own, and says so first of all.
-    const isFromBackup = this.#letters === undefined && saved.has('roll');
+    const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
     const key = (): Uint8Array => {
-      if (this.#letters === undefined) this.#save(LETTERS, (this.#letters = newSecret()));
-      return (this.#letterKey ??= letterKeyOf(this.#letters));
+      if (this.#boxSecretKey === undefined) this.#save(LETTERS, (this.#boxSecretKey = newSecret()));
+      return (this.#boxPublicKey ??= boxPublicKeyOf(this.#boxSecretKey));
     };
-    if (this.say(this.#members.introduce(profile, now(), key))) this.#port.introduced();
+    if (this.publish(this.#members.introduce(profile, now(), key))) this.#port.introduced();
     if (isFromBackup) keepers.askForSecrets();
   }
 

@@ -2,13 +2,13 @@
 import type { PeerId } from '../../base/ids.ts';
 import { claimantOf, isUnanswered } from './grants.ts';
 import type { KnownPerson } from '../core/news.ts';
-import type { Membership, Role } from './membership.ts';
+import type { MembershipLog, MemberRole } from './membership-log.ts';
 
 /** The roles, from the highest. */
-export const RANKS: readonly Role[] = ['owner', 'admin', 'member', 'reader'];
+export const RANKS: readonly MemberRole[] = ['owner', 'admin', 'member', 'reader'];
 
 /** Everybody who is, or was, in the group. A suspended device shows as out, which it is about to be. */
-export function peopleIn(roll: Membership): readonly KnownPerson[] {
+export function peopleIn(roll: MembershipLog): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
   const claimed = claimedIn(roll);
   const { suspended } = roll;
@@ -35,10 +35,10 @@ export function peopleIn(roll: Membership): readonly KnownPerson[] {
  * Devices that somebody let in as their own and that have been offline since, each with that person. A device that has
  * spoken decides for itself, so nobody can claim the messages of another.
  */
-function claimedIn(roll: Membership): ReadonlyMap<PeerId, PeerId> {
+function claimedIn(roll: MembershipLog): ReadonlyMap<PeerId, PeerId> {
   const { grants } = roll;
   const isSilent = (device: PeerId): boolean =>
-    !roll.hasSpoken(device) && grants.every((grant) => grant.device !== device || isUnanswered(grant));
+    !roll.hasProfile(device) && grants.every((grant) => grant.device !== device || isUnanswered(grant));
   return new Map(
     grants
       .filter((grant) => isUnanswered(grant) && isSilent(grant.device))

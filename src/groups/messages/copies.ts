@@ -5,7 +5,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { idOf } from './log.ts';
 import type { Entry } from './log.ts';
-import { hashOfMessage } from '../keys/seal.ts';
+import { hashOfMessage } from '../keys/group-crypto.ts';
 
 /** Copies of one message that are recognised as such: as many as a person can have devices. */
 const MAX_COPIES = 32;

@@ -10,7 +10,7 @@ import { encodePayload } from '../../marks/payload.ts';
 import { forkedIdOf, forkOrigin, partsOfOrigin } from './copies.ts';
 import { idOf } from './log.ts';
 import type { Entry, MessageLog, Said } from './log.ts';
-import { isLinkTo, shortHashOfMessage } from '../keys/seal.ts';
+import { isLinkTo, shortHashOfMessage } from '../keys/group-crypto.ts';
 import { isRecord } from '../sync/summaries.ts';
 import type { AskedReplica } from '../sync/sync.ts';
 import { listOf } from './wire.ts';

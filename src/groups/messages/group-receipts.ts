@@ -1,14 +1,14 @@
 /** Sends and reads delivery receipts, for a group's core. `receipts.ts` keeps count of them for the app. */
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog } from './log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { MAX_TELLERS, numbersIn } from './receipts.ts';
 import type { Numbers } from './receipts.ts';
 import type { Sync, SyncMessage } from '../sync/sync.ts';
 
 interface DirectPort {
   readonly our: PeerId;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly log: Pick<MessageLog, 'summary' | 'lineOf'>;
   readonly sync: Pick<Sync, 'versionOf'>;
 }
@@ -52,7 +52,7 @@ export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): vo
 export function receiptIn(
   summary: unknown,
   our: PeerId,
-  { members }: Membership,
+  { members }: MembershipLog,
   log: MessageLog,
 ): Numbers | undefined {
   const ours = [...members.values()].filter(({ person }) => person === members.get(our)?.person);

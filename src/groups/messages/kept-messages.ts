@@ -8,15 +8,15 @@ import type { Eraser } from './erasure/eraser.ts';
 import { brokenKey } from './forks.ts';
 import { floorKey } from './log.ts';
 import type { Entry, MessageLog } from './log.ts';
-import type { Membership } from '../membership/membership.ts';
-import { MOVED } from '../lifecycle/moved.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
 import type { Outcome } from '../core/outcome.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { Retractions, RETRACTIONS } from './retractions.ts';
 import type { RetractionsPort } from './retractions.ts';
 import type { VoidQuota } from '../roles/void-quota.ts';
 import { HAS_LATER } from '../core/saved-group.ts';
-import { isLinkTo } from '../keys/seal.ts';
+import { isLinkTo } from '../keys/group-crypto.ts';
 
 /** How much this device stores. */
 export interface Keep {
@@ -46,7 +46,7 @@ interface Stored {
 export class KeptMessages {
   readonly #our: PeerId;
   readonly #log: MessageLog;
-  readonly #members: Membership;
+  readonly #members: MembershipLog;
   readonly #protocol: GroupProtocol;
   /** `undefined` if this version of the group protocol only hides messages. */
   readonly #eraser: Eraser | undefined;
@@ -66,7 +66,7 @@ export class KeptMessages {
   constructor(
     our: PeerId,
     log: MessageLog,
-    members: Membership,
+    members: MembershipLog,
     protocol: GroupProtocol,
     keep: Keep,
     outcome: () => Outcome,
@@ -183,7 +183,7 @@ export class KeptMessages {
     this.#eraser?.stored(entry);
     if (isOfApp(entry)) this.apps.added(entry);
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
-    if (this.#protocol.isSuperseded && entry.data === MOVED) this.#outcome().news.push({ type: 'moved' });
+    if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().news.push({ type: 'moved' });
     const before = this.#log.get(author, number - 1);
     if (follows === undefined || follows !== before?.signed) this.#compare(before, entry);
     this.#compare(entry, this.#log.get(author, number + 1));

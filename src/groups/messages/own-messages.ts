@@ -1,7 +1,7 @@
 /** Decides which number and which place in the order our next message gets. Pure. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry, MessageLog } from './log.ts';
-import type { Past } from '../membership/membership.ts';
+import type { PastMembership } from '../membership/membership-log.ts';
 
 /**
  * How far the clocks of members may be apart, in ms. Nodes whose clocks differ by more do not connect. So a time that
@@ -22,7 +22,7 @@ export class OwnMessages {
   readonly #pastOrder: number;
 
   /** @param from what {@link skipTo} returned @param past if this device has left the group before */
-  constructor(our: PeerId, log: MessageLog, from: number = 1, past?: Past) {
+  constructor(our: PeerId, log: MessageLog, from: number = 1, past?: PastMembership) {
     this.#our = our;
     this.#log = log;
     this.#from = Math.max(from, (past?.number ?? 0) + 1);

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { Entry } from './log.ts';
 import { idsOf, wantedBy } from '../sync/replicas.ts';
-import { isDetached, shortHashOfMessage } from '../keys/seal.ts';
+import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';
 import type { SetReplica } from '../sync/sync.ts';
 import { listOf } from './wire.ts';
 

@@ -11,7 +11,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
 import { bodyOf as messageBody, saidIn } from './log.ts';
 import type { Entry, Said } from './log.ts';
-import { authorOf, bodyOf, isGenuine, isLinkTo, LINK_BYTES, linkTo } from '../keys/seal.ts';
+import { authorOf, bodyOf, hasValidSignature, isLinkTo, LINK_BYTES, linkTo } from '../keys/group-crypto.ts';
 import { isRecord } from '../sync/summaries.ts';
 import type { SyncMessage } from '../sync/sync.ts';
 
@@ -64,14 +64,14 @@ export interface MessageCodec {
 /** The format of group protocol v1: number, time, data and link. The time is also the place in the order. */
 export const TIMED_MESSAGES: MessageCodec = {
   entryOf: timedEntryOf,
-  entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => isGenuine(contexts, bytes)),
+  entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
   signed: (position, said, sign) => inlineEntry({ ...position, at: position.order }, said, sign),
 };
 
 /** The format of v2, which adds a Lamport timestamp and the optional fields of {@link Said}. It also reads v1's. */
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
-  entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => isGenuine(contexts, bytes)),
+  entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
   signed: (position, said, sign) => inlineEntry(position, withShortChange(said), sign, position.order),
 };
 

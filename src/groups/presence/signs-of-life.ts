@@ -7,7 +7,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { MessageLog } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { fieldsOf } from './presence.ts';
 import type { Plan } from './presence.ts';
 import { PART_BYTES } from '../sync/summaries.ts';
@@ -30,7 +30,7 @@ interface Sign {
 
 export class SignsOfLife {
   readonly #log: MessageLog;
-  readonly #members: Pick<Membership, 'members' | 'newest'>;
+  readonly #members: Pick<MembershipLog, 'members' | 'newest'>;
   /** The last numbers that members claim to have written, since the last tick. */
   readonly #claims = new Map<PeerId, number>();
   /** Members who gave a sign, and so may get ours. With the time at which we last took their statements. */
@@ -41,7 +41,7 @@ export class SignsOfLife {
   readonly #signs = new Map<PeerId, Sign>();
   #isUntold = true;
 
-  constructor(log: MessageLog, members: Pick<Membership, 'members' | 'newest'>) {
+  constructor(log: MessageLog, members: Pick<MembershipLog, 'members' | 'newest'>) {
     this.#log = log;
     this.#members = members;
   }

@@ -4,22 +4,22 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog, Said } from '../messages/log.ts';
-import type { Membership, Roles } from '../membership/membership.ts';
+import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import type { News } from '../core/news.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
 import { VoidFilter } from './void-filter.ts';
 import { VoidQuota } from './void-quota.ts';
-import { voidsOf } from './voids.ts';
+import { voidsOf } from './void-ranges.ts';
 
 /** The parts of the core that roles need. `protocol.ts` loads this file, so it cannot import their types. */
 export interface CoreRolesPort {
   readonly our: PeerId;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly kept: { voids: VoidQuota | undefined };
   readonly event: { readonly nowMs: number; tell(news: News): void; refuse(reason: string): void };
-  readonly membership: { readonly isIn: boolean; say(statements: Iterable<object>): boolean; introduce(): void };
+  readonly membership: { readonly isIn: boolean; publish(statements: Iterable<object>): boolean; introduce(): void };
   readonly keepers: { run(work: (keeping: { hurry(nowMs: number, name: string): void }) => void): void };
   readonly author: { readonly numbers: { next(order: number): { readonly number: number } } };
 }
@@ -72,11 +72,11 @@ export class CoreRoles {
   releaseOfficer(): void {
     const { our, members, log } = this.port;
     const role = voidsOf(members).silences(our) ? this.#roles.roleOf(our) : undefined;
-    if (role === 'owner' || role === 'admin') this.say(this.#roles.release([our], (device) => log.high(device)));
+    if (role === 'owner' || role === 'admin') this.publish(this.#roles.release([our], (device) => log.high(device)));
   }
 
-  say(statements: Iterable<object>): void {
-    if (this.port.membership.say(statements)) this.hurry();
+  publish(statements: Iterable<object>): void {
+    if (this.port.membership.publish(statements)) this.hurry();
   }
 
   hurry(): void {

@@ -1,9 +1,9 @@
 /** The open proposals of a group, by person. Pure. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Proposal } from '../group.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { peopleIn } from '../membership/people.ts';
-import { perCensus } from './per-census.ts';
+import { memoizedPerState } from './memoized-per-state.ts';
 
 /** A succession that this device could follow. */
 export interface OpenProposal extends Proposal {
@@ -11,7 +11,7 @@ export interface OpenProposal extends Proposal {
   readonly statement: string;
 }
 
-export const openProposalsOf: (members: Membership) => readonly OpenProposal[] = perCensus((members) => {
+export const openProposalsOf: (members: MembershipLog) => readonly OpenProposal[] = memoizedPerState((members) => {
   const { proposals } = members.roles!;
   const people = proposals.length === 0 ? [] : peopleIn(members);
   const personOf = (device: PeerId) => people.find(({ inside }) => inside.includes(device));
@@ -23,7 +23,7 @@ export const openProposalsOf: (members: Membership) => readonly OpenProposal[] =
 });
 
 /** One for each proposed owner: the last, which is the one that `follow` accepts. */
-export const proposalsOf: (members: Membership) => readonly Proposal[] = perCensus((members) => {
+export const proposalsOf: (members: MembershipLog) => readonly Proposal[] = memoizedPerState((members) => {
   const pairs = openProposalsOf(members).map(({ statement: _id, ...proposal }) => [proposal.person, proposal] as const);
   return [...new Map(pairs).values()];
 });

@@ -30,7 +30,7 @@ export class RoleCalls {
     const { now } = flagsOf(options, { now: true });
     await this.#catchUp();
     await this.#command((roles) => roles.expectToSet(id, role));
-    if (role === 'reader') await this.#hearAbout(id, now);
+    if (role === 'reader') await this.#catchUpOn(id, now);
     else if (role === 'member') await this.#catchUp(this.#group.people.find((one) => one.id === id)?.devices);
     await this.#command((roles) => roles.setRole(id, role));
   }
@@ -63,7 +63,7 @@ export class RoleCalls {
   }
 
   /** A restriction voids the messages that this device has not seen. @param isUrgent goes ahead after a warning */
-  async #hearAbout(id: PeerId, isUrgent: boolean): Promise<void> {
+  async #catchUpOn(id: PeerId, isUrgent: boolean): Promise<void> {
     const group = this.#group;
     const person = group.people.find((one) => one.id === id);
     if (person === undefined || person.role === 'reader') return;

@@ -4,14 +4,14 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { Inviters } from '../group.ts';
-import type { Role, Roles } from '../membership/membership.ts';
+import type { MemberRole, Roles } from '../membership/membership-log.ts';
 import type { KnownPerson } from '../core/news.ts';
 import { peopleIn } from '../membership/people.ts';
 import type { Refusals } from '../api/refusals.ts';
 import { RoleStatements } from '../membership/v3/role-statements.ts';
 import type { CoreRoles } from './core-roles.ts';
 import { openProposalsOf } from './proposals.ts';
-import { voidsOf } from './voids.ts';
+import { voidsOf } from './void-ranges.ts';
 
 /** The refusals that only these changes meet. */
 export const CHANGE_REFUSALS: Refusals = {
@@ -50,31 +50,31 @@ export class RoleChanges {
   }
 
   /** Refuses the current event unless this device can give the person that role. @returns whether it can */
-  expectToSet(id: PeerId, role: Role): boolean {
+  expectToSet(id: PeerId, role: MemberRole): boolean {
     if (!this.#expectRole(role === 'owner' ? 'owner' : undefined)) return false;
     const person = this.#person(id);
     return this.#core.expect(person === undefined ? 'nobody' : this.#statements.refusalToSet(person.inside, role));
   }
 
-  setRole(id: PeerId, role: Role): void {
+  setRole(id: PeerId, role: MemberRole): void {
     if (!this.expectToSet(id, role)) return;
     const { members, log } = this.#core.port;
     const { inside } = this.#person(id)!;
-    this.#core.say(this.#statements.setRole(inside, role, (device) => log.high(device)));
+    this.#core.publish(this.#statements.setRole(inside, role, (device) => log.high(device)));
     const isAsWanted = (device: PeerId): boolean => voidsOf(members).silences(device) === (role === 'reader');
     this.#expectEffect(this.#person(id)?.role === role && inside.every(isAsWanted));
   }
 
   setInviters(inviters: Inviters): void {
     if (!this.#expectRole('owner')) return;
-    this.#core.say(this.#statements.setInviters(inviters));
+    this.#core.publish(this.#statements.setInviters(inviters));
     this.#expectEffect(this.#roles.inviters === inviters);
   }
 
   takeOver(): void {
     const { our, members, membership } = this.#core.port;
     if (!this.#expectRole()) return;
-    if (this.#roles.roleOf(our) !== 'owner') this.#core.say(this.#statements.propose());
+    if (this.#roles.roleOf(our) !== 'owner') this.#core.publish(this.#statements.propose());
     membership.introduce();
     this.#core.releaseOfficer();
     this.#expectEffect(this.#roles.roleOf(our) === 'owner' && !voidsOf(members).silences(our));

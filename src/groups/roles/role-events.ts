@@ -1,16 +1,16 @@
 /** Derives the events about roles from the differences between two states of a membership log. Pure. */
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupEvent } from '../group.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { openProposalsOf } from './proposals.ts';
 import type { OpenProposal } from './proposals.ts';
 
 /** The part of a membership log that the events depend on. */
-export interface RoleState extends Pick<Membership, 'members' | 'grants' | 'suspended'> {
+export interface RoleState extends Pick<MembershipLog, 'members' | 'grants' | 'suspended'> {
   readonly proposals: readonly OpenProposal[];
 }
 
-export function stateOf(log: Membership): RoleState {
+export function stateOf(log: MembershipLog): RoleState {
   const { members, grants, suspended } = log;
   return { members, grants, suspended, proposals: openProposalsOf(log) };
 }

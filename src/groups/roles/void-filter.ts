@@ -5,18 +5,18 @@
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
 import type { Entry, MessageLog } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import type { News } from '../core/news.ts';
-import { voidsOf } from './voids.ts';
-import type { Voids } from './voids.ts';
+import { voidsOf } from './void-ranges.ts';
+import type { VoidRanges } from './void-ranges.ts';
 
 export class VoidFilter {
-  readonly #members: Membership;
+  readonly #members: MembershipLog;
   readonly #log: MessageLog;
   /** As of the last event, and so as the app knows them. */
-  #voids: Voids;
+  #voids: VoidRanges;
 
-  constructor(members: Membership, log: MessageLog) {
+  constructor(members: MembershipLog, log: MessageLog) {
     [this.#members, this.#log, this.#voids] = [members, log, voidsOf(members)];
   }
 
@@ -39,7 +39,7 @@ export class VoidFilter {
     news.push(...newsOf(this.visible(changed), revoked), ...this.#reports(revoked));
   }
 
-  #filtered(news: News, before: Voids): News | readonly News[] {
+  #filtered(news: News, before: VoidRanges): News | readonly News[] {
     if (news.type === 'now')
       return news.passing.kind === 'message' && this.#voids.silences(news.passing.author) ? [] : news;
     if (news.type === 'apps')
@@ -50,7 +50,7 @@ export class VoidFilter {
   }
 
   /** The stored entries that are hidden now and were not before, or the reverse. */
-  #changed(before: Voids, now: Voids): readonly Entry[] {
+  #changed(before: VoidRanges, now: VoidRanges): readonly Entry[] {
     return [...new Set([...before.ranges.keys(), ...now.ranges.keys()])].flatMap((device) => {
       const high = this.#log.high(device);
       if (before.versionUpTo(device, high) === now.versionUpTo(device, high)) return [];

@@ -5,11 +5,11 @@
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
 import type { Entry, MessageLog } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../messages/retractions.ts';
 import { groupBy } from '../membership/v3/grant-tree.ts';
-import { voidsOf } from './voids.ts';
-import type { Voids } from './voids.ts';
+import { voidsOf } from './void-ranges.ts';
+import type { VoidRanges } from './void-ranges.ts';
 
 /** Void messages of all readers together (our choice: more than anybody writes before hearing of a demotion). */
 export const MAX_VOID_MESSAGES = 1_024;
@@ -24,7 +24,7 @@ interface Size {
 }
 
 interface Tally {
-  readonly voids: Voids;
+  readonly voids: VoidRanges;
   /** Each author's are by number. */
   readonly chat: readonly Entry[];
   readonly size: Size;
@@ -32,11 +32,11 @@ interface Tally {
 }
 
 export class VoidQuota {
-  readonly #members: Membership;
+  readonly #members: MembershipLog;
   readonly #log: MessageLog;
   #tally: Tally | undefined;
 
-  constructor(members: Membership, log: MessageLog) {
+  constructor(members: MembershipLog, log: MessageLog) {
     [this.#members, this.#log] = [members, log];
   }
 
@@ -107,7 +107,7 @@ export class VoidQuota {
   }
 
   /** A reader may take back each message of theirs that is not void, once. @returns a name for that message */
-  #takenBackBy(entry: Entry, voids: Voids): string | undefined {
+  #takenBackBy(entry: Entry, voids: VoidRanges): string | undefined {
     if (entry.changes?.isTakenBack !== true || bytesOf([entry]) > MAX_TAKE_BACK_BYTES) return undefined;
     const [device, digits] = entry.changes.id.split('/') as [PeerId, string?];
     const number = Number(digits);

@@ -1,16 +1,16 @@
 /** The map of a group, as its core uses it: what it saves, tells the app and passes on. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Credentials } from '../keys/credentials.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import type { Outcome } from '../core/outcome.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { SharedMap } from './shared-map.ts';
 import type { MapEntry, MapPort } from './shared-map.ts';
 
 export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'> {
-  readonly credentials: Credentials;
+  readonly credentials: GroupCredentials;
   readonly protocol: GroupProtocol;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   /** When this device was restored from a backup, if ever. */
   restored(): number | undefined;
   /** What follows from the current event. */

@@ -8,20 +8,20 @@ import type { Author } from '../core/author.ts';
 import type { Broadcasts } from '../core/broadcasts.ts';
 import type { CurrentEvent } from '../core/current-event.ts';
 import type { Forks } from '../messages/forks.ts';
-import { Goodbye } from '../membership/goodbye.ts';
+import { GoodbyeTracker } from '../membership/goodbye-tracker.ts';
 import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
 import type { GroupMembers } from '../membership/group-members.ts';
 import { receiptIn } from '../messages/group-receipts.ts';
 import type { MessageLog } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import type { SyncState } from '../core/news.ts';
 import { SIGNS } from '../presence/now.ts';
 import type { Now } from '../presence/now.ts';
-import { Outsiders, ROLL } from '../membership/outsiders.ts';
+import { NonMembers, MEMBERSHIP_REPLICA } from '../membership/non-members.ts';
 import { Packets } from './packets.ts';
 import type { GroupProtocol } from '../protocol.ts';
-import { shortHash } from '../keys/seal.ts';
-import type { Keyring } from '../keys/seal.ts';
+import { shortHash } from '../keys/group-crypto.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
 import { SHARED } from './shared-data.ts';
 import { Sync } from './sync.ts';
 import type { SyncMessage, SyncPort } from './sync.ts';
@@ -33,7 +33,7 @@ export interface NeighboursPort {
   readonly our: PeerId;
   readonly protocol: GroupProtocol;
   readonly event: CurrentEvent;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;
   // These parts are made after this one, so its constructor must not read them.
@@ -52,18 +52,18 @@ export class Neighbours {
   /** The state that the app was last told. */
   state: SyncState = { hasNeighbours: false, isCaughtUp: false, isDelivered: true };
   readonly #port: NeighboursPort;
-  readonly #outsiders: Outsiders;
-  readonly #goodbye: Goodbye;
+  readonly #outsiders: NonMembers;
+  readonly #goodbye: GoodbyeTracker;
   /** The neighbours who were members before this event's first change of the members, if there was one. */
   #wereIn: readonly PeerId[] | undefined;
 
   constructor(port: NeighboursPort) {
     const { our, protocol, event, members, ring } = port;
     this.#port = port;
-    this.#goodbye = new Goodbye(our, members);
-    this.#outsiders = new Outsiders({
+    this.#goodbye = new GoodbyeTracker(our, members);
+    this.#outsiders = new NonMembers({
       members,
-      tell: (to, message) => this.packets.add(to, message, false),
+      send: (to, message) => this.packets.add(to, message, false),
       forget: (peer) => this.sync.left(peer, event.nowMs),
     });
     this.packets = new Packets({
@@ -81,7 +81,7 @@ export class Neighbours {
     const { members, membership } = this.#port;
     if (membership.isIn) return undefined;
     const isHeard = members.hasLeft ? !this.#goodbye.isPending : this.sync.isCaughtUp;
-    return isHeard && this.sync.isSettled ? 'member' : this.#goodbye.isKept ? 'keeper' : undefined;
+    return isHeard && this.sync.isSettled ? 'member' : this.#goodbye.isAtKeeper ? 'keeper' : undefined;
   }
 
   left(peer: PeerId): void {
@@ -137,7 +137,7 @@ export class Neighbours {
   /** Call it after each event. If the members changed, it turns away neighbours who are out, and hears new ones. */
   admit(): void {
     if (this.#wereIn === undefined) return;
-    this.#outsiders.turn(this.#wereIn);
+    this.#outsiders.membersChanged(this.#wereIn);
     for (const [peer, message] of this.#outsiders.admitted()) this.sync.received(peer, message, this.#port.event.nowMs);
     this.#wereIn = undefined;
   }
@@ -172,17 +172,17 @@ export class Neighbours {
     if (message.type === 'give' && message.name === SIGNS) return ephemeral.told(listOf(message.bytes), event.nowMs);
     if (message.type === 'have') author.numbers.recall(message.summaries['log']);
     const { keyChanges } = membership;
-    const heard = this.#outsiders.hear(from, message);
+    const heard = this.#outsiders.receive(from, message);
     if (heard !== undefined) this.sync.received(from, heard, event.nowMs);
     if (membership.keyChanges !== keyChanges) this.catchUp();
     if (message.type === 'hello') forks.compare(message.tips);
   }
 
   /** A neighbour's version vector is a receipt for the messages of all devices of our user. */
-  #learned(from: PeerId, { [ROLL]: roll, log: vector }: Readonly<Record<string, unknown>>): void {
+  #learned(from: PeerId, { [MEMBERSHIP_REPLICA]: roll, log: vector }: Readonly<Record<string, unknown>>): void {
     const { our, event, members, log } = this.#port;
     const wasPending = this.#goodbye.isPending;
-    this.#goodbye.heard(from, roll);
+    this.#goodbye.onSummary(from, roll);
     if (wasPending && !this.#goodbye.isPending) event.tell({ type: 'sync', ...this.state });
     const data = vector !== undefined && members.isIn(from) ? receiptIn(vector, our, members, log) : undefined;
     if (data !== undefined) this.#tell(from, 'got', data);
@@ -203,8 +203,8 @@ export class Neighbours {
       hashOf: (summaries) => shortHash(encodePayload(summaries, Infinity)),
       statusFor: (peer) => (members.mayRead(peer) ? port.author.status : null),
       mayHave: (peer, name) => {
-        if (name === ROLL) this.#goodbye.sending(peer);
-        return name === ROLL || members.mayRead(peer);
+        if (name === MEMBERSHIP_REPLICA) this.#goodbye.sending(peer);
+        return name === MEMBERSHIP_REPLICA || members.mayRead(peer);
       },
       tipsFor: (peer) => (protocol.detectsForks && members.mayRead(peer) ? port.forks.tipsOf(peer) : []),
       learned: (peer, summaries) => this.#learned(peer, summaries),

@@ -5,9 +5,9 @@
 import { concat } from '../../base/util/concat.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { Entry, MessageLog } from '../messages/log.ts';
-import type { Membership } from '../membership/membership.ts';
-import { AUTHOR_BYTES, isGenuine } from '../keys/seal.ts';
-import type { Keyring } from '../keys/seal.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import { AUTHOR_BYTES, hasValidSignature } from '../keys/group-crypto.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
 import { isRecord } from './summaries.ts';
 import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './sync.ts';
 import { listOf } from '../messages/wire.ts';
@@ -23,7 +23,7 @@ const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
  * @param merge adds statements, and says whether anything changed
  */
 export function rollReplicas(
-  members: Membership,
+  members: MembershipLog,
   contexts: readonly Uint8Array[],
   merge: (signed: readonly Uint8Array[]) => boolean,
 ): { readonly roll: Replica; readonly more: Replica } {
@@ -44,8 +44,8 @@ export function rollReplicas(
       },
       merge: (bytes) => {
         const news = listOf(bytes).filter((one) => !members.has(members.idOf(one)));
-        const isChanged = merge(news.slice(0, MAX_STATEMENTS).filter((one) => isGenuine(contexts, one)));
-        members.given(news.map((one) => members.idOf(one)));
+        const isChanged = merge(news.slice(0, MAX_STATEMENTS).filter((one) => hasValidSignature(contexts, one)));
+        members.noteReceived(news.map((one) => members.idOf(one)));
         return isChanged;
       },
     };
@@ -54,7 +54,7 @@ export function rollReplicas(
 }
 
 /** @param changed called when there is a new secret */
-export function secretsReplica(roll: Membership, ring: Keyring, changed: () => void): SetReplica {
+export function secretsReplica(roll: MembershipLog, ring: Keyring, changed: () => void): SetReplica {
   const missing = (): readonly string[] => roll.secrets.filter((hash) => !ring.has(hash));
   return {
     isSet: true,

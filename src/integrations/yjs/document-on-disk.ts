@@ -3,7 +3,7 @@ import type { HearsayError } from '../../base/errors.ts';
 import { readChain, readItem, writeItem } from '../../groups/keepers/client/chain.ts';
 import type { Item } from '../../groups/keepers/client/chain.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import { shortHash } from '../../groups/keys/seal.ts';
+import { shortHash } from '../../groups/keys/group-crypto.ts';
 
 export interface DocumentPort {
   /** The whole document, as it is now. */

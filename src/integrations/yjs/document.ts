@@ -8,7 +8,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/handle-port.ts';
 import type { Shared } from '../../groups/group.ts';
-import { shortHash } from '../../groups/keys/seal.ts';
+import { shortHash } from '../../groups/keys/group-crypto.ts';
 import type { Replica } from '../../groups/sync/sync.ts';
 import type { Passing } from '../../groups/messages/wire.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';

@@ -1,4 +1,4 @@
-import { shortHash } from '../../groups/keys/seal.ts';
+import { shortHash } from '../../groups/keys/group-crypto.ts';
 
 /** Members neither read nor pass on a message with a longer kind. */
 export const MAX_KIND_CHARACTERS = 80;

@@ -2,13 +2,13 @@
 import type { Bowl, Effects } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { AppLog } from '../../groups/messages/app-log.ts';
-import { waitingIn } from '../../groups/lifecycle/bring-along.ts';
+import { pendingCopiesIn } from '../../groups/lifecycle/pending-copies.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupShell } from '../../groups/core/group-shell.ts';
 import type { Entry } from '../../groups/messages/log.ts';
 import { protocolOf } from '../../groups/protocol.ts';
 import { refusalOf } from '../../groups/api/refusals.ts';
-import type { Voids } from '../../groups/roles/voids.ts';
+import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import type { WrappedRun } from '../../wrapper/audiences.ts';
@@ -85,7 +85,7 @@ export class AppChannel {
   }
 
   /** The entries that readers wrote. They are in the log, and count nowhere. `undefined` in a group without roles. */
-  get voids(): Voids | undefined {
+  get voids(): VoidRanges | undefined {
     return this.#group.protocol.roles?.voidsOf(this.#shell.members);
   }
 
@@ -105,7 +105,7 @@ export class AppChannel {
 
   /** Our messages from the group that this one replaced, until they are said again. */
   waiting(): readonly LoggedMessage[] {
-    return waitingIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
+    return pendingCopiesIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
   }
 
   /** The newest messages that removals have revoked, and the void ones. */

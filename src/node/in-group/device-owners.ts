@@ -5,13 +5,13 @@
  */
 import { claimantOf, isUnanswered } from '../../groups/membership/grants.ts';
 import type { Grant } from '../../groups/membership/grants.ts';
-import type { Membership } from '../../groups/membership/membership.ts';
+import type { MembershipLog } from '../../groups/membership/membership-log.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 /** For each list of grants: the owners of the devices that have yet to agree. */
 const found = new WeakMap<readonly Grant[], ReadonlyMap<PeerId, PeerId>>();
 
-export function ownerOf({ members, grants }: Pick<Membership, 'members' | 'grants'>, device: PeerId): PeerId {
+export function ownerOf({ members, grants }: Pick<MembershipLog, 'members' | 'grants'>, device: PeerId): PeerId {
   if (!found.has(grants)) found.set(grants, claimsIn(grants));
   const person = members.get(device)?.person ?? device;
   return found.get(grants)!.get(person) ?? person;

@@ -5,7 +5,7 @@
 import { save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import type { Entry } from '../../groups/messages/log.ts';
-import type { Voids } from '../../groups/roles/voids.ts';
+import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from '../../wrapper/object/call.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
@@ -44,7 +44,8 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppChannel;
   /** The last reading. The log may grow while a replay waits for a method. `undefined`: it fits no snapshot. */
-  #reading: { readonly log: string; readonly tails: readonly Tail[]; readonly voids: Voids | undefined } | undefined;
+  #reading:
+    { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
   /** The calls of the last reading by id, and those that the object has had since. */
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 

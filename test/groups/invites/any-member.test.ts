@@ -9,7 +9,7 @@ import { keysFrom, readGroupPart } from '../../../src/groups/invites/any-member/
 import { GRACE_MS, isOpen, keysIn } from '../../../src/groups/invites/any-member/link-keys.ts';
 import type { Offer } from '../../../src/groups/invites/any-member/link-port.ts';
 import { keyGrantIn, redemption } from '../../../src/groups/invites/any-member/link-statements.ts';
-import type { Membership } from '../../../src/groups/membership/membership.ts';
+import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
 import type { Group, HearsayNode, PeerId } from '../../../src/index.ts';
 import { tokenHash } from '../../../src/pals/invite-table.ts';
 import { INVITE_LIFE_MS, parseInvite } from '../../../src/pals/invite-link.ts';
@@ -20,7 +20,7 @@ import type { Friend } from '../support/friends.ts';
 
 const ANY = { anyMember: true } as const;
 const handleOf = (group: Group<string>): GroupHandle => implementationOf(group) as GroupHandle;
-const membersOf = (group: Group<string>): Membership => handleOf(group).shell!.members;
+const membersOf = (group: Group<string>): MembershipLog => handleOf(group).shell!.members;
 const openKeys = (group: Group<string>): number => keysIn(membersOf(group)).filter(isOpen).length;
 const names = (group: Group<string>): string[] => group.people.map(({ name }) => name).sort();
 const named = (group: Group<string>, ...all: string[]): Promise<unknown> =>

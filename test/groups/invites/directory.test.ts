@@ -20,7 +20,7 @@ test('whoever has redeemed an invite to a group may come again if something went
   const agent = directoryAgent({
     invite: (token) => invites.get(token),
     admission,
-    letIn: (name, _isOwn, person, called) => {
+    admit: (name, _isOwn, person, called) => {
       letIn.push(called);
       return Promise.resolve({ name, creator: OUR, secret: new Uint8Array(32), person });
     },
@@ -54,7 +54,7 @@ test('whoever cannot come in hears why if the group says so, and otherwise that 
   ];
   const letIn = (): Promise<never> => Promise.reject(errors.shift()!);
   const invite: SavedInvite = { group: 'trip', expiresMs: Infinity, people: 2, by: [FRIEND] };
-  await host.run(GROUPS, directoryAgent({ invite: () => invite, letIn, admission }));
+  await host.run(GROUPS, directoryAgent({ invite: () => invite, admit: letIn, admission }));
   const group = { creator: OUR, secret: new Uint8Array(32) };
   await host.poke(GROUPS, 'command', { type: 'group', name: 'trip', group } satisfies DirectoryCommand);
   const refusals: unknown[] = [];

@@ -5,10 +5,10 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { concat } from '../../../src/base/util/concat.ts';
-import { FirstMembers } from '../../../src/groups/membership/v1/first-members.ts';
-import { LaterMembers } from '../../../src/groups/membership/v2/later-members.ts';
-import type { Membership } from '../../../src/groups/membership/membership.ts';
-import { authorOf, bodyOf } from '../../../src/groups/keys/seal.ts';
+import { V1MembershipLog } from '../../../src/groups/membership/v1/v1-membership-log.ts';
+import { V2MembershipLog } from '../../../src/groups/membership/v2/v2-membership-log.ts';
+import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
+import { authorOf, bodyOf } from '../../../src/groups/keys/group-crypto.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { encodePayload } from '../../../src/marks/payload.ts';
 import { seededRandom } from '../../../src/base/random.ts';
@@ -28,9 +28,9 @@ function signed(by: PeerId, body: object): Uint8Array {
 class Person {
   readonly id: PeerId;
   person: PeerId;
-  members: Membership;
+  members: MembershipLog;
   /** What it signed with the first rules, and heard of them. */
-  readonly before: FirstMembers;
+  readonly before: V1MembershipLog;
   /** What its own node would not store. */
   readonly extra: Uint8Array[] = [];
   #clock = 0;
@@ -38,8 +38,8 @@ class Person {
   constructor(id: PeerId, rules: number) {
     this.id = id;
     this.person = id;
-    this.before = new FirstMembers(id, ANN);
-    this.members = rules === 1 ? this.before : new LaterMembers(id, ANN);
+    this.before = new V1MembershipLog(id, ANN);
+    this.members = rules === 1 ? this.before : new V2MembershipLog(id, ANN);
   }
 
   get all(): readonly Uint8Array[] {
@@ -51,7 +51,7 @@ class Person {
     return inside.map(({ device, person }) => `${ALL.indexOf(device)}:${ALL.indexOf(person)}`).join(' ');
   }
 
-  say(statements: Iterable<object>, members: Membership = this.members): boolean {
+  say(statements: Iterable<object>, members: MembershipLog = this.members): boolean {
     let isNews = false;
     for (const one of statements) isNews = members.merge([signed(this.id, one)]) || isNews;
     return isNews;
@@ -63,9 +63,9 @@ class Person {
     return this.say(this.members.introduce({ person: this.person, name: 'x' }, (this.#clock += 1), key));
   }
 
-  letIn(other: Person, isOwn: boolean, members: Membership = this.members): void {
+  letIn(other: Person, isOwn: boolean, members: MembershipLog = this.members): void {
     if (members.isIn(other.id) || !members.mayAdd()) return;
-    this.say(members.letIn(other.id, isOwn, 'x', (this.#clock += 1)), members);
+    this.say(members.admit(other.id, isOwn, 'x', (this.#clock += 1)), members);
     if (members !== this.members) return;
     other.person = isOwn ? this.person : other.id;
     other.hear(this);
@@ -73,7 +73,7 @@ class Person {
     this.hear(other);
   }
 
-  remove(other: PeerId, members: Membership = this.members): void {
+  remove(other: PeerId, members: MembershipLog = this.members): void {
     const hash = (): string =>
       createHash('sha256')
         .update(`${this.id} ${(this.#clock += 1)}`)
@@ -83,7 +83,7 @@ class Person {
   }
 
   /** Signs its old removals again, so that they may take the place of those that count. */
-  repeat(members: Membership, upTo: number): void {
+  repeat(members: MembershipLog, upTo: number): void {
     for (const one of [...members.signed(false).values()].filter((each) => authorOf(each) === this.id)) {
       const body = bodyOf(one) as { readonly type: string };
       if (body.type === 'remove') this.extra.push(signed(this.id, { ...body, upTo }));
@@ -97,7 +97,7 @@ class Person {
   /** The group goes on with the rules of today. */
   move(): void {
     const all = this.all;
-    this.members = new LaterMembers(this.id, ANN);
+    this.members = new V2MembershipLog(this.id, ANN);
     this.members.merge(all);
   }
 }
@@ -116,7 +116,7 @@ function meet(people: readonly Person[]): void {
 }
 
 /** A person's first device can come back as long as only later ones have removed it. */
-function isOutForGood(device: PeerId, members: Membership): boolean {
+function isOutForGood(device: PeerId, members: MembershipLog): boolean {
   const person = members.members.get(device)?.person;
   const others = [...members.members.values()].filter((one) => one.person === person && one.device !== device);
   return members.isRemoved(device) && (others.length === 0 || members.isIn(person!));

@@ -1,7 +1,7 @@
 /** What a later version adds does no harm, and reaches those who can read it. */
 import { expect, test } from '@jest/globals';
 import type { MessageLog } from '../../../src/groups/messages/log.ts';
-import { Keyring, linkTo, shortHash } from '../../../src/groups/keys/seal.ts';
+import { Keyring, linkTo, shortHash } from '../../../src/groups/keys/group-crypto.ts';
 import { SignsOfLife } from '../../../src/groups/presence/signs-of-life.ts';
 import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';
 import { Circle, NOW } from '../support/circle.ts';

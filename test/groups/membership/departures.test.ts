@@ -6,7 +6,7 @@ import { GROUPS } from '../../../src/groups/invites/directory-agent.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { FILE } from '../../../src/groups/core/group-shell.ts';
 import type { GroupShell } from '../../../src/groups/core/group-shell.ts';
-import { bodyOf } from '../../../src/groups/keys/seal.ts';
+import { bodyOf } from '../../../src/groups/keys/group-crypto.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import type { AnyLevel } from '../../../src/store/database/database.ts';
 import { openStore } from '../../../src/store/open-store.ts';

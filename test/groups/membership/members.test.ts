@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { LaterMembers } from '../../../src/groups/membership/v2/later-members.ts';
-import { Members } from '../../../src/groups/membership/v2/members.ts';
-import { MAX_LET_IN } from '../../../src/groups/membership/v2/rules.ts';
-import { signed } from '../../../src/groups/keys/seal.ts';
-import { saidIn } from '../../../src/groups/membership/v2/statement-wire.ts';
-import { CREATION, MAX_SAID } from '../../../src/groups/membership/v2/statements.ts';
-import type { Said, Statement } from '../../../src/groups/membership/v2/statements.ts';
+import { V2MembershipLog } from '../../../src/groups/membership/v2/v2-membership-log.ts';
+import { V2Roster } from '../../../src/groups/membership/v2/v2-roster.ts';
+import { MAX_ADMITTED } from '../../../src/groups/membership/v2/evaluation.ts';
+import { signed } from '../../../src/groups/keys/group-crypto.ts';
+import { decodeV2Statement } from '../../../src/groups/membership/v2/statement-wire.ts';
+import { CREATION, MAX_PER_GRANT } from '../../../src/groups/membership/statements.ts';
+import type { SignedStatement, Statement } from '../../../src/groups/membership/statements.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 
@@ -31,7 +31,7 @@ const [LAPTOP, PHONE, TABLET, WATCH] = ['laptop', 'phone', 'tablet', 'watch'].ma
   PeerId,
 ];
 
-function said(by: PeerId, statement: Statement): Said {
+function said(by: PeerId, statement: Statement): SignedStatement {
   const id = createHash('sha256')
     .update(JSON.stringify([by, statement]))
     .digest('hex')
@@ -40,8 +40,8 @@ function said(by: PeerId, statement: Statement): Said {
 }
 
 /** A group in which everybody hears everything at once, unless a test keeps something back. */
-class Group extends Members {
-  say(by: PeerId, statement: Statement): Said {
+class Group extends V2Roster {
+  say(by: PeerId, statement: Statement): SignedStatement {
     const one = said(by, statement);
     this.merge([one]);
     return one;
@@ -52,7 +52,7 @@ class Group extends Members {
     if (isOwn) this.say(whom, this.agreement(whom));
   }
 
-  remove(by: PeerId, whom: PeerId, upTo = 5): Said {
+  remove(by: PeerId, whom: PeerId, upTo = 5): SignedStatement {
     return this.say(by, this.removal(by, whom, upTo));
   }
 
@@ -62,7 +62,7 @@ class Group extends Members {
   }
 
   get inside(): string {
-    return [...this.all.values()]
+    return [...this.members.values()]
       .filter(({ isIn }) => isIn)
       .map((one) => NAMES.get(one.device))
       .sort()
@@ -70,7 +70,7 @@ class Group extends Members {
   }
 }
 
-function groupOf(creator: PeerId, statements: readonly Said[] = []): Group {
+function groupOf(creator: PeerId, statements: readonly SignedStatement[] = []): Group {
   const group = new Group(creator);
   group.merge(statements);
   return group;
@@ -105,7 +105,7 @@ describe('friends', () => {
     expect(group.inside).toBe('Ann Bob Cat');
     group.remove(BOB, CAT, 7);
     expect(group.inside).toBe('Ann Bob');
-    expect([CAT, BOB, EVE].map((one) => group.all.get(one)?.upTo)).toEqual([7, Infinity, undefined]);
+    expect([CAT, BOB, EVE].map((one) => group.members.get(one)?.upTo)).toEqual([7, Infinity, undefined]);
   });
 
   test('whom a removed member has let in stays, and nobody whom that member lets in later comes in', () => {
@@ -130,7 +130,7 @@ describe('friends', () => {
     const removal = early.removal(ANN, BOB, 9);
     group.say(ANN, { ...removal, keeps: group.statements.filter(({ by }) => by === BOB).map(({ id }) => id) });
     expect(group.inside).toBe('Ann Cat Dan');
-    expect(group.all.get(BOB)?.upTo).toBe(9);
+    expect(group.members.get(BOB)?.upTo).toBe(9);
   });
 
   test('a removed member who is let in again by a friend has no power over that friend', () => {
@@ -187,10 +187,10 @@ describe('devices of one person', () => {
   test('a device belongs to a person only if it agrees', () => {
     const group = groupOf(LAPTOP);
     group.say(LAPTOP, group.add(LAPTOP, BOB, true, 'mine'));
-    expect(group.all.get(BOB)?.person).toBe(BOB);
+    expect(group.members.get(BOB)?.person).toBe(BOB);
     expect(group.mayRemove(BOB, LAPTOP)).toBe(false);
     group.say(BOB, group.agreement(BOB));
-    expect(group.all.get(BOB)?.person).toBe(LAPTOP);
+    expect(group.members.get(BOB)?.person).toBe(LAPTOP);
     expect(group.mayRemove(BOB, LAPTOP)).toBe(true);
   });
 
@@ -254,8 +254,8 @@ describe('devices of one person', () => {
     group.say(PHONE, { ...group.add(PHONE, EVE, true, 'thief'), count: 1 });
     group.say(PHONE, group.add(PHONE, WATCH, true, 'thief'));
     group.say(WATCH, { ...group.agreement(WATCH), count: 1 });
-    expect(group.all.get(WATCH)?.person).toBe(WATCH);
-    expect(group.all.has(EVE)).toBe(false);
+    expect(group.members.get(WATCH)?.person).toBe(WATCH);
+    expect(group.members.has(EVE)).toBe(false);
   });
 });
 
@@ -277,7 +277,7 @@ describe('a key that can let somebody in', () => {
 
   test('is no member, and works once', () => {
     const group = withKey();
-    expect([group.inside, group.all.has(KEY)]).toEqual(['Ann', false]);
+    expect([group.inside, group.members.has(KEY)]).toEqual(['Ann', false]);
     use(group, CAT);
     expect([group.inside, group.mayAdd(KEY)]).toEqual(['Ann Cat', false]);
   });
@@ -308,7 +308,7 @@ describe('a key that can let somebody in', () => {
     const group = withKey(ANN, true);
     use(group, LAPTOP, true);
     group.say(LAPTOP, group.agreement(LAPTOP));
-    expect(group.all.get(LAPTOP)?.person).toBe(ANN);
+    expect(group.members.get(LAPTOP)?.person).toBe(ANN);
     group.remove(LAPTOP, ANN);
     expect(group.inside).toBe('laptop');
   });
@@ -362,7 +362,7 @@ describe('bounds', () => {
     const group = groupOf(ANN);
     const friends = Array.from({ length: 8 }, (_, i) => device(`friend ${i}`));
     for (const friend of friends) group.letIn(ANN, friend);
-    for (let i = 0; i < MAX_SAID - 8; i += 1) {
+    for (let i = 0; i < MAX_PER_GRANT - 8; i += 1) {
       const guest = device(`guest ${i}`);
       group.letIn(ANN, guest);
       group.remove(ANN, guest);
@@ -374,7 +374,7 @@ describe('bounds', () => {
 
   test('a person lets in so many at once, and more once somebody has left', () => {
     const group = groupOf(ANN);
-    for (let i = 0; i < MAX_LET_IN; i += 1) group.letIn(ANN, device(`friend ${i}`));
+    for (let i = 0; i < MAX_ADMITTED; i += 1) group.letIn(ANN, device(`friend ${i}`));
     expect(group.mayAdd(ANN)).toBe(false);
     group.remove(ANN, device('friend 3'));
     expect(group.mayAdd(ANN)).toBe(true);
@@ -386,12 +386,12 @@ describe('bounds', () => {
     group.letIn(EVE, BOB);
     const atEve = group.copy();
     group.remove(ANN, EVE);
-    const flood = Array.from({ length: 2 * MAX_SAID }, (_, i) =>
+    const flood = Array.from({ length: 2 * MAX_PER_GRANT }, (_, i) =>
       said(EVE, { ...atEve.add(EVE, device(`fake ${i}`), false, 'x'), count: 0 }),
     );
     group.merge(flood);
     expect(group.inside).toBe('Ann Bob');
-    expect(group.statements.length).toBeLessThan(2 * MAX_SAID);
+    expect(group.statements.length).toBeLessThan(2 * MAX_PER_GRANT);
   });
 });
 
@@ -434,8 +434,8 @@ test('any order of statements, in any portions, gives the same members, also for
         two.merge(one.statements);
         one.merge(two.statements);
       }
-      expect([...two.all]).toEqual([...one.all]);
-      expect([...groupOf(LAPTOP, one.statements).all]).toEqual([...one.all]);
+      expect([...two.members]).toEqual([...one.members]);
+      expect([...groupOf(LAPTOP, one.statements).members]).toEqual([...one.members]);
       expect(two.statements.map(({ id }) => id).sort()).toEqual(one.statements.map(({ id }) => id).sort());
     }),
     { numRuns: 300 },
@@ -443,15 +443,15 @@ test('any order of statements, in any portions, gives the same members, also for
 });
 
 test('the key of a backup that removed itself is removed by the first device, too', () => {
-  const [all, atLaptop] = [new Members(LAPTOP), new LaterMembers(LAPTOP, LAPTOP)];
+  const [all, atLaptop] = [new V2Roster(LAPTOP), new V2MembershipLog(LAPTOP, LAPTOP)];
   const say = (by: PeerId, statement: object): void => {
     const bytes = signed(by, () => new Uint8Array(64), statement);
-    all.merge([saidIn(bytes)!]);
+    all.merge([decodeV2Statement(bytes)!]);
     atLaptop.merge([bytes]);
   };
   say(LAPTOP, all.add(LAPTOP, WATCH, true, 'key', true));
   say(WATCH, all.removal(WATCH, WATCH, 0));
-  expect([all.toConfirm(LAPTOP), all.all.has(WATCH)]).toEqual([[WATCH], false]);
+  expect([all.toConfirm(LAPTOP), all.members.has(WATCH)]).toEqual([[WATCH], false]);
   const news = [...atLaptop.introduce({ person: LAPTOP, name: 'Ann' }, 0, () => new Uint8Array(32))];
   expect(news.at(-1)).toMatchObject({ type: 'remove', device: WATCH, upTo: 0 });
 });

@@ -1,6 +1,6 @@
 /** What members are called, also by members with the first version. */
 import { expect, test } from '@jest/globals';
-import { bodyOf } from '../../../src/groups/keys/seal.ts';
+import { bodyOf } from '../../../src/groups/keys/group-crypto.ts';
 import { Circle } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { FairShare } from '../../../src/groups/presence/fair-share.ts';
 import type { News } from '../../../src/groups/core/news.ts';
 import { PassingNumbers } from '../../../src/groups/presence/passing-numbers.ts';
-import { Keyring } from '../../../src/groups/keys/seal.ts';
+import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { Circle, LaterCircle, Member, NOW } from '../support/circle.ts';
 

@@ -4,7 +4,7 @@ import { primitives } from '../../../src/base/crypto/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import { Presence } from '../../../src/groups/presence/presence.ts';
-import { Keyring, linkTo } from '../../../src/groups/keys/seal.ts';
+import { Keyring, linkTo } from '../../../src/groups/keys/group-crypto.ts';
 import { SavedView } from '../../../src/runtime/broadcast/saved-view.ts';
 import { Broadcast } from '../../../src/runtime/broadcast/broadcast.ts';
 import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';

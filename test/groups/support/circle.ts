@@ -4,9 +4,9 @@
  */
 import { concat } from '../../../src/base/util/concat.ts';
 import { contextOf } from '../../../src/groups/keys/credentials.ts';
-import type { Credentials } from '../../../src/groups/keys/credentials.ts';
-import * as earlierRules from '../../../src/groups/membership/earlier-rules-code.ts';
-import { provideEarlierRules } from '../../../src/groups/protocol.ts';
+import type { GroupCredentials } from '../../../src/groups/keys/credentials.ts';
+import * as earlierRules from '../../../src/groups/membership/legacy-rules-chunk.ts';
+import { provideLegacyRules } from '../../../src/groups/protocol.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import * as keeperCode from '../../../src/groups/keepers/client/keeper-code.ts';
 import type { Outcome } from '../../../src/groups/core/outcome.ts';
@@ -15,7 +15,7 @@ import type { KeeperWish } from '../../../src/groups/keepers/client/group-keeper
 import type { Entry } from '../../../src/groups/messages/log.ts';
 import type { KnownPerson, News } from '../../../src/groups/core/news.ts';
 import { Order } from '../../../src/groups/messages/order.ts';
-import { Keyring, SECRET_BYTES, shortHash, signed } from '../../../src/groups/keys/seal.ts';
+import { Keyring, SECRET_BYTES, shortHash, signed } from '../../../src/groups/keys/group-crypto.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import { encodePayload } from '../../../src/marks/payload.ts';
 import { seededRandom } from '../../../src/base/random.ts';
@@ -23,7 +23,7 @@ import type { Random } from '../../../src/base/random.ts';
 import { identityFromSeed } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';
 
-provideEarlierRules(earlierRules);
+provideLegacyRules(earlierRules);
 
 export const NOW = 1_700_000_000_000;
 const KEEP: Keep = { messages: 10_000, bytes: 2 ** 24 };
@@ -150,7 +150,7 @@ export class Member {
     this.core.keepers.attach(keeperCode);
   }
 
-  get credentials(): Credentials {
+  get credentials(): GroupCredentials {
     const { secret, rules, began } = this.circle;
     return { creator: this.creator, secret, rules, began };
   }

@@ -2,9 +2,9 @@
  * A group under faults: messages get lost or come late, links break, disks fill up, and processes die in the middle of
  * a step, while members come and are removed. Everything follows from one seed.
  */
-import type { Credentials } from '../../../src/groups/keys/credentials.ts';
-import * as earlierRules from '../../../src/groups/membership/earlier-rules-code.ts';
-import { provideEarlierRules } from '../../../src/groups/protocol.ts';
+import type { GroupCredentials } from '../../../src/groups/keys/credentials.ts';
+import * as earlierRules from '../../../src/groups/membership/legacy-rules-chunk.ts';
+import { provideLegacyRules } from '../../../src/groups/protocol.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import type { GossipMark, Outcome as Followed } from '../../../src/groups/core/outcome.ts';
 import type { News } from '../../../src/groups/core/news.ts';
@@ -14,7 +14,7 @@ import { Heap } from '../../../src/tools/sim/heap.ts';
 import { identityFromSeed } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';
 
-provideEarlierRules(earlierRules);
+provideLegacyRules(earlierRules);
 
 export interface Scenario {
   readonly seed: string;
@@ -224,7 +224,7 @@ class World {
 export function coreOf(
   identity: Identity,
   name: string,
-  credentials: Credentials,
+  credentials: GroupCredentials,
   saved: ReadonlyMap<string, unknown>,
   nowMs: number,
   newSecret: () => Uint8Array,

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { SharedMap } from '../../../src/groups/sync/shared-map.ts';
 import type { MapEntry } from '../../../src/groups/sync/shared-map.ts';
-import { shortHash, signed } from '../../../src/groups/keys/seal.ts';
+import { shortHash, signed } from '../../../src/groups/keys/group-crypto.ts';
 import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { LaterCircle } from '../support/circle.ts';

@@ -19,12 +19,12 @@ export interface BackedUpApp {
 }
 
 /** Keeps an app from handling events while `read` runs. */
-export type Hold = <T>(name: string, read: () => Promise<T>) => Promise<T>;
+export type PauseApp = <T>(name: string, read: () => Promise<T>) => Promise<T>;
 
 const SEEN_BYTES = ID_BYTES + 1;
 
 /** Also those that do not run. Each is read between two of its events, so it has seen exactly what it has handled. */
-export async function readApps(store: Store, our: PeerId, hold: Hold): Promise<readonly BackedUpApp[]> {
+export async function readApps(store: Store, our: PeerId, hold: PauseApp): Promise<readonly BackedUpApp[]> {
   const apps: BackedUpApp[] = [];
   for (const name of store.agents.filter(mayBeApp)) {
     if (!(await isApp(store, name))) continue;

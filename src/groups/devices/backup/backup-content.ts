@@ -4,10 +4,10 @@
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../../attachments/backed-up-files.ts';
-import { credentialsOf, idOfGroup, isNewer, NEWEST_RULES, topicOf, versionOf } from '../../keys/credentials.ts';
-import { FAREWELL, GROUPS } from '../../invites/directory-agent.ts';
+import { credentialsOf, idOfGroup, isAboveV2, NEWEST_PROTOCOL, topicOf, versionOf } from '../../keys/credentials.ts';
+import { PENDING_LEAVE, GROUPS } from '../../invites/directory-agent.ts';
 import type { SavedGroup } from '../../invites/directory-agent.ts';
-import { isRecord } from '../../group-code.ts';
+import { isRecord } from '../../group-chunk.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
@@ -41,15 +41,15 @@ export interface NodeOnDisk {
 }
 
 /** By key, in CBOR. */
-export type Values = Readonly<Record<string, Uint8Array>>;
+export type EncodedValues = Readonly<Record<string, Uint8Array>>;
 
-export interface Content {
+export interface BackupContent {
   /** What the user is called. `null` if nobody has said it. */
   readonly name: string | null;
   /** The seed of the spare key. */
   readonly spare: Uint8Array;
   /** What the list of groups, `node.me` and each group have saved, by their names in the database. */
-  readonly saved: Readonly<Record<string, Values>>;
+  readonly saved: Readonly<Record<string, EncodedValues>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
   /** Backups of release 9ff840f have none, and that release ignores them. */
@@ -61,7 +61,7 @@ export interface Content {
    * The registers that `node.me` has saved. They are not in `saved`, since release 9ff840f would restore them without
    * the blocks, which looks like unblocking after an update.
    */
-  readonly trust?: Values | undefined;
+  readonly trust?: EncodedValues | undefined;
 }
 
 interface Friend {
@@ -92,30 +92,30 @@ const content = z.object({
   ),
   trust: z.optional(recordOf(bytes)),
   blocked: z.optional(z.array(z.custom<PeerId>(isPeerId))),
-}) satisfies z.ZodMiniType<Content, unknown>;
+}) satisfies z.ZodMiniType<BackupContent, unknown>;
 
-const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_RULES)), content });
+const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_PROTOCOL)), content });
 
 /**
  * Release 9ff840f would run a group of protocol v3 as one of v2, and without the group the restore would lose it
  * silently. So content with such a group has a form that makes that release ask for an update.
  */
-export function payloadOf(all: Content): Uint8Array {
+export function payloadOf(all: BackupContent): Uint8Array {
   const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
-  return encodePayload(isNewer({ rules: groupProtocol }) ? { groupProtocol, content: all } : all, Infinity);
+  return encodePayload(isAboveV2({ rules: groupProtocol }) ? { groupProtocol, content: all } : all, Infinity);
 }
 
 /** @returns `undefined` for that of a later version */
-export function contentOf(payload: Uint8Array): Content | undefined {
+export function contentOf(payload: Uint8Array): BackupContent | undefined {
   const data = dataIn(payload);
   return withNewerGroups.safeParse(data).data?.content ?? content.safeParse(data).data;
 }
 
 /** Who has saved which groups we are in. The one of all our devices is in no list that an app sees. */
-export const LISTS: readonly string[] = [GROUPS, ME];
+export const GROUP_LISTS: readonly string[] = [GROUPS, ME];
 
-/** The groups in one of the {@link LISTS}, by their keys there. */
-export function groupsIn(list: Values = {}): readonly (readonly [key: string, group: SavedGroup])[] {
+/** The groups in one of the {@link GROUP_LISTS}, by their keys there. */
+export function groupsIn(list: EncodedValues = {}): readonly (readonly [key: string, group: SavedGroup])[] {
   return Object.entries(list).flatMap(([key, value]) => {
     const group = dataIn(value);
     return typeof group === 'object' && group !== null && 'creator' in group && 'secret' in group
@@ -124,15 +124,15 @@ export function groupsIn(list: Values = {}): readonly (readonly [key: string, gr
   });
 }
 
-export async function readGroups(store: Store): Promise<Content['saved']> {
-  const read = async (name: string): Promise<readonly [string, Values]> => [
+export async function readGroups(store: Store): Promise<BackupContent['saved']> {
+  const read = async (name: string): Promise<readonly [string, EncodedValues]> => [
     name,
     Object.fromEntries((await store.readAgent(name))?.saved ?? []),
   ];
   // The goodbye to a group that was left is for this device to say.
-  const lists = (await Promise.all(LISTS.map(read))).map(
+  const lists = (await Promise.all(GROUP_LISTS.map(read))).map(
     ([name, list]) =>
-      [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(FAREWELL)))] as const,
+      [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(PENDING_LEAVE)))] as const,
   );
   for (const [, list] of lists)
     for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
@@ -166,7 +166,7 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
  * two days. So their addresses go where those are that worked. Whoever dials them checks the id.
  * @param reader whose book it will be
  */
-export async function readBook(
+export async function readAddressBook(
   { store, identity, limits, addresses = [], nowMs }: NodeOnDisk,
   friends: readonly Friend[],
   reader: PeerId,
@@ -189,7 +189,7 @@ export async function readBook(
 /** Everything in one commit. */
 export async function writeContent(
   device: NodeOnDisk,
-  { saved, pals, book, blocked = [] }: Omit<Content, 'name' | 'spare' | 'files' | 'apps'>,
+  { saved, pals, book, blocked = [] }: Omit<BackupContent, 'name' | 'spare' | 'files' | 'apps'>,
   apps: readonly EventChanges[] = [],
 ): Promise<void> {
   const { store } = device;
@@ -212,7 +212,7 @@ function palsOf(
   { store, identity, limits, nowMs }: NodeOnDisk,
   pals: readonly Friend[],
   blocked: readonly PeerId[],
-): Values {
+): EncodedValues {
   const random = seededRandom(store.incarnation);
   const core = new PalsCore({ self: identity.id, incarnation: store.incarnation, random, ...limits });
   const effects = pals.flatMap(({ id, lists }) => core.step({ type: 'Meet', peer: id, lists }, nowMs)).map(toEffect);

@@ -15,7 +15,7 @@ const VERSION = 1;
 const HEAD: Uint8Array = encoder.encode(`hearsay-backup-${VERSION}\n`);
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
-const SEALED_AT: number = HEAD.length + SALT_BYTES;
+const CIPHERTEXT_AT: number = HEAD.length + SALT_BYTES;
 const NONCE = new Uint8Array(12);
 /** 128 MiB and half a second for each guess: OWASP's first choice. */
 const LOG2_COST = 17;
@@ -25,7 +25,7 @@ function isArrayBuffer(data: unknown): data is ArrayBuffer {
   return Object.prototype.toString.call(data) === '[object ArrayBuffer]';
 }
 
-export async function sealBackup(content: Uint8Array, words: string): Promise<Uint8Array> {
+export async function encryptBackup(content: Uint8Array, words: string): Promise<Uint8Array> {
   const salt = primitives().randomBytes(SALT_BYTES);
   const sealed = primitives().seal(await keyOf(words, salt), NONCE, content, HEAD);
   const file = concat([HEAD, salt, sealed]);
@@ -49,15 +49,15 @@ export function checkBackup(data: Uint8Array): void {
   if (Number(version) > VERSION)
     throw badBackup('data', 'A later version of hearsay made this backup. Update hearsay, and try again.');
   const end = data.length - HASH_BYTES;
-  if (end < SEALED_AT || !primitives().isSame(primitives().sha256(data.subarray(0, end)), data.subarray(end)))
+  if (end < CIPHERTEXT_AT || !primitives().isSame(primitives().sha256(data.subarray(0, end)), data.subarray(end)))
     throw badBackup('data', 'This backup is damaged: a part of the file is missing, or was changed. Use another copy.');
 }
 
 /** @param typed the words, as somebody typed them @throws HearsayError `HEARSAY_BAD_BACKUP` */
-export async function openBackup(data: Uint8Array, typed: string): Promise<Uint8Array> {
+export async function decryptBackup(data: Uint8Array, typed: string): Promise<Uint8Array> {
   checkBackup(data);
-  const key = await keyOf(await readWords(typed), data.subarray(HEAD.length, SEALED_AT));
-  const content = primitives().open(key, NONCE, data.subarray(SEALED_AT, -HASH_BYTES), HEAD);
+  const key = await keyOf(await readWords(typed), data.subarray(HEAD.length, CIPHERTEXT_AT));
+  const content = primitives().open(key, NONCE, data.subarray(CIPHERTEXT_AT, -HASH_BYTES), HEAD);
   if (content === undefined)
     throw badBackup('words', 'These are not the words of this backup. Each file has its own six words.');
   return content;

@@ -8,7 +8,7 @@ import { lazily } from '../../../base/util/lazy-import.ts';
 
 /** 66 bits. With 100 cores and half a second for each guess, that is ten billion years. */
 const COUNT = 6;
-const PLACES = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'];
+const ORDINALS = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'];
 
 const loadList = /* @__PURE__ */ lazily(() =>
   import('@scure/bip39/wordlists/english.js').then(
@@ -27,7 +27,7 @@ export async function makeWords(): Promise<string> {
   const list = await loadList();
   const dice = primitives().randomBytes(2 * COUNT);
   // The list has 2,048 words, so none is more likely than another.
-  return PLACES.map((_, i) => list[(dice[2 * i]! * 256 + dice[2 * i + 1]!) % list.length]).join(' ');
+  return ORDINALS.map((_, i) => list[(dice[2 * i]! * 256 + dice[2 * i + 1]!) % list.length]).join(' ');
 }
 
 /**
@@ -41,7 +41,7 @@ export async function readWords(typed: string): Promise<string> {
     throw badBackup('words', `A backup has ${COUNT} words, and you gave ${words.length}. Type them again.`);
   const unknown = words.findIndex((word) => !list.includes(word));
   if (unknown >= 0)
-    throw badBackup('words', `The ${PLACES[unknown]} word is none that hearsay uses. Check its spelling.`);
+    throw badBackup('words', `The ${ORDINALS[unknown]} word is none that hearsay uses. Check its spelling.`);
   return words.join(' ');
 }
 

@@ -11,34 +11,34 @@ import type { GroupOnDisk, LeftOutFile } from '../../attachments/backed-up-files
 import { idOfGroup, topicOf } from '../../keys/credentials.ts';
 import { FOLDER, GROUP, GROUPS } from '../../invites/directory-agent.ts';
 import type { SavedGroup } from '../../invites/directory-agent.ts';
-import { protocolOf } from '../../group-code.ts';
+import { protocolOf } from '../../group-chunk.ts';
 import { LAST_PASSING, LETTERS, NEXT_NUMBER } from '../../core/saved-group.ts';
-import { authorOf } from '../../keys/seal.ts';
+import { authorOf } from '../../keys/group-crypto.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { markApp } from '../app-names.ts';
 import { changesOf, readApps } from './backup-apps.ts';
-import type { Hold } from './backup-apps.ts';
+import type { PauseApp } from './backup-apps.ts';
 import {
   contentOf,
   groupsIn,
-  LISTS,
+  GROUP_LISTS,
   payloadOf,
   readBlocked,
-  readBook,
+  readAddressBook,
   readFriends,
   readGroups,
   writeContent,
 } from './backup-content.ts';
-import type { Content, NodeOnDisk, Values } from './backup-content.ts';
-import { bytesOf, openBackup, sealBackup } from './backup-file.ts';
-import { letIn, membersOf } from './backup-key.ts';
+import type { BackupContent, NodeOnDisk, EncodedValues } from './backup-content.ts';
+import { bytesOf, decryptBackup, encryptBackup } from './backup-file.ts';
+import { admitOffline, membersOf } from './offline-admission.ts';
 import { badBackup, makeWords } from './backup-words.ts';
-import { LAST } from './last-backup.ts';
+import { LAST_BACKUP_KEY } from './last-backup.ts';
 import { IS_RESTORED, ME, TRUST } from '../me-agent.ts';
-import { writeName } from '../name.ts';
+import { writeName } from '../user-name.ts';
 
 export interface Backup {
   /** The content of the file. */
@@ -54,24 +54,24 @@ export interface MadeBackup extends Required<Backup> {
    * What the device has signed for the spare key, as ids by group. Nobody has seen it, so whoever removes the device
    * has to name it, or the backup ends, too.
    */
-  readonly unseen: Unseen;
+  readonly unseen: BackupGrants;
 }
 
-export type Unseen = Readonly<Record<string, string>>;
+export type BackupGrants = Readonly<Record<string, string>>;
 
 /** The backup that it began with. */
-const BEGAN_WITH = 'backup';
-const ROLL = 'roll';
+const RESTORED_FROM_KEY = 'backup';
+const MEMBERSHIP_LOG_KEY = 'roll';
 /** The name of a spare key, which nobody sees. */
-const SPARE = 'backup';
+const SPARE_KEY_NAME = 'backup';
 /** These belong to the device that saved them. */
-const OF_DEVICE = [NEXT_NUMBER, LAST_PASSING, LETTERS];
+const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_PASSING, LETTERS];
 
 /** @param name what the user is called, if somebody has said so */
 export async function makeBackup(
   device: NodeOnDisk,
   name: string | undefined,
-  hold: Hold = (_app, read) => read(),
+  hold: PauseApp = (_app, read) => read(),
 ): Promise<MadeBackup> {
   const words = await makeWords();
   const spare = primitives().randomBytes(32);
@@ -79,16 +79,16 @@ export async function makeBackup(
   const { dir, identity } = device;
   const groups = await readGroups(device.store);
   await loadRules(groups);
-  const { saved, said } = withDevice(groups, identity, key, SPARE, device);
+  const { saved, said } = withDevice(groups, identity, key, SPARE_KEY_NAME, device);
   const { files = [], leftOut = [] } =
     dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
   const pals = await readFriends(device.store);
-  const book = await readBook(device, pals, key.id);
+  const book = await readAddressBook(device, pals, key.id);
   const [apps, blocked] = [await readApps(device.store, identity.id, hold), await readBlocked(device.store)];
-  const ofMe = (isTrust: boolean): Values =>
+  const ofMe = (isTrust: boolean): EncodedValues =>
     Object.fromEntries(Object.entries(saved[ME] ?? {}).filter(([one]) => one.startsWith(TRUST) === isTrust));
   const optional = { files, apps, blocked, trust: ofMe(true) };
-  const content: Content = {
+  const content: BackupContent = {
     name: name ?? null,
     spare,
     saved: { ...saved, [ME]: ofMe(false) },
@@ -96,17 +96,17 @@ export async function makeBackup(
     book,
     ...optional,
   };
-  const data = await sealBackup(payloadOf(content), words);
-  device.store.writeMeta(LAST, encodePayload(device.nowMs));
+  const data = await encryptBackup(payloadOf(content), words);
+  device.store.writeMeta(LAST_BACKUP_KEY, encodePayload(device.nowMs));
   return { words, data, leftOut, unseen: said };
 }
 
-async function loadRules(saved: Content['saved']): Promise<void> {
-  for (const [, group] of LISTS.flatMap((list) => groupsIn(saved[list]))) await protocolOf(group).load?.();
+async function loadRules(saved: BackupContent['saved']): Promise<void> {
+  for (const [, group] of GROUP_LISTS.flatMap((list) => groupsIn(saved[list]))) await protocolOf(group).load?.();
 }
 
 /** The groups that an app sees. */
-function onDisk(saved: Content['saved'], our: PeerId): readonly GroupOnDisk[] {
+function onDisk(saved: BackupContent['saved'], our: PeerId): readonly GroupOnDisk[] {
   return groupsIn(saved[GROUPS]).map(([key, credentials]) => ({
     name: key.slice(GROUP.length),
     credentials,
@@ -126,7 +126,7 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
   const { store, identity, dir } = device;
   const [data, words] = [bytesOf((backup as Backup | null)?.data), backup.words];
   const hash = primitives().sha256(data);
-  const before = await store.readMeta(BEGAN_WITH);
+  const before = await store.readMeta(RESTORED_FROM_KEY);
   if (before !== undefined && primitives().isSame(before, hash)) return;
   const groups = [...((await store.readAgent(GROUPS))?.saved.keys() ?? [])].filter((key) => key.startsWith(GROUP));
   if (groups.length + (await readFriends(store)).length > 0)
@@ -134,18 +134,18 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
       field: 'backup',
       message: 'There are groups or friends in this `dir` already. Restore the backup in a new one.',
     });
-  const content = contentOf(await openBackup(data, words));
+  const content = contentOf(await decryptBackup(data, words));
   if (content === undefined)
     throw badBackup('data', 'A later version of hearsay made this backup. Update hearsay, and try again.');
   const { name } = content;
   const spare = identityFromSeed(content.spare);
   await loadRules(content.saved);
-  const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE, device);
+  const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE_KEY_NAME, device);
   // Ahead of the commit: after a crash or a full disk, the next start does all of it again.
   if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
   const apps = await Promise.all((content.apps ?? []).map((app) => changesOf(store, app)));
   for (const { agent } of apps) markApp(store, agent);
-  store.writeMeta(BEGAN_WITH, hash);
+  store.writeMeta(RESTORED_FROM_KEY, hash);
   if (name !== null && given === undefined) writeName(store, name, given);
   const me = { ...saved[ME], ...content.trust, [IS_RESTORED]: encodePayload(true) };
   await writeContent(device, { ...content, saved: { ...saved, [ME]: me } }, apps);
@@ -156,20 +156,20 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
  * @returns also the id of what `by` says about the device in each group
  */
 function withDevice(
-  saved: Content['saved'],
+  saved: BackupContent['saved'],
   by: Identity,
   device: Identity,
   called: string,
   { nowMs }: NodeOnDisk,
-): { readonly saved: Content['saved']; readonly said: Unseen } {
-  const all: Record<string, Values> = { ...saved };
+): { readonly saved: BackupContent['saved']; readonly said: BackupGrants } {
+  const all: Record<string, EncodedValues> = { ...saved };
   const said: Record<string, string> = {};
-  for (const name of LISTS) {
+  for (const name of GROUP_LISTS) {
     const { [FOLDER]: _folder, ...list }: Record<string, Uint8Array> = { ...saved[name] };
     for (const [key, group] of groupsIn(list)) {
       const values = { ...saved[topicOf(group)] };
-      const before = (dataIn(values[ROLL]) ?? []) as readonly Uint8Array[];
-      const roll = letIn(before, group, by, device, called, nowMs);
+      const before = (dataIn(values[MEMBERSHIP_LOG_KEY]) ?? []) as readonly Uint8Array[];
+      const roll = admitOffline(before, group, by, device, called, nowMs);
       const inside = membersOf(group, by.id, before);
       const { members } = inside;
       const next: SavedGroup = {
@@ -179,8 +179,8 @@ function withDevice(
         isRestored: members.has(device.id),
       };
       list[key] = encodePayload(next);
-      for (const one of OF_DEVICE) delete values[one];
-      all[topicOf(group)] = { ...values, [ROLL]: encodePayload(roll, Infinity) };
+      for (const one of DEVICE_LOCAL_KEYS) delete values[one];
+      all[topicOf(group)] = { ...values, [MEMBERSHIP_LOG_KEY]: encodePayload(roll, Infinity) };
       const news = roll.slice(before.length).find((one) => authorOf(one) === by.id);
       if (news !== undefined) said[idOfGroup(group)] = inside.idOf(news);
     }

@@ -3,9 +3,9 @@ import { dataIn } from '../../../marks/payload.ts';
 import type { NodeOnDisk } from './backup-content.ts';
 
 /** The store's meta key for that time, in ms since 1970. */
-export const LAST = 'backed-up';
+export const LAST_BACKUP_KEY = 'backed-up';
 
 /** When the device made its last backup. */
 export async function lastBackupMs({ store }: NodeOnDisk): Promise<number | undefined> {
-  return dataIn(await store.readMeta(LAST)) as number | undefined;
+  return dataIn(await store.readMeta(LAST_BACKUP_KEY)) as number | undefined;
 }

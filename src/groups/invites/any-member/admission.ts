@@ -13,9 +13,9 @@ import type { SavedGroup } from '../directory-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { AnyHandle } from '../../lifecycle/open-groups.ts';
 import { refusalOf } from '../../api/refusals.ts';
-import { isGenuine } from '../../keys/seal.ts';
+import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysOf, offerOf } from './link-keys.ts';
-import type { Admitted, LinkPort, Offer, Shown } from './link-port.ts';
+import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './link-port.ts';
 import { keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
@@ -31,19 +31,19 @@ interface Found {
 }
 
 export class Admission {
-  readonly #port: LinkPort;
+  readonly #port: AnyMemberLinkPort;
   readonly #changed: (handle: AnyHandle) => Promise<void>;
   /** When we last began to wait for the other members of each group. */
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
   /** @param changed called before a device gets the welcome. It never rejects */
-  constructor(port: LinkPort, changed: (handle: AnyHandle) => Promise<void>) {
+  constructor(port: AnyMemberLinkPort, changed: (handle: AnyHandle) => Promise<void>) {
     [this.#port, this.#changed] = [port, changed];
   }
 
   /** Merges what is valid, and ignores the rest: the answer that follows says why. */
-  async take(from: PeerId, data: unknown): Promise<void> {
-    const shown = (data ?? {}) as { readonly [Field in keyof Shown]?: unknown };
+  async receive(from: PeerId, data: unknown): Promise<void> {
+    const shown = (data ?? {}) as { readonly [Field in keyof LinkRequest]?: unknown };
     const { group, link } = shown;
     if (typeof link !== 'string') return;
     const found = await this.#open(group);
@@ -91,7 +91,7 @@ export class Admission {
   async #takeGrant({ saved, handle }: Found, link: string, bytes: unknown): Promise<void> {
     const grant = keyGrantIn(bytes);
     const nowMs = this.#port.node.clock.now();
-    if (grant?.link !== link || grant.expiresMs <= nowMs || !isGenuine(contextsOf(saved), grant.signed)) return;
+    if (grant?.link !== link || grant.expiresMs <= nowMs || !hasValidSignature(contextsOf(saved), grant.signed)) return;
     if (Math.abs(nowMs - (this.#waitedMs.get(handle) ?? -Infinity)) >= CATCH_UP_EVERY_MS) {
       this.#waitedMs.set(handle, nowMs);
       await handle.caughtUp(CATCH_UP_MS);
@@ -105,7 +105,7 @@ export class Admission {
     found: Found,
     device: PeerId,
     link: string,
-    shown: Partial<Record<keyof Shown, unknown>>,
+    shown: Partial<Record<keyof LinkRequest, unknown>>,
   ): void {
     const { members, nowMs } = core;
     const { name, signatures } = shown;
@@ -116,7 +116,7 @@ export class Admission {
     const left = signatures.filter((one): one is Uint8Array => isBytes(one) && one.length === SIGNATURE_BYTES);
     const context = contextFor(found.saved, key);
     const statements = redemption(context, key, { device, name }, () => left.shift() ?? new Uint8Array(0));
-    if (!statements.every((one) => isGenuine([context], one))) return;
+    if (!statements.every((one) => hasValidSignature([context], one))) return;
     core.bring(statements, []);
     // An event that throws saves nothing, so the key stays free.
     if (!members.mayRead(device)) throw refusalOf('full', found.handle.name);
@@ -125,5 +125,5 @@ export class Admission {
 
 /** A key signs under the protocol version of its grant, which may be from before an upgrade. */
 function contextFor(group: SavedGroup, { signed }: KeyGrant): Uint8Array {
-  return contextsOf(group).find((context) => isGenuine([context], signed)) ?? contextOf(group);
+  return contextsOf(group).find((context) => hasValidSignature([context], signed)) ?? contextOf(group);
 }

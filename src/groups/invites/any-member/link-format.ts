@@ -14,7 +14,7 @@ import { isAddress, isDialable, parseAddress } from '../../../transport/address/
 import { identityFromSeed, peerIdOf } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { isSpoken } from '../../keys/credentials.ts';
-import type { Contact } from '../directory-agent.ts';
+import type { PeerContact } from '../directory-agent.ts';
 import { bytesOf } from './link-statements.ts';
 
 export interface GroupPart {
@@ -27,7 +27,7 @@ export interface GroupPart {
   readonly grant: Uint8Array;
   readonly isGuest: boolean;
   /** The devices to ask, each with at least one address. */
-  readonly members: readonly Contact[];
+  readonly members: readonly PeerContact[];
 }
 
 /** Devices that a link names, the inviter included (our choice). */
@@ -48,7 +48,7 @@ export function keysFrom(token: Uint8Array, places: number): readonly Identity[]
 }
 
 /** The first candidates that can be dialled. Each gets its best address before any gets its second. */
-export function contactsAmong(candidates: readonly Contact[]): readonly Contact[] {
+export function contactsAmong(candidates: readonly PeerContact[]): readonly PeerContact[] {
   const contacts = candidates
     .map(({ id, addresses }) => ({
       id,
@@ -81,7 +81,7 @@ export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | '
   if (typeof rules === 'number' && !isSpoken({ rules }))
     throw bad('This group needs a newer version than yours. Update hearsay, then use the same link again.');
   const list: readonly unknown[] = Array.isArray(members) ? members.slice(0, MAX_CONTACTS) : [];
-  const contacts = list.flatMap((one, i): readonly Contact[] => {
+  const contacts = list.flatMap((one, i): readonly PeerContact[] => {
     const [key, ...told] = Array.isArray(one) ? (one as readonly unknown[]) : [];
     // A later version may have other forms of addresses.
     const known = told.slice(0, MAX_ADDRESSES).filter((each): each is string => typeof each === 'string');

@@ -1,7 +1,7 @@
 /** Reads the state of links that any member can honour from the membership log, and decides about them. Pure. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Grant } from '../../membership/grants.ts';
-import type { Membership } from '../../membership/membership.ts';
+import type { MembershipLog } from '../../membership/membership-log.ts';
 import { keyGrantIn } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
@@ -27,7 +27,7 @@ export const GRACE_MS: number = 14 * DAY_MS;
 const cache = new WeakMap<readonly Grant[], readonly LinkKey[]>();
 
 /** The keys of all links, also those that have ended. */
-export function keysIn(members: Membership): readonly LinkKey[] {
+export function keysIn(members: MembershipLog): readonly LinkKey[] {
   const { grants } = members;
   const keys =
     cache.get(grants) ??
@@ -48,24 +48,24 @@ export function isOpen({ grant }: LinkKey): boolean {
 }
 
 /** The keys of one link that can admit somebody, whatever the time is. */
-export function freeKeys(members: Membership, link: string): readonly LinkKey[] {
-  if (isSpoiled(members, link)) return [];
+export function freeKeys(members: MembershipLog, link: string): readonly LinkKey[] {
+  if (hasRemovedUser(members, link)) return [];
   const isBacked = ({ inviter }: LinkKey): boolean => members.mayRead(inviter) && mayInvite(members, inviter);
   return keysOf(members, link).filter((key) => isOpen(key) && key.users.length === 0 && isBacked(key));
 }
 
 /** A key has the rights that its inviter has now. */
-function mayInvite({ roles }: Membership, inviter: PeerId): boolean {
+function mayInvite({ roles }: MembershipLog, inviter: PeerId): boolean {
   const role = roles?.roleOf(inviter);
   return role === 'member' ? roles!.inviters === 'members' : role !== 'reader';
 }
 
-export function keysOf(members: Membership, link: string): readonly LinkKey[] {
+export function keysOf(members: MembershipLog, link: string): readonly LinkKey[] {
   return keysIn(members).filter((key) => key.link === link);
 }
 
 /** A person who came by a link and was removed still has it, so it admits nobody else. */
-function isSpoiled(members: Membership, link: string): boolean {
+function hasRemovedUser(members: MembershipLog, link: string): boolean {
   return keysOf(members, link).some(({ users }) => users.some((device) => members.isRemoved(device)));
 }
 
@@ -74,7 +74,7 @@ function isSpoiled(members: Membership, link: string): boolean {
  * @returns the keys that this member honours now, or why there are none
  */
 export function offerOf(
-  members: Membership,
+  members: MembershipLog,
   link: string,
   places: number,
   nowMs: number,
@@ -83,7 +83,7 @@ export function offerOf(
   const live = free.filter(({ expiresMs }) => expiresMs > nowMs);
   if (live.length > 0) return live;
   if (free.length > 0) return 'invite-expired';
-  if (isSpoiled(members, link)) return 'invite-used';
+  if (hasRemovedUser(members, link)) return 'invite-used';
   const unused = keys.filter(({ users }) => users.length === 0);
   if (unused.length === 0 && keys.length >= Math.max(1, places)) return 'invite-used';
   if (keys.some(({ inviter }) => members.members.has(inviter) && !members.isIn(inviter))) return 'inviter-gone';
@@ -92,7 +92,7 @@ export function offerOf(
 }
 
 /** The open keys that were signed by this device's person, or with `orBelow` all that it may end. */
-export function keysUnder(members: Membership, our: PeerId, orBelow: boolean): readonly LinkKey[] {
+export function keysUnder(members: MembershipLog, our: PeerId, orBelow: boolean): readonly LinkKey[] {
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
   const isAbove = (grant: Grant | undefined): boolean =>
     grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
@@ -104,8 +104,8 @@ export function keysUnder(members: Membership, our: PeerId, orBelow: boolean): r
   );
 }
 
-export function spoiled(members: Membership, keys: readonly LinkKey[]): readonly LinkKey[] {
-  return keys.filter(({ link }) => isSpoiled(members, link));
+export function withRemovedUser(members: MembershipLog, keys: readonly LinkKey[]): readonly LinkKey[] {
+  return keys.filter(({ link }) => hasRemovedUser(members, link));
 }
 
 /**

@@ -1,18 +1,18 @@
 /** The parts of a node that links need, and the messages between a newcomer and a member. Types only. */
 import type { PeerId } from '../../../base/ids.ts';
-import type { InvitedTo, Welcome } from '../directory-agent.ts';
+import type { InvitedTo, GroupWelcome } from '../directory-agent.ts';
 import type { Directory } from '../directory.ts';
-import type { InviterPort } from '../inviter.ts';
+import type { InviterPort } from '../inviter-client.ts';
 import type { RunningGroups } from '../../lifecycle/running-groups.ts';
 
-export interface LinkPort {
+export interface AnyMemberLinkPort {
   readonly node: InviterPort;
   readonly directory: Directory;
   readonly running: RunningGroups;
 }
 
 /** The poke that precedes each question of a newcomer. It has `grant`, or the other three fields. */
-export interface Shown {
+export interface LinkRequest {
   /** The group's id. */
   readonly group: string;
   /** The hash of the link's token. */
@@ -35,7 +35,7 @@ export interface Offer extends InvitedTo {
 
 /** A member's answer to a device that is in. */
 export interface Admitted extends InvitedTo {
-  readonly welcome: Welcome;
+  readonly welcome: GroupWelcome;
   /** Whether this link admitted the device. Otherwise it was a member before. */
   readonly isUser: boolean;
 }

@@ -7,11 +7,11 @@ import { primitives } from '../../../base/crypto/index.ts';
 import { ID_BYTES, isPeerId, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import type { Membership } from '../../membership/membership.ts';
-import { authorOf, bodyOf, shortHash, signed } from '../../keys/seal.ts';
+import type { MembershipLog } from '../../membership/membership-log.ts';
+import { authorOf, bodyOf, shortHash, signed } from '../../keys/group-crypto.ts';
 
 /** The fields that all grants of one link share. */
-export interface Terms {
+export interface LinkTerms {
   /** The hash of the link's token, in 32 bytes. */
   readonly link: Uint8Array;
   readonly expiresMs: number;
@@ -22,7 +22,7 @@ export interface KeyGrant {
   readonly id: string;
   readonly inviter: PeerId;
   readonly key: PeerId;
-  /** {@link Terms.link} in hex. */
+  /** {@link LinkTerms.link} in hex. */
   readonly link: string;
   readonly expiresMs: number;
   readonly count: number;
@@ -52,8 +52,8 @@ export function keyGrantIn(bytes: unknown): KeyGrant | undefined {
 }
 
 /** The statement by which this device grants a key. */
-export function* granting(members: Membership, key: PeerId, terms: Terms, nowMs: number): Iterable<object> {
-  for (const add of members.letIn(key, false, KEY_NAME, nowMs)) yield { ...add, isKey: true, ...terms };
+export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms, nowMs: number): Iterable<object> {
+  for (const add of members.admit(key, false, KEY_NAME, nowMs)) yield { ...add, isKey: true, ...terms };
 }
 
 /**
@@ -77,7 +77,7 @@ export function redemption(
 }
 
 /** The statements by which this device ends the grants of keys. Devices that a key has admitted stay. */
-export function* withdrawal(members: Membership, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
+export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
   // After an upgrade, keys that were granted under v2 end by statements of v3.
   const isV3 = members.roles !== undefined;
   const step = isV3 ? 1 : MAX_ENDS;
@@ -85,7 +85,7 @@ export function* withdrawal(members: Membership, keys: readonly KeyGrant[], nowM
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
     // An `add` has the same origin as any other statement that this device would sign now.
-    const [{ place, count }] = members.letIn(some[0]!.key, false, KEY_NAME, nowMs) as [Record<string, unknown>];
+    const [{ place, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [Record<string, unknown>];
     yield { ...ending(some, keeps, isV3), place, count };
   }
 }

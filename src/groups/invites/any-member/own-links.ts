@@ -12,19 +12,19 @@ import { INVITE_LIFE_MS } from '../../../pals/invite-link.ts';
 import { expectCount } from '../../../pals/invites.ts';
 import { TOKEN_BYTES } from '../../../pals/messages.ts';
 import { idOfGroup } from '../../keys/credentials.ts';
-import type { Contact } from '../directory-agent.ts';
+import type { PeerContact } from '../directory-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { LinkOptions } from '../../api/handle-port.ts';
 import type { AnyHandle } from '../../lifecycle/open-groups.ts';
 import { refusalOf } from '../../api/refusals.ts';
 import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
-import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, spoiled } from './link-keys.ts';
+import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, withRemovedUser } from './link-keys.ts';
 import type { LinkKey } from './link-keys.ts';
-import type { LinkPort } from './link-port.ts';
+import type { AnyMemberLinkPort } from './link-port.ts';
 import { bytesOf, granting, withdrawal } from './link-statements.ts';
-import type { Terms } from './link-statements.ts';
+import type { LinkTerms } from './link-statements.ts';
 
-interface Upkeep {
+interface Maintenance {
   /** When it last failed. */
   failedMs: number;
   /** The group's grants, as the table of invites last mirrored them. */
@@ -37,10 +37,10 @@ const DELIVERY_MS = 2_000;
 const RETRY_MS = 60_000;
 
 export class OwnLinks {
-  readonly #port: LinkPort;
-  readonly #followed = new WeakMap<AnyHandle, Upkeep>();
+  readonly #port: AnyMemberLinkPort;
+  readonly #followed = new WeakMap<AnyHandle, Maintenance>();
 
-  constructor(port: LinkPort) {
+  constructor(port: AnyMemberLinkPort) {
     this.#port = port;
   }
 
@@ -71,7 +71,7 @@ export class OwnLinks {
   }
 
   /** This device first, then the members who are online. */
-  async #contacts(handle: AnyHandle): Promise<readonly Contact[]> {
+  async #contacts(handle: AnyHandle): Promise<readonly PeerContact[]> {
     const { our, invites } = this.#port.node;
     const own = await invites.port.addresses();
     const online = await firstValueFrom(handle.online$, { defaultValue: new Set<PeerId>() });
@@ -83,7 +83,7 @@ export class OwnLinks {
   }
 
   /** Grants all keys or none. If expired keys take the room, they end first. @returns the grant of the first key */
-  async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: Terms): Promise<Uint8Array> {
+  async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: LinkTerms): Promise<Uint8Array> {
     const { our, clock } = this.#port.node;
     let first!: Uint8Array;
     const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
@@ -92,7 +92,7 @@ export class OwnLinks {
       if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
       for (const key of keys) {
         if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
-        membership.say(granting(members, key, terms, nowMs));
+        membership.publish(granting(members, key, terms, nowMs));
       }
       const granted = keysIn(members).filter((one) => keys.includes(one.key) && isOpen(one));
       if (granted.length < keys.length) throw noRoomError(handle.name, keys.length);
@@ -120,7 +120,7 @@ export class OwnLinks {
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
       // The removal stands, whatever becomes of this. Members refuse such a link anyway, and upkeep tries again.
-      else await this.#end(handle, () => spoiled(handle.shell!.members, under())).catch(() => undefined);
+      else await this.#end(handle, () => withRemovedUser(handle.shell!.members, under())).catch(() => undefined);
       await this.#mirror(handle);
     }
   }
@@ -154,23 +154,23 @@ export class OwnLinks {
     await firstValueFrom(merge(delivered$, handle.after(DELIVERY_MS)));
   }
 
-  /** Runs {@link tend} now, and whenever the members of the group or our neighbours there change. */
+  /** Runs {@link maintain} now, and whenever the members of the group or our neighbours there change. */
   follow(handle: AnyHandle): void {
     if (this.#followed.has(handle)) return;
     this.#followed.set(handle, { failedMs: -Infinity, mirrored: undefined });
-    handle.news$.subscribe(({ type }) => (type === 'people' || type === 'sync') && void this.tend(handle));
-    void this.tend(handle);
+    handle.news$.subscribe(({ type }) => (type === 'people' || type === 'sync') && void this.maintain(handle));
+    void this.maintain(handle);
   }
 
   /** Notes who has come, and ends the keys of our user that nobody may use any more. Never rejects. */
-  async tend(handle: AnyHandle): Promise<void> {
+  async maintain(handle: AnyHandle): Promise<void> {
     const { our, clock } = this.#port.node;
     const upkeep = this.#followed.get(handle);
     if (upkeep === undefined || handle.isClosed || Math.abs(clock.now() - upkeep.failedMs) < RETRY_MS) return;
     const due = (): readonly LinkKey[] => {
       const { members } = handle.shell!;
       const keys = keysUnder(members, our, false);
-      return [...new Set([...spoiled(members, keys), ...expired(keys, clock.now(), members.mayAdd())])];
+      return [...new Set([...withRemovedUser(members, keys), ...expired(keys, clock.now(), members.mayAdd())])];
     };
     try {
       const { grants } = handle.shell!.members;
@@ -206,7 +206,7 @@ export class OwnLinks {
 function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[], handle: AnyHandle): void {
   if (keys.length === 0) return;
   if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
-  membership.say(withdrawal(members, keys, nowMs));
+  membership.publish(withdrawal(members, keys, nowMs));
   if (keysIn(members).some((one) => isOpen(one) && keys.some(({ id }) => id === one.id)))
     throw handle.refusal('not-yours');
 }

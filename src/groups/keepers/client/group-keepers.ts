@@ -11,12 +11,12 @@ import type { FormerKeepers } from './former-keepers.ts';
 import type { Keeper } from '../../group.ts';
 import type * as KeeperCode from './keeper-code.ts';
 import type { Keeping } from './keeping.ts';
-import { KeyMail } from '../../keys/key-mail.ts';
+import { KeyDistribution } from '../../keys/key-distribution.ts';
 import type { News } from '../../core/news.ts';
-import type { Membership } from '../../membership/membership.ts';
+import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/uploads.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
-import type { Keyring } from '../../keys/seal.ts';
+import type { Keyring } from '../../keys/group-crypto.ts';
 import type { Progress } from './shelf.ts';
 import type { Replica, Sync } from '../../sync/sync.ts';
 import type { ToldKeepers } from './told-keepers.ts';
@@ -41,7 +41,7 @@ export type KeeperWish =
 
 export interface GroupKeepersPort {
   readonly our: PeerId;
-  readonly members: Membership;
+  readonly members: MembershipLog;
   readonly ring: Keyring;
   readonly saved: ReadonlyMap<string, unknown>;
   /** Whether a take-back erases the content of a message. */
@@ -101,7 +101,7 @@ export class GroupKeepers {
   isAsking = false;
   /** Whether something is on its way that members who are online keep. */
   isReading = false;
-  readonly #mail: KeyMail;
+  readonly #mail: KeyDistribution;
   /** The keepers and the secrets, as they were when the mail last noted their shelves. */
   #shelves = '';
   /** What the app knows. */
@@ -118,7 +118,7 @@ export class GroupKeepers {
     this.#places = new Map(
       keys.map((key) => [key.slice(PLACES.length), (saved.get(key) as Progress | null) ?? undefined]),
     );
-    this.#mail = new KeyMail(
+    this.#mail = new KeyDistribution(
       {
         our: port.our,
         members: port.members,
@@ -169,7 +169,7 @@ export class GroupKeepers {
         },
         wants: (keeper, name) =>
           !this.#isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
-        shelf: (keeper) => (this.#isInside(keeper) ? ring.shelfInside(keeper) : ring.shelf(keeper)),
+        shelf: (keeper) => (this.#isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
         merged: () => port.merged(),
         hashOf: tipOf,
         sealErasable: (name, item, upload) => (name === 'log' ? this.#uploads?.seal(item, upload) : undefined),
@@ -227,14 +227,14 @@ export class GroupKeepers {
 
   /** The id of the group's shelf at a keeper. */
   shelfAt(keeper: PeerId): string | undefined {
-    return this.#port.ring.shelf(keeper)?.id;
+    return this.#port.ring.storeAtKeeper(keeper)?.id;
   }
 
   /** The group was left: what others keep here for it goes, too, and the store purges its files. */
   wipe(): void {
     const { our, ring, outcome } = this.#port;
     outcome().isErasure = true;
-    outcome().wishes.push({ type: 'drop', keeper: our, shelf: ring.shelfInside(our).id });
+    outcome().wishes.push({ type: 'drop', keeper: our, shelf: ring.storeAtMember(our).id });
   }
 
   /** One event. */
@@ -245,9 +245,9 @@ export class GroupKeepers {
     this.isReading = this.#keeping.isReading;
     const ids = [...this.#keeping.keepers.keys()];
     const shelves = `${ids.join()} ${this.#port.members.secrets.join()}`;
-    if (shelves !== this.#shelves) for (const id of ids) this.#mail.noteShelf(id, true);
+    if (shelves !== this.#shelves) for (const id of ids) this.#mail.noteStore(id, true);
     this.#shelves = shelves;
-    this.#mail.look({ keeping: ids, answering: this.#keeping.answering, isClosed: this.#keeping.isClosed });
+    this.#mail.flush({ keeping: ids, answering: this.#keeping.answering, isClosed: this.#keeping.isClosed });
     this.#uploads?.look(this.#keeping.answering, (keeper) => this.#keeping!.isPutting(keeper, 'log'));
     const keepers = this.#keepers;
     const told = JSON.stringify(keepers);
@@ -295,12 +295,12 @@ export class GroupKeepers {
   /** A friend says where it can be dialled, so that other members find it. */
   introduced(keeper: PeerId, addresses: unknown): void {
     // After an upgrade, this device numbers its entries of the map in the topic of v3 alone.
-    if (this.#port.members.hasMoved !== true) this.#port.told.introduced(keeper, addresses);
+    if (this.#port.members.isUpgraded !== true) this.#port.told.introduced(keeper, addresses);
   }
 
   /** A keeper refused a letter, or was gone before it got one. */
   returned(keeper: PeerId): void {
-    this.#mail.returned(keeper);
+    this.#mail.postFailed(keeper);
   }
 
   /** @param friends the peers that our user added */
@@ -332,7 +332,7 @@ export class GroupKeepers {
     const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksLastWords());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
     // Each shelf costs some hashes, and people may have thousands of friends.
-    const seed = parseInt(ring.shelf(NOBODY)?.id.slice(0, 8) ?? '0', 16);
+    const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
     const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
     ranked.sort((a, b) => a.rank - b.rank);
     const told = isNeeded ? this.#findTold() : [];
@@ -364,7 +364,7 @@ export class GroupKeepers {
       const text = addresses.join();
       if (this.#found.get(keeper) !== text) outcome().wishes.push({ type: 'find', keeper, addresses });
       this.#found.set(keeper, text);
-      this.#mail.noteShelf(keeper, false);
+      this.#mail.noteStore(keeper, false);
       return keeper;
     });
   }

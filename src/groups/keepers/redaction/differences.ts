@@ -4,7 +4,7 @@ import { encodePayload } from '../../../marks/payload.ts';
 import { DETACHED_MESSAGES } from '../../messages/erasure/detached-messages.ts';
 import { idOf } from '../../messages/log.ts';
 import type { Entry } from '../../messages/log.ts';
-import { AUTHOR_BYTES, headerOf } from '../../keys/seal.ts';
+import { AUTHOR_BYTES, headerOf } from '../../keys/group-crypto.ts';
 import { listOf } from '../../messages/wire.ts';
 
 /** The messages that have a content to erase. */

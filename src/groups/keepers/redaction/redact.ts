@@ -7,7 +7,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperLinks } from '../client/keeper-links.ts';
 import { REPLACE } from '../server/wire.ts';
 import { readItem } from '../client/chain.ts';
-import { chainWith } from '../../keys/shelf-seal.ts';
+import { chainWith } from '../../keys/keeper-store-keys.ts';
 import { blanked } from './differences.ts';
 import { openOwn, sealOwn } from './own-items.ts';
 import type { OwnItem } from './own-items.ts';

@@ -5,19 +5,19 @@
  * A translated statement keeps its id of 16 bytes. On the wire of v3, 16 zero bytes follow it.
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { earlierIn, removalsIn } from '../v1/earlier-members.ts';
-import type { Roll } from '../v1/roll.ts';
-import { bodyOf } from '../../keys/seal.ts';
-import { CREATION } from '../v2/statements.ts';
-import type { Add, Removal, Said } from '../v2/statements.ts';
+import { translateV1, removalsIn } from '../v1/translation-to-v2.ts';
+import type { V1Roster } from '../v1/v1-roster.ts';
+import { bodyOf } from '../../keys/group-crypto.ts';
+import { CREATION } from '../statements.ts';
+import type { Add, Removal, SignedStatement } from '../statements.ts';
 import { groupBy } from '../v3/grant-tree.ts';
 
 /** @param roll the statements of v1 @param statements those of v2. The result does not depend on their order */
-export function translated(roll: Roll, statements: Iterable<Said>): readonly Said[] {
+export function translated(roll: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
   const all = [
-    ...earlierIn(roll).said.filter((one) => !isRemoval(one)),
+    ...translateV1(roll).statements.filter((one) => !isRemoval(one)),
     // Each by itself, since a removal of v3 may keep one and cut another.
-    ...roll.statements.flatMap((one) => removalsIn(roll.places, [one])),
+    ...roll.statements.flatMap((one) => removalsIn(roll.evaluatedGrants, [one])),
     ...statements,
   ];
   const byId = new Map(all.map((one) => [one.id, one]));
@@ -29,7 +29,7 @@ export function translated(roll: Roll, statements: Iterable<Said>): readonly Sai
     const isKey = isAdd(one) && one.statement.isKey === true;
     return [one, ...((isKey && byPlace.get(id)) || [])].flatMap(idsOf);
   };
-  return all.flatMap((one): readonly Said[] => {
+  return all.flatMap((one): readonly SignedStatement[] => {
     if (isRemoval(one)) return partsOf(one, one.statement.keeps.flatMap(withDependents));
     return isAdd(one) ? [grantOf(one), ...impliedAgreement(one, byPlace.get(one.id) ?? [])] : [one];
   });
@@ -39,20 +39,23 @@ export function translated(roll: Roll, statements: Iterable<Said>): readonly Sai
  * v2 lets a claimed device invite before it has agreed, and v3 does not. So that its guests stay, using the grant
  * counts as agreeing. @param under the statements that name the grant as their place
  */
-function impliedAgreement({ id, statement: { isOwn, device, count } }: Said<Add>, under: readonly Said[]): Said[] {
+function impliedAgreement(
+  { id, statement: { isOwn, device, count } }: SignedStatement<Add>,
+  under: readonly SignedStatement[],
+): SignedStatement[] {
   const said = under.filter(({ by, statement }) => isOwn && by === device && statement.count > count);
   const add = said.some(({ statement }) => statement.type === 'agree') ? undefined : said.find(isAdd);
   return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
 }
 
 /** The rules of v2 do not read the `link` of a key. Those of v3 do. */
-function grantOf(add: Said<Add>): Said {
+function grantOf(add: SignedStatement<Add>): SignedStatement {
   const { link } = add.statement.isKey === true ? (bodyOf(add.signed) as { readonly link?: unknown }) : {};
   return { ...add, statement: { ...add.statement, reign: CREATION, ...(isBytes(link) && { link }) } };
 }
 
 /** A removal of v3 ends one grant, and its author needs the authority for that one. */
-function partsOf(removal: Said<Removal>, kept: readonly string[]): readonly Said<Removal>[] {
+function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): readonly SignedStatement<Removal>[] {
   const { place, count, device, upTo } = removal.statement;
   const [ends, ids] = [endsOf(removal), idsOf(removal)];
   const shared = { type: 'remove', place, count, keeps: [...kept, ...ids], upTo, knew: ends.length - 1 } as const;
@@ -64,20 +67,20 @@ function partsOf(removal: Said<Removal>, kept: readonly string[]): readonly Said
 }
 
 /** The ids of the translations of a statement. Each further grant that a removal ends lends its id to one. */
-function idsOf(one: Said): readonly string[] {
+function idsOf(one: SignedStatement): readonly string[] {
   const others = isRemoval(one) ? endsOf(one).slice(1) : [];
   return [one.id, ...others.map((grant) => one.id + (grant === CREATION ? 'f'.repeat(one.id.length) : grant))];
 }
 
 /** A removal of v1 may name any text. */
-function endsOf({ statement }: Said<Removal>): readonly string[] {
+function endsOf({ statement }: SignedStatement<Removal>): readonly string[] {
   return [...new Set(statement.ends)].filter((grant) => grant === CREATION || /^[0-9a-f]{32}$/.test(grant));
 }
 
-function isAdd(one: Said): one is Said<Add> {
+function isAdd(one: SignedStatement): one is SignedStatement<Add> {
   return one.statement.type === 'add';
 }
 
-function isRemoval(one: Said): one is Said<Removal> {
+function isRemoval(one: SignedStatement): one is SignedStatement<Removal> {
   return one.statement.type === 'remove';
 }

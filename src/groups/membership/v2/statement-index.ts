@@ -1,16 +1,16 @@
 /** An index of the statements of group protocol v2, by place, for the census of `rules.ts`. Pure. */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION, QUOTAS } from './statements.ts';
-import type { Add, Removal, Said } from './statements.ts';
+import { byAge, CREATION, QUOTAS } from '../statements.ts';
+import type { Add, Removal, SignedStatement } from '../statements.ts';
 
-export class Statements {
-  readonly #all: ReadonlyMap<string, Said>;
-  readonly #byPlace = new Map<string, Said[]>();
-  readonly #removals = new Map<string, Said<Removal>[]>();
-  readonly #found = new Map<string, readonly Said[]>();
-  readonly #overruling = new Map<string, readonly Said<Removal>[]>();
+export class StatementIndex {
+  readonly #all: ReadonlyMap<string, SignedStatement>;
+  readonly #byPlace = new Map<string, SignedStatement[]>();
+  readonly #removals = new Map<string, SignedStatement<Removal>[]>();
+  readonly #found = new Map<string, readonly SignedStatement[]>();
+  readonly #overruling = new Map<string, readonly SignedStatement<Removal>[]>();
 
-  constructor(creator: PeerId, given: Iterable<Said>) {
+  constructor(creator: PeerId, given: Iterable<SignedStatement>) {
     this.#all = new Map([...given].map((one) => [one.id, one]));
     for (const one of [...this.#all.values()].sort(byAge)) {
       const { statement, by } = one;
@@ -19,12 +19,13 @@ export class Statements {
       if (by !== device || (add?.isOwn === true && statement.count <= add.count)) continue;
       listAt(this.#byPlace, statement.place).push(one);
       if (statement.type === 'remove')
-        for (const place of new Set(statement.ends)) listAt(this.#removals, place).push(one as Said<Removal>);
+        for (const place of new Set(statement.ends))
+          listAt(this.#removals, place).push(one as SignedStatement<Removal>);
     }
   }
 
   /** Whether that statement lets in a device of the same person. */
-  isOwn({ id, statement }: Said): boolean {
+  isOwn({ id, statement }: SignedStatement): boolean {
     return (
       statement.type === 'add' &&
       statement.isOwn &&
@@ -33,29 +34,29 @@ export class Statements {
   }
 
   /** The removals that name the place, by the person itself and those above. Who can overrule others comes first. */
-  removalsOf(place: string): readonly Said<Removal>[] {
+  removalsOf(place: string): readonly SignedStatement<Removal>[] {
     return once(this.#overruling, place, () => this.#removalsOf(place));
   }
 
-  #removalsOf(place: string): readonly Said<Removal>[] {
+  #removalsOf(place: string): readonly SignedStatement<Removal>[] {
     const people = this.#above(place);
-    const rank = (one: Said): number => people.indexOf(this.#personAt(one.statement.place));
+    const rank = (one: SignedStatement): number => people.indexOf(this.#personAt(one.statement.place));
     return [...(this.#removals.get(place) ?? [])]
       .filter((one) => rank(one) >= 0)
       .sort((a, b) => rank(b) - rank(a) || this.#since(a) - this.#since(b) || byAge(a, b));
   }
 
   /** What the device has said from that place, with bounds. Nobody can push out what a removal by others keeps. */
-  at(place: string, device: PeerId): readonly Said[] {
+  at(place: string, device: PeerId): readonly SignedStatement[] {
     return once(this.#found, place, () => this.#at(place, device));
   }
 
-  #at(place: string, device: PeerId): readonly Said[] {
+  #at(place: string, device: PeerId): readonly SignedStatement[] {
     const said = this.#byPlace.get(place) ?? [];
     const kept = this.removalsOf(place).flatMap(({ by, statement }) => (by === device ? [] : statement.keeps));
     const ofPlace = new Map(said.map((one) => [one.id, one]));
     const first = [...new Set(kept)].flatMap((id) => ofPlace.get(id) ?? []);
-    const isLasting = ({ statement: { type } }: Said): boolean =>
+    const isLasting = ({ statement: { type } }: SignedStatement): boolean =>
       type === 'add' || type === 'remove' || type === 'agree';
     const left = new Map(Object.entries(QUOTAS));
     return [...new Set([...first, ...said.filter(isLasting), ...[...said].reverse()])]
@@ -67,7 +68,7 @@ export class Statements {
   }
 
   /** When the author's place began, among those of the same person. */
-  #since({ statement: { place } }: Said): number {
+  #since({ statement: { place } }: SignedStatement): number {
     const add = this.#all.get(place);
     return add !== undefined && this.isOwn(add) ? add.statement.count : 0;
   }

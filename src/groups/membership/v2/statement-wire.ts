@@ -5,13 +5,13 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/names.ts';
 import { orElse } from '../../../base/util/zod-fallback.ts';
-import { LETTER_KEY_BYTES } from '../../keys/letters.ts';
-import { authorOf, bodyOf, shortHash } from '../../keys/seal.ts';
-import { CREATION, MAX_REPLACED, MAX_SAID } from './statements.ts';
-import type { Said, Statement } from './statements.ts';
+import { BOX_KEY_BYTES } from '../../keys/sealed-box.ts';
+import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
+import { CREATION, MAX_REPLACED, MAX_PER_GRANT } from '../statements.ts';
+import type { SignedStatement, Statement } from '../statements.ts';
 
 /** Everything of a device that a removal can keep, with room to spare. */
-const MAX_KEPT: number = 4 * MAX_SAID;
+const MAX_KEPT: number = 4 * MAX_PER_GRANT;
 /** Places of one device that a removal can end. */
 const MAX_ENDS = 64;
 /** Statements in bytes: those with long lists, and all others. */
@@ -23,7 +23,7 @@ const place = z.union([hash, z.literal(CREATION)]);
 const count = z.int().check(z.minimum(0));
 const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
-const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === LETTER_KEY_BYTES));
+const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === BOX_KEY_BYTES));
 
 // Nodes that do not know `knew` and `out` count a statement whatever these hold, so we must, too.
 const known = z.discriminatedUnion('type', [
@@ -64,7 +64,7 @@ const unknown = z.pipe(
 );
 
 /** Check the signature as well. */
-export function saidIn(signed: Uint8Array): Said | undefined {
+export function decodeV2Statement(signed: Uint8Array): SignedStatement | undefined {
   const body = bodyOf(signed);
   const isKnown = KNOWN.has((body as { readonly type?: unknown } | undefined)?.type);
   if (signed.length > (isKnown ? MAX_BYTES : MAX_UNKNOWN_BYTES)) return undefined;

@@ -1,28 +1,32 @@
 /** Decides who may sign what, given the roles (docs/protocol/membership.md, "Authority"). Pure. */
-import type { Add, Inviters, Removal, Restriction, Said } from '../v2/statements.ts';
+import type { Add, InvitePolicy, Removal, Restriction, SignedStatement } from '../statements.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /** The roles that a succession and the charters give. */
-export interface Terms {
+export interface RoleTerms {
   /** The id of the succession, or `CREATION`. */
   readonly reign: string;
   readonly owner: GrantNode;
   readonly admins: ReadonlySet<GrantNode>;
-  readonly inviters: Inviters;
+  readonly inviters: InvitePolicy;
 }
 
 export class Authority {
-  readonly terms: Terms;
+  readonly terms: RoleTerms;
   readonly #tree: GrantTree;
-  readonly #restrictionsOf: (person: GrantNode) => readonly Said<Restriction>[];
+  readonly #restrictionsOf: (person: GrantNode) => readonly SignedStatement<Restriction>[];
 
   /** @param restrictionsOf finds the open restrictions of a person */
-  constructor(tree: GrantTree, terms: Terms, restrictionsOf: (person: GrantNode) => readonly Said<Restriction>[]) {
+  constructor(
+    tree: GrantTree,
+    terms: RoleTerms,
+    restrictionsOf: (person: GrantNode) => readonly SignedStatement<Restriction>[],
+  ) {
     [this.terms, this.#tree, this.#restrictionsOf] = [terms, tree, restrictionsOf];
   }
 
   /** The same group under other terms. */
-  under(terms: Terms): Authority {
+  under(terms: RoleTerms): Authority {
     return new Authority(this.#tree, terms, this.#restrictionsOf);
   }
 
@@ -30,11 +34,11 @@ export class Authority {
     return grant !== undefined && (grant === this.terms.owner || this.terms.admins.has(grant));
   }
 
-  allows(said: Said): boolean {
+  allows(said: SignedStatement): boolean {
     const { statement } = said;
     const place = this.#tree.placeOf(said);
     const { person } = place;
-    if (statement.type === 'add') return this.#allowsAdd(said as Said<Add>, place);
+    if (statement.type === 'add') return this.#allowsAdd(said as SignedStatement<Add>, place);
     if (statement.type === 'remove') return this.#allowsRemoval(statement, person);
     if (place.isKey) return false;
     switch (statement.type) {
@@ -54,7 +58,7 @@ export class Authority {
   /** @param add the id of an `add` that exists already. A restriction can keep it */
   mayInvite(person: GrantNode, add: string = ''): boolean {
     if (this.isOfficer(person)) return true;
-    const isKept = ({ statement }: Said<Restriction>): boolean => statement.keeps.includes(add);
+    const isKept = ({ statement }: SignedStatement<Restriction>): boolean => statement.keeps.includes(add);
     return this.terms.inviters === 'members' && this.#restrictionsOf(person).every(isKept);
   }
 
@@ -64,7 +68,7 @@ export class Authority {
     return this.isOfficer(person) || grant.line.some((above) => above.person === person);
   }
 
-  #allowsAdd({ id, statement: { isOwn, isKey = false } }: Said<Add>, place: GrantNode): boolean {
+  #allowsAdd({ id, statement: { isOwn, isKey = false } }: SignedStatement<Add>, place: GrantNode): boolean {
     if (place.isUnanswered || (isOwn && isKey)) return false;
     if (place.isKey) return !isOwn && !isKey && this.mayInvite(place.parent!.person, id);
     return isOwn || this.mayInvite(place.person, id);

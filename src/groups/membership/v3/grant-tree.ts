@@ -3,14 +3,14 @@
  * people"). Pure.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION } from '../v2/statements.ts';
-import type { Add, Removal, Said } from '../v2/statements.ts';
+import { byAge, CREATION } from '../statements.ts';
+import type { Add, Removal, SignedStatement } from '../statements.ts';
 
 export class GrantNode {
   /** The id of its `add`, or {@link CREATION}. */
   readonly id: string;
   readonly device: PeerId;
-  readonly add: Said<Add> | undefined;
+  readonly add: SignedStatement<Add> | undefined;
   readonly parent: GrantNode | undefined;
   /** The length of its line, without itself. */
   readonly depth: number;
@@ -20,15 +20,17 @@ export class GrantNode {
   readonly person: GrantNode;
   readonly claimant: GrantNode;
   /** The authentic statements that have it as their `place`, the oldest first. */
-  readonly said: readonly Said[];
+  readonly statements: readonly SignedStatement[];
 
   /** @param named the statements that name it as their `place`, whoever signed them */
-  constructor(device: PeerId, named: readonly Said[], add?: Said<Add>, parent?: GrantNode) {
+  constructor(device: PeerId, named: readonly SignedStatement[], add?: SignedStatement<Add>, parent?: GrantNode) {
     const { isOwn = false, isKey = false, count = 0 } = add?.statement ?? {};
     [this.id, this.device, this.add, this.parent] = [add?.id ?? CREATION, device, add, parent];
     [this.depth, this.isKey] = [(parent?.depth ?? -1) + 1, isKey];
-    this.said = named.filter(({ by, statement }) => by === device && (!isOwn || statement.count > count)).sort(byAge);
-    this.isUnanswered = isOwn && !this.said.some(({ statement }) => statement.type === 'agree');
+    this.statements = named
+      .filter(({ by, statement }) => by === device && (!isOwn || statement.count > count))
+      .sort(byAge);
+    this.isUnanswered = isOwn && !this.statements.some(({ statement }) => statement.type === 'agree');
     this.person = isOwn && !this.isUnanswered ? parent!.person : this;
     this.claimant = isOwn ? parent!.claimant : this;
   }
@@ -45,7 +47,7 @@ export class GrantTree {
   /** By id. A parent comes before its children. */
   readonly grants: ReadonlyMap<string, GrantNode>;
   /** The authentic statements, by id. */
-  readonly statements: ReadonlyMap<string, Said>;
+  readonly statements: ReadonlyMap<string, SignedStatement>;
   /** The grants of each person: the first one, and then the others from the oldest `add` on. In the order of turns. */
   readonly people: ReadonlyMap<GrantNode, readonly GrantNode[]>;
   readonly #ofDevice: ReadonlyMap<PeerId, readonly GrantNode[]>;
@@ -53,16 +55,16 @@ export class GrantTree {
   readonly #keys: ReadonlyMap<GrantNode | undefined, readonly GrantNode[]>;
   readonly #claimed: ReadonlyMap<GrantNode, readonly GrantNode[]>;
 
-  constructor(creator: PeerId, given: Iterable<Said>) {
+  constructor(creator: PeerId, given: Iterable<SignedStatement>) {
     const unique = new Map(Array.from(given, (one) => [one.id, one]));
     const named = groupBy(unique.values(), ({ statement }) => statement.place);
     const grants = [new GrantNode(creator, named.get(CREATION) ?? [])];
     for (const grant of grants)
-      for (const one of grant.said)
+      for (const one of grant.statements)
         if (one.statement.type === 'add')
-          grants.push(new GrantNode(one.statement.device, named.get(one.id) ?? [], one as Said<Add>, grant));
+          grants.push(new GrantNode(one.statement.device, named.get(one.id) ?? [], one as SignedStatement<Add>, grant));
     this.grants = new Map(grants.map((grant) => [grant.id, grant]));
-    this.statements = new Map(grants.flatMap(({ said }) => said.map((one) => [one.id, one])));
+    this.statements = new Map(grants.flatMap(({ statements: said }) => said.map((one) => [one.id, one])));
     this.#ofDevice = groupBy(grants, ({ device }) => device);
     const keys = grants.filter(({ isKey }) => isKey);
     this.#keys = groupBy(keys, ({ parent }) => parent);
@@ -71,7 +73,7 @@ export class GrantTree {
   }
 
   /** The grant under which an authentic statement was signed. */
-  placeOf({ statement }: Said): GrantNode {
+  placeOf({ statement }: SignedStatement): GrantNode {
     return this.grants.get(statement.place)!;
   }
 
@@ -92,10 +94,10 @@ export class GrantTree {
   }
 
   /** The statements of a list whose whole line is in the list, too. */
-  pinnedBy(ids: Iterable<string>): readonly Said[] {
+  pinnedBy(ids: Iterable<string>): readonly SignedStatement[] {
     const listed = new Set(ids);
-    const pinned = new Map<string, Said>();
-    for (const { id, said } of this.grants.values())
+    const pinned = new Map<string, SignedStatement>();
+    for (const { id, statements: said } of this.grants.values())
       if (id === CREATION || pinned.has(id)) for (const one of said) if (listed.has(one.id)) pinned.set(one.id, one);
     return [...pinned.values()];
   }

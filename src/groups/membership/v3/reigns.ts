@@ -1,14 +1,16 @@
 /** Decides which succession a device follows (docs/protocol/membership.md, "Following a succession"). Pure. */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION } from '../v2/statements.ts';
-import type { Said, Succession } from '../v2/statements.ts';
-import { pinsOf, RankedCensus } from './census.ts';
+import { byAge, CREATION } from '../statements.ts';
+import type { SignedStatement, Succession } from '../statements.ts';
+import { pinsOf, V3State } from './evaluation.ts';
 import type { GrantTree } from './grant-tree.ts';
 
 /** The reign that a device has recorded, or was admitted into. `undefined` if no grant names the device. */
 export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
   const grants = tree.grantsOf(device);
-  const profile = grants.flatMap(({ said }) => said.filter(({ statement }) => statement.type === 'profile'));
+  const profile = grants.flatMap(({ statements: said }) =>
+    said.filter(({ statement }) => statement.type === 'profile'),
+  );
   const adds = grants.flatMap(({ add }) => add ?? []);
   const { statement } = profile.sort(byAge).at(-1) ?? adds.sort(byAge)[0] ?? {};
   if (statement !== undefined && 'reign' in statement) return statement.reign;
@@ -16,16 +18,16 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
 }
 
 /** Takes the census in that reign, and then in each one to which the device moves without its user's word. */
-export function censusFrom(tree: GrantTree, reign: string, device: PeerId): RankedCensus {
-  for (let census = new RankedCensus(tree, reign), seen = new Set([reign]); ;) {
+export function evaluateFrom(tree: GrantTree, reign: string, device: PeerId): V3State {
+  for (let census = new V3State(tree, reign), seen = new Set([reign]); ;) {
     const next = handoverIn(census) ?? siblingsChoiceIn(census, device);
     if (next === undefined || seen.has(next.id)) return census;
     seen.add(next.id);
-    census = new RankedCensus(tree, next.id);
+    census = new V3State(tree, next.id);
   }
 }
 
-function handoverIn({ counted, tree, voids, authority: { terms } }: RankedCensus): Said | undefined {
+function handoverIn({ counted, tree, voids, authority: { terms } }: V3State): SignedStatement | undefined {
   const handovers = [...counted.values()].filter(
     (one) =>
       one.statement.type === 'succession' &&
@@ -37,7 +39,7 @@ function handoverIn({ counted, tree, voids, authority: { terms } }: RankedCensus
   return handovers.sort(byAge)[0];
 }
 
-function siblingsChoiceIn(census: RankedCensus, device: PeerId): Said<Succession> | undefined {
+function siblingsChoiceIn(census: V3State, device: PeerId): SignedStatement<Succession> | undefined {
   const { tree, counted, authority } = census;
   const { reign } = authority.terms;
   const onward = census.proposals.filter(({ statement }) => reign === CREATION || statement.keeps.includes(reign));
@@ -45,7 +47,7 @@ function siblingsChoiceIn(census: RankedCensus, device: PeerId): Said<Succession
   const ours = tree.grantsOf(device).filter((grant) => census.isOpen(grant));
   const chosen = ours
     .flatMap(({ person }) => tree.people.get(person)!)
-    .flatMap(({ said }) => said.filter(({ id }) => counted.has(id)))
+    .flatMap(({ statements: said }) => said.filter(({ id }) => counted.has(id)))
     .flatMap(({ statement }) => (statement.type === 'profile' ? [statement.reign] : []));
   return onward.sort(byAge).find(({ id }) => chosen.includes(id));
 }

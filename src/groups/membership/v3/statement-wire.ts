@@ -6,9 +6,9 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/names.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
-import { authorOf, bodyOf } from '../../keys/seal.ts';
-import { CREATION } from '../v2/statements.ts';
-import type { Said, Statement } from '../v2/statements.ts';
+import { authorOf, bodyOf } from '../../keys/group-crypto.ts';
+import { CREATION } from '../statements.ts';
+import type { SignedStatement, Statement } from '../statements.ts';
 
 const MAX_BYTES: number = 128 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;
@@ -88,7 +88,7 @@ const KNOWN: ReadonlySet<unknown> = new Set(known.def.options.flatMap(({ shape }
 const unknown = z.object({ type: z.string(), ...origin });
 
 /** Decodes a statement without verifying its signature. @returns `undefined` if it is malformed */
-export function saidIn(signed: Uint8Array): Said | undefined {
+export function decodeV3Statement(signed: Uint8Array): SignedStatement | undefined {
   if (signed.length > MAX_BYTES) return undefined;
   const statement = statementIn(bodyOf(signed), signed.length);
   return statement && { id: primitives().sha256Hex(signed), by: authorOf(signed), statement, signed };
@@ -114,7 +114,7 @@ function statementIn(body: unknown, length: number): Statement | undefined {
 /** The fields that hold ids, grants or devices, alone or in lists. */
 const HEX_FIELDS = 'place device grant reign owner admins hash keeps voids replaces ends last forgot'.split(' ');
 
-/** The payload of a statement. The reverse of {@link saidIn}. */
+/** The payload of a statement. The reverse of {@link decodeV3Statement}. */
 export function bodyFor(statement: Statement): object {
   const fields = Object.entries(statement.type === 'remove' ? removalFields(statement) : statement);
   return Object.fromEntries(fields.map(([key, value]) => [key, HEX_FIELDS.includes(key) ? encoded(value) : value]));

@@ -20,7 +20,14 @@ import { tagOf } from '../../keys/credentials.ts';
 import { bodyOf, isTakeBack } from '../log.ts';
 import type { Entry } from '../log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
-import { BODY_AT, hashOfMessage, headerOf, isDetached, isGenuine, MAX_BODY_BYTES } from '../../keys/seal.ts';
+import {
+  BODY_AT,
+  hashOfMessage,
+  headerOf,
+  isDetached,
+  hasValidSignature,
+  MAX_BODY_BYTES,
+} from '../../keys/group-crypto.ts';
 import { COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire.ts';
 import type { MessageCodec } from '../wire.ts';
 import { isNamedBy } from './take-backs.ts';
@@ -39,7 +46,8 @@ export const DETACHED_MESSAGES: MessageCodec = {
 
   entriesIn(list, contexts) {
     const [current, earlier] = [contexts.slice(0, 1), contexts.slice(1)];
-    const isSigned = (bytes: Uint8Array): boolean => isGenuine(isDetached(bytes) ? current : earlier, headerOf(bytes));
+    const isSigned = (bytes: Uint8Array): boolean =>
+      hasValidSignature(isDetached(bytes) ? current : earlier, headerOf(bytes));
     const entryOf = (bytes: Uint8Array): Entry | undefined => {
       if (isDetached(bytes)) return checkedEntryOf(bytes);
       return earlier.length > 0 ? COUNTED_MESSAGES.entryOf(bytes) : undefined;

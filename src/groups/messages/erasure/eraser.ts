@@ -12,10 +12,10 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { idOf, isTakeBack } from '../log.ts';
 import type { Entry, MessageLog } from '../log.ts';
-import type { Membership } from '../../membership/membership.ts';
+import type { MembershipLog } from '../../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
 import { APP_VALUES, ERASED_FILES } from '../../core/saved-group.ts';
-import { headerOf } from '../../keys/seal.ts';
+import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-messages.ts';
 import { isSamePerson, TakeBacks } from './take-backs.ts';
 
@@ -26,7 +26,7 @@ const MAX_BLANKS = 4_096;
 
 export interface EraserPort {
   readonly log: MessageLog;
-  readonly members: Pick<Membership, 'members' | 'roles'>;
+  readonly members: Pick<MembershipLog, 'members' | 'roles'>;
   readonly saved: ReadonlyMap<string, unknown>;
   tombstones(): readonly Entry[];
   save(key: string, value: unknown): void;

@@ -7,8 +7,8 @@ import { isOfApp } from '../app-log.ts';
 import { appliesTo, partsOfOrigin } from '../copies.ts';
 import { idOf, isTakeBack } from '../log.ts';
 import type { Entry } from '../log.ts';
-import type { Member } from '../../membership/membership.ts';
-import { hashOfMessage, isDetached } from '../../keys/seal.ts';
+import type { Member } from '../../membership/membership-log.ts';
+import { hashOfMessage, isDetached } from '../../keys/group-crypto.ts';
 
 /** Names a message. After a fork an id has two versions, and the hash tells them apart. */
 type Name = readonly [id: string, hash?: string | undefined];

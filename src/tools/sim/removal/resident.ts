@@ -1,12 +1,12 @@
 /** A member of a group with its real core, real keys and a disk, who is online alone, and only has a keeper. */
 import { primitives } from '../../../base/crypto/index.ts';
-import * as earlierRules from '../../../groups/membership/earlier-rules-code.ts';
+import * as earlierRules from '../../../groups/membership/legacy-rules-chunk.ts';
 import { GroupCore } from '../../../groups/core/group-core.ts';
 import type { KeeperWish } from '../../../groups/keepers/client/group-keepers.ts';
 import * as keeperCode from '../../../groups/keepers/client/keeper-code.ts';
 import type { Keeping } from '../../../groups/keepers/client/keeping.ts';
 import type { Outcome } from '../../../groups/core/outcome.ts';
-import { provideEarlierRules } from '../../../groups/protocol.ts';
+import { provideLegacyRules } from '../../../groups/protocol.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { tipOf } from '../../../groups/keepers/server/tip.ts';
 import { Letters } from '../../../groups/keepers/server/letters.ts';
@@ -67,7 +67,7 @@ export class Resident {
     this.#newSecret = bytes;
     const { id } = this.identity;
     const secret = new Uint8Array(32).fill(1);
-    provideEarlierRules(earlierRules);
+    provideLegacyRules(earlierRules);
     this.#begin = () => {
       this.core = new GroupCore(
         {

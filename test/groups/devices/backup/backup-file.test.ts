@@ -1,6 +1,6 @@
 /** The file of a backup, and its words. */
 import { beforeAll, expect, test } from '@jest/globals';
-import { openBackup, sealBackup } from '../../../../src/groups/devices/backup/backup-file.ts';
+import { decryptBackup, encryptBackup } from '../../../../src/groups/devices/backup/backup-file.ts';
 import { makeWords } from '../../../../src/groups/devices/backup/backup-words.ts';
 
 const content = new TextEncoder().encode('all that Ann has');
@@ -8,12 +8,12 @@ let words: string;
 let data: Uint8Array;
 beforeAll(async () => {
   words = await makeWords();
-  data = await sealBackup(content, words);
+  data = await encryptBackup(content, words);
 });
 const changed = (at: number): Uint8Array =>
   data.map((byte, i) => (i === (at + data.length) % data.length ? byte ^ 1 : byte));
 const refusal = (file: unknown, typed: string): Promise<string> =>
-  openBackup(file as Uint8Array, typed).then(
+  decryptBackup(file as Uint8Array, typed).then(
     () => 'opened',
     (error: Error & { code: string }) => `${error.code} ${error.message}`,
   );
@@ -21,7 +21,7 @@ const refusal = (file: unknown, typed: string): Promise<string> =>
 test('six words open it, in capitals, with numbers, and on several lines', async () => {
   expect(words.split(' ')).toHaveLength(6);
   const typed = words.split(' ').map((word, i) => ` ${i + 1}.\t${word.toUpperCase()} \r\n`);
-  expect(await openBackup(data, typed.join(''))).toEqual(content);
+  expect(await decryptBackup(data, typed.join(''))).toEqual(content);
 });
 
 test('each backup has words of its own, and shows nothing of its content', async () => {

@@ -2,8 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import * as Y from 'yjs';
 import { MessageLog } from '../../../../src/groups/messages/log.ts';
 import type { Entry } from '../../../../src/groups/messages/log.ts';
-import { newSecret, shortHash } from '../../../../src/groups/keys/seal.ts';
-import { shelfAt } from '../../../../src/groups/keys/shelf-seal.ts';
+import { newSecret, shortHash } from '../../../../src/groups/keys/group-crypto.ts';
+import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replica } from '../../../../src/groups/sync/sync.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { tipOf } from '../../../../src/groups/keepers/server/tip.ts';
@@ -20,7 +20,12 @@ const decode = (bytes: Uint8Array): unknown => {
 };
 
 function codec(secret: Uint8Array = newSecret()): Codec {
-  return { shelf: (keeper) => shelfAt(keeper, secret), hashOf: tipOf, encode: (value) => encodePayload(value), decode };
+  return {
+    shelf: (keeper) => storeKeysAt(keeper, secret),
+    hashOf: tipOf,
+    encode: (value) => encodePayload(value),
+    decode,
+  };
 }
 
 /** A member who writes, and edits a list. */
@@ -304,7 +309,7 @@ describe('a friend who keeps', () => {
   test('goes on where it was when the group has a new secret, and nobody copies everything', () => {
     const secrets = [newSecret(), newSecret()] as const;
     let current: Uint8Array = secrets[0];
-    const circle = new KeeperCircle({ ...codec(), shelf: (keeper) => shelfAt(keeper, current) });
+    const circle = new KeeperCircle({ ...codec(), shelf: (keeper) => storeKeysAt(keeper, current) });
     const [ann, bob, dan] = [1, 2, 3].map((number) => new Friend(circle, number)) as [Friend, Friend, Friend];
     const keeper = new HonestKeeper(circle, idOf(99));
     circle.keep(keeper, true);
@@ -329,7 +334,7 @@ describe('a friend who keeps', () => {
   test('takes nothing more from a removed member, and the others go on where they were', () => {
     const secrets = [newSecret(), newSecret()] as const;
     let current: Uint8Array = secrets[0];
-    const circle = new KeeperCircle({ ...codec(), shelf: (keeper) => shelfAt(keeper, current) });
+    const circle = new KeeperCircle({ ...codec(), shelf: (keeper) => storeKeysAt(keeper, current) });
     const [ann, bob, mallory] = [1, 2, 3].map((number) => new Friend(circle, number)) as [Friend, Friend, Friend];
     const keeper = new HonestKeeper(circle, idOf(99));
     circle.keep(keeper, true);
@@ -353,6 +358,6 @@ describe('a friend who keeps', () => {
       ['all', 'without Mallory'],
     ]);
     expect(mallory.heard).toEqual(['all', 'I am still here']);
-    expect(secrets.map((secret) => keeper.state(shelfAt(keeper.id, secret).id).isClosed)).toEqual([true, false]);
+    expect(secrets.map((secret) => keeper.state(storeKeysAt(keeper.id, secret).id).isClosed)).toEqual([true, false]);
   });
 });

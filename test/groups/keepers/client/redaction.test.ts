@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { chainWith } from '../../../../src/groups/keys/shelf-seal.ts';
+import { chainWith } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import * as current from '../../../../src/index.ts';
 import type { Group, HearsayNode } from '../../../../src/index.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';

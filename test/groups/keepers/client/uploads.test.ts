@@ -8,14 +8,14 @@ import { unwrap } from '../../../../src/groups/keepers/redaction/replaceable-ite
 import { Uploads } from '../../../../src/groups/keepers/redaction/uploads.ts';
 import type { Redaction } from '../../../../src/groups/keepers/redaction/uploads.ts';
 import { UNREDACTED } from '../../../../src/groups/core/saved-group.ts';
-import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/seal.ts';
-import { shelfAt } from '../../../../src/groups/keys/shelf-seal.ts';
+import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/group-crypto.ts';
+import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replacement } from '../../../../src/groups/keepers/server/wire.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
 import { idOf } from '../../support/members.ts';
 
 const [ANN, BOB, CAT] = [idOf(1), idOf(2), idOf(3)];
-const SHELF = shelfAt(CAT, new Uint8Array(32));
+const SHELF = storeKeysAt(CAT, new Uint8Array(32));
 const CHAIN = SHELF.chain('log');
 
 /** A difference with one message of Ann. */

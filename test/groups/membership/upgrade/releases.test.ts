@@ -1,6 +1,6 @@
 /** `upgrade()` beside real nodes of the releases that do not speak group protocol v3. */
 import { expect, test } from '@jest/globals';
-import { MOVED } from '../../../../src/groups/lifecycle/moved.ts';
+import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/upgrade-notice.ts';
 import { startNode } from '../../../../src/node/node.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { FIRST, SECOND, versionOf } from '../../../support/version.ts';
@@ -40,7 +40,7 @@ test('release 9ff840f is told to update, gets nothing newer, and follows with al
   await done(world, bob.trip.remove(mal.id));
   const [dan] = await oldDevice(world, 'Dan', SECOND);
   await dan.join(bob);
-  expect([bob.texts, oldList.toJSON(), list.toJSON()]).toEqual([[MOVED, 'v2'], ['tea'], ['milk']]);
+  expect([bob.texts, oldList.toJSON(), list.toJSON()]).toEqual([[UPGRADE_TEXT, 'v2'], ['tea'], ['milk']]);
   await cat.say('Cat');
   expect([ann.texts.sort(), rolesAt(cat)]).toEqual([
     ['Cat', 'v2', 'v3'],
@@ -104,8 +104,8 @@ test('a group of v1 goes to v3 in one call, and both releases are told to update
   await bob.say('Bob');
   await cat.say('Cat');
   expect([bob.texts, cat.texts.filter((text) => text !== 'Bob')]).toEqual([
-    ['v1', MOVED, 'Bob'],
-    ['v1', MOVED, 'Cat'],
+    ['v1', UPGRADE_TEXT, 'Bob'],
+    ['v1', UPGRADE_TEXT, 'Cat'],
   ]);
   expect(ann.texts).toEqual(['v1', 'v3', 'Bob', 'Cat']);
   await updateBob();

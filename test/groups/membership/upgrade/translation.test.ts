@@ -1,14 +1,14 @@
 /** The statements of v1 and v2 under the evaluation of v3. Nothing here verifies signatures. */
 import { expect, test } from '@jest/globals';
 import {
-  FirstMembers,
-  LaterMembers,
-  UpgradedMembership,
-} from '../../../../src/groups/membership/earlier-rules-code.ts';
+  V1MembershipLog,
+  V2MembershipLog,
+  UpgradedMembershipLog,
+} from '../../../../src/groups/membership/legacy-rules-chunk.ts';
 import { granting, redemption, withdrawal } from '../../../../src/groups/invites/any-member/link-statements.ts';
 import { freeKeys, keysUnder } from '../../../../src/groups/invites/any-member/link-keys.ts';
-import type { Membership } from '../../../../src/groups/membership/membership.ts';
-import { signed } from '../../../../src/groups/keys/seal.ts';
+import type { MembershipLog } from '../../../../src/groups/membership/membership-log.ts';
+import { signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { RoleStatements } from '../../../../src/groups/membership/v3/role-statements.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
@@ -17,13 +17,16 @@ import { idOf } from '../../support/members.ts';
 const [ANN, BOB, CAT, DAN] = [1, 2, 3, 4].map(idOf) as [PeerId, PeerId, PeerId, PeerId];
 const LINK = new Uint8Array(32);
 const noSignature = (): Uint8Array => new Uint8Array(64);
-const statementsOf = (log: Membership): Uint8Array[] => [...log.signed(true).values(), ...log.signed(false).values()];
-const insideAt = ({ members }: Membership): PeerId[] =>
+const statementsOf = (log: MembershipLog): Uint8Array[] => [
+  ...log.signed(true).values(),
+  ...log.signed(false).values(),
+];
+const insideAt = ({ members }: MembershipLog): PeerId[] =>
   [...members.values()].flatMap(({ device, isIn }) => (isIn ? device : [])).sort();
 
-type Rules = new (our: PeerId, creator: PeerId) => Membership;
+type Rules = new (our: PeerId, creator: PeerId) => MembershipLog;
 
-function logOf(Version: Rules, our: PeerId, statements: readonly Uint8Array[]): Membership {
+function logOf(Version: Rules, our: PeerId, statements: readonly Uint8Array[]): MembershipLog {
   const log = new Version(our, ANN);
   log.merge(statements);
   return log;
@@ -34,7 +37,7 @@ function after(
   Version: Rules,
   our: PeerId,
   statements: readonly Uint8Array[],
-  say: (log: Membership) => Iterable<object>,
+  say: (log: MembershipLog) => Iterable<object>,
 ): Uint8Array[] {
   const log = logOf(Version, our, statements);
   for (const body of say(log)) log.merge([signed(our, noSignature, body)]);
@@ -50,23 +53,24 @@ function history(seed: number): readonly Uint8Array[] {
   let next = 1;
   const secret = (): string => (next += 1).toString(16).padStart(32, 'e');
   for (let step = 0; step < 30; step += 1) {
-    const Version = step < stepsOfV1 ? FirstMembers : LaterMembers;
+    const Version = step < stepsOfV1 ? V1MembershipLog : V2MembershipLog;
     const our = pick([...heard.keys()]);
     const known = [...heard].flatMap(([device, all]) => (device === our || random.below(4) > 0 ? all : []));
     const log = logOf(Version, our, known);
     if (!log.isIn(our)) continue;
     const act = (say: Parameters<typeof after>[3]): void => void heard.set(our, after(Version, our, known, say));
     const welcome = (device: PeerId, person: PeerId): void => {
-      const introduce = (one: Membership): Iterable<object> => one.introduce({ person, name: 'A' }, step, () => LINK);
+      const introduce = (one: MembershipLog): Iterable<object> =>
+        one.introduce({ person, name: 'A' }, step, () => LINK);
       heard.set(device, after(Version, device, [...heard.get(our)!, ...(heard.get(device) ?? [])], introduce));
     };
     const { person } = log.members.get(our)!;
     const other = pick([...log.members.keys()]);
-    const [action, fresh] = [random.below(Version === FirstMembers ? 5 : 9), idOf((next += 1))];
+    const [action, fresh] = [random.below(Version === V1MembershipLog ? 5 : 9), idOf((next += 1))];
     const [key] = freeKeys(log, '0'.repeat(64));
     if (action < 3) {
       const [device, isOwn] = [action === 0 && !log.isIn(other) ? other : fresh, action === 2];
-      act((one) => one.letIn(device, isOwn, 'A', step));
+      act((one) => one.admit(device, isOwn, 'A', step));
       welcome(device, isOwn ? person : device);
     } else if (action < 5) {
       if (log.isIn(other) && log.mayRemove(other)) act((one) => one.remove(new Map([[other, step]]), secret, []));
@@ -81,36 +85,36 @@ function history(seed: number): readonly Uint8Array[] {
 }
 
 test('without a statement of v3, an upgraded group has the members of v2, in any order of arrival', () => {
-  const outcomeOf = ({ members }: Membership): unknown =>
+  const outcomeOf = ({ members }: MembershipLog): unknown =>
     [...members.values()].map(({ device, person, isIn, upTo }) => [device, isIn && person, upTo]).sort();
   const [first, count] = [Number(process.env['SEED'] ?? 0), Number(process.env['SEEDS'] ?? 20)];
   for (let seed = first; seed < first + count; seed += 1) {
-    const v2 = logOf(LaterMembers, ANN, history(seed));
+    const v2 = logOf(V2MembershipLog, ANN, history(seed));
     const statements = statementsOf(v2);
-    const v3 = logOf(UpgradedMembership, ANN, statements.toReversed());
+    const v3 = logOf(UpgradedMembershipLog, ANN, statements.toReversed());
     expect([seed, outcomeOf(v3)]).toEqual([seed, outcomeOf(v2)]);
-    expect([seed, outcomeOf(logOf(UpgradedMembership, ANN, statementsOf(v3)))]).toEqual([seed, outcomeOf(v2)]);
+    expect([seed, outcomeOf(logOf(UpgradedMembershipLog, ANN, statementsOf(v3)))]).toEqual([seed, outcomeOf(v2)]);
     expect(v3.merge(statements)).toBe(false);
   }
 });
 
 /** Under v1, Ann has let in Bob, Bob has let in Cat, and Cat has let in Dan. */
 const chain = [ANN, BOB, CAT].reduce<Uint8Array[]>(
-  (all, by, i) => after(FirstMembers, by, all, (log) => log.letIn([BOB, CAT, DAN][i]!, false, 'A', 0)),
+  (all, by, i) => after(V1MembershipLog, by, all, (log) => log.admit([BOB, CAT, DAN][i]!, false, 'A', 0)),
   [],
 );
-const catsGrant = logOf(FirstMembers, ANN, chain).grants.find(({ device }) => device === CAT)!.id;
+const catsGrant = logOf(V1MembershipLog, ANN, chain).grants.find(({ device }) => device === CAT)!.id;
 const removalOfCat = { type: 'remove', device: CAT, adds: [catsGrant], keeps: [], upTo: 0, secret: '' };
 
-test.each<[string, (log: Membership) => Iterable<object>, PeerId[]]>([
+test.each<[string, (log: MembershipLog) => Iterable<object>, PeerId[]]>([
   ['removed', (log) => log.remove(new Map([[BOB, 0]]), () => 'e'.repeat(64), []), [ANN, CAT, DAN]],
   ['outranked', (log) => new RoleStatements(log).setRole([CAT], 'admin', () => 0), [ANN, BOB, CAT, DAN]],
 ])('a member whom v3 has %s removes nobody by a statement of v1, whichever arrives first', (_, say, inside) => {
-  const ofV3 = after(UpgradedMembership, ANN, chain, say);
+  const ofV3 = after(UpgradedMembershipLog, ANN, chain, say);
   const forged = signed(BOB, noSignature, removalOfCat);
-  const late = logOf(UpgradedMembership, ANN, ofV3);
+  const late = logOf(UpgradedMembershipLog, ANN, ofV3);
   expect([late.merge([forged]), insideAt(late)]).toEqual([false, inside]);
-  const early = logOf(UpgradedMembership, ANN, [...chain, forged]);
+  const early = logOf(UpgradedMembershipLog, ANN, [...chain, forged]);
   expect(insideAt(early)).toEqual([ANN, BOB]);
   // Anti-entropy offers the dropped statements again.
   early.merge(ofV3);
@@ -119,14 +123,14 @@ test.each<[string, (log: Membership) => Iterable<object>, PeerId[]]>([
 });
 
 test('the guests of a claimed device that never agreed stay', () => {
-  const claimed = after(LaterMembers, ANN, [], (log) => log.letIn(BOB, true, 'A', 0));
-  const invited = after(LaterMembers, BOB, claimed, (log) => log.letIn(CAT, false, 'A', 0));
-  expect(insideAt(logOf(UpgradedMembership, ANN, invited))).toEqual([ANN, BOB, CAT]);
+  const claimed = after(V2MembershipLog, ANN, [], (log) => log.admit(BOB, true, 'A', 0));
+  const invited = after(V2MembershipLog, BOB, claimed, (log) => log.admit(CAT, false, 'A', 0));
+  expect(insideAt(logOf(UpgradedMembershipLog, ANN, invited))).toEqual([ANN, BOB, CAT]);
 });
 
 test('the key of a link cannot announce an upgrade', () => {
-  const granted = after(LaterMembers, ANN, [], (log) => granting(log, BOB, { link: LINK, expiresMs: 1 }, 0));
-  const log = logOf(LaterMembers, ANN, granted);
+  const granted = after(V2MembershipLog, ANN, [], (log) => granting(log, BOB, { link: LINK, expiresMs: 1 }, 0));
+  const log = logOf(V2MembershipLog, ANN, granted);
   expect(log.merge([signed(BOB, noSignature, { type: 'upgrade', place: log.grants[1]!.id, count: 9 })])).toBe(true);
-  expect(log.hasMoved).toBe(false);
+  expect(log.isUpgraded).toBe(false);
 });

@@ -7,7 +7,7 @@ import { firstValueFrom, NEVER } from 'rxjs';
 import { implementationOf } from '../../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import { GroupShell } from '../../../../src/groups/core/group-shell.ts';
-import { MOVED } from '../../../../src/groups/lifecycle/moved.ts';
+import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/upgrade-notice.ts';
 import { RunningGroups } from '../../../../src/groups/lifecycle/running-groups.ts';
 import { createNode, withGossip } from '../../../../src/index.ts';
 import type { Attachment } from '../../../../src/index.ts';
@@ -30,7 +30,7 @@ test('any member upgrades, and the history, edits, read marks, documents and str
   for (const text of ['one', 'typo', 'oops']) await ann.say(text);
   await done(world, ann.trip.edit(ann.trip.history[1]!.id, 'two'));
   await done(world, cat.trip.markRead());
-  await bob.say(MOVED);
+  await bob.say(UPGRADE_TEXT);
   expect(versionsAt(ann, bob, cat)).toEqual([2, 2, 2]);
   const historyOf = ({ trip }: Device) =>
     trip.history.map(({ isNew: _, reached, ...message }) => ({ ...message, reached: reached?.toSorted() }));
@@ -41,7 +41,7 @@ test('any member upgrades, and the history, edits, read marks, documents and str
   await done(world, bob.trip.upgrade());
   lists$.unsubscribe();
   expect([versionsAt(ann, bob, cat), [...lengths]]).toEqual([[3, 3, 3], [4]]);
-  expect([historyOf(ann), cat.unread]).toEqual([before, [MOVED]]);
+  expect([historyOf(ann), cat.unread]).toEqual([before, [UPGRADE_TEXT]]);
   expect(rolesAt(cat)).toBe('Ann: owner, Bob: member, Cat: member');
   await done(world, ann.trip.takeBack(before[2]!.id));
   lists[1]!.push(['tea']);
@@ -50,8 +50,8 @@ test('any member upgrades, and the history, edits, read marks, documents and str
   const dan = await (await world.device('Dan')).join(cat);
   await stopAll(cat);
   await startAll(world, cat);
-  for (const one of [ann, bob, cat, dan]) expect(one.texts).toEqual(['one', 'two', MOVED, 'three']);
-  expect(heard).toEqual(['one', 'typo', 'oops', MOVED, 'three']);
+  for (const one of [ann, bob, cat, dan]) expect(one.texts).toEqual(['one', 'two', UPGRADE_TEXT, 'three']);
+  expect(heard).toEqual(['one', 'typo', 'oops', UPGRADE_TEXT, 'three']);
   expect(lists[0]!.toJSON()).toEqual(['milk', 'tea']);
   expect([ann.events, bob.events, dan.events]).toEqual([[], [], []]);
 });
@@ -71,13 +71,13 @@ test('an app in the group goes on, with the calls of a member who had not follow
   await done(world, ann.trip.upgrade());
   await done(world, atAnn.app.call.add('after'));
   // Bob's node fails to follow until its next start.
-  const { move } = RunningGroups.prototype;
-  RunningGroups.prototype.move = () => Promise.resolve();
+  const { upgrade: move } = RunningGroups.prototype;
+  RunningGroups.prototype.upgrade = () => Promise.resolve();
   try {
     await startAll(world, bob);
     await done(world, (await run(bob)).app.call.add('under v2'));
   } finally {
-    RunningGroups.prototype.move = move;
+    RunningGroups.prototype.upgrade = move;
   }
   expect([versionsAt(bob), atAnn.list.toSorted()]).toEqual([[2], ['after', 'before', 'under v2']]);
   await stopAll(bob);
@@ -292,8 +292,8 @@ test('a device that has used up its statements upgrades, and then invites, remov
     shellOf(ann).command(({ members, membership }) => {
       for (let i = 0; members.removalsLeft > 1; i += 1) {
         const device = i.toString(16).padStart(64, 'a') as Device['id'];
-        if (members.mayAdd()) membership.say(members.letIn(device, false, 'Guest', 0));
-        membership.say(members.revoke(members.grants.find((one) => one.device === device)?.id ?? device.slice(32)));
+        if (members.mayAdd()) membership.publish(members.admit(device, false, 'Guest', 0));
+        membership.publish(members.revoke(members.grants.find((one) => one.device === device)?.id ?? device.slice(32)));
       }
     }),
   );

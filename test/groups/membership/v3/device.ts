@@ -1,8 +1,8 @@
 /** Devices that hold nothing but a membership log of group protocol v3. Nobody verifies signatures here. */
 import { createHash } from 'node:crypto';
-import type { Role } from '../../../../src/groups/membership/membership.ts';
-import { signed } from '../../../../src/groups/keys/seal.ts';
-import { RankedMembership } from '../../../../src/groups/membership/v3/ranked-membership.ts';
+import type { MemberRole } from '../../../../src/groups/membership/membership-log.ts';
+import { signed } from '../../../../src/groups/keys/group-crypto.ts';
+import { V3MembershipLog } from '../../../../src/groups/membership/v3/v3-membership-log.ts';
 import { RoleStatements } from '../../../../src/groups/membership/v3/role-statements.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
@@ -12,7 +12,7 @@ export class Device {
   readonly name: string;
   readonly id: PeerId;
   readonly person: PeerId;
-  log: RankedMembership;
+  log: V3MembershipLog;
   /** The number of its last message. Every device has all messages. */
   messages = 0;
   signatures = 0;
@@ -24,7 +24,7 @@ export class Device {
     this.person = isOwn ? inviter!.person : this.id;
     this.#all = (inviter === undefined ? new Map() : inviter.#all).set(this.id, this);
     this.#creator = inviter === undefined ? this.id : inviter.#creator;
-    this.log = new RankedMembership(this.id, this.#creator);
+    this.log = new V3MembershipLog(this.id, this.#creator);
     if (inviter === undefined) this.tick();
   }
 
@@ -38,7 +38,7 @@ export class Device {
 
   /** The id of the succession that it follows. */
   get reign(): string {
-    return this.log['all'].result.authority.terms.reign;
+    return this.log['roster'].result.authority.terms.reign;
   }
 
   /** The names of the devices that are in. */
@@ -46,7 +46,7 @@ export class Device {
     return [...this.#all.values()].flatMap(({ id, name }) => (this.log.isIn(id) ? name : [])).sort();
   }
 
-  get roles(): Record<string, Role> {
+  get roles(): Record<string, MemberRole> {
     const inside = [...this.#all.values()].filter(({ id }) => this.log.isIn(id));
     return Object.fromEntries(inside.map(({ id, name }) => [name, this.log.roles.roleOf(id)]));
   }
@@ -67,14 +67,14 @@ export class Device {
 
   restart(): void {
     const { statements } = this;
-    this.log = new RankedMembership(this.id, this.#creator);
+    this.log = new V3MembershipLog(this.id, this.#creator);
     this.log.merge(statements);
   }
 
   /** What a node does by itself. */
   tick(): void {
     const { log, id } = this;
-    if (log.isKeyStale && log.mayRead(id)) this.say(log.renew(this.#newSecret));
+    if (log.isKeyStale && log.mayRead(id)) this.say(log.rotateKey(this.#newSecret));
     this.say(
       log.introduce({ person: this.person, name: this.#all.get(this.person)!.name }, 0, () => new Uint8Array(32)),
     );
@@ -82,7 +82,7 @@ export class Device {
 
   /** Lets a device in, which introduces itself. */
   admit(device: Device, isOwn = false): Device {
-    this.say(this.log.letIn(device.id, isOwn, device.name));
+    this.say(this.log.admit(device.id, isOwn, device.name));
     device.hear(this);
     device.tick();
     this.hear(device);
@@ -102,7 +102,7 @@ export class Device {
     this.say(this.log.remove(new Map(last), this.#newSecret, []));
   }
 
-  setRole({ id }: Device, role: Role): void {
+  setRole({ id }: Device, role: MemberRole): void {
     this.say(this.changes.setRole([id], role, (device) => this.#all.get(device)?.messages ?? 0));
   }
 

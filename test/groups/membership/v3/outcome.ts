@@ -1,8 +1,8 @@
 /** The result of the product's membership rules, in the terms of docs/protocol/membership.md. All ids are in hex. */
-import { CREATION } from '../../../../src/groups/membership/v2/statements.ts';
-import { RankedCensus } from '../../../../src/groups/membership/v3/census.ts';
+import { CREATION } from '../../../../src/groups/membership/statements.ts';
+import { V3State } from '../../../../src/groups/membership/v3/evaluation.ts';
 import { GrantTree } from '../../../../src/groups/membership/v3/grant-tree.ts';
-import { saidIn } from '../../../../src/groups/membership/v3/statement-wire.ts';
+import { decodeV3Statement } from '../../../../src/groups/membership/v3/statement-wire.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 /** Creation and the creator's reign are `''`. All lists are sorted. */
@@ -26,9 +26,9 @@ const shown = (id: string): string => (id === CREATION ? '' : id);
 export function outcomeOf(creator: string, signed: readonly Uint8Array[], reign: string): Outcome {
   const tree = new GrantTree(
     creator as PeerId,
-    signed.flatMap((one) => saidIn(one) ?? []),
+    signed.flatMap((one) => decodeV3Statement(one) ?? []),
   );
-  const census = new RankedCensus(tree, reign || CREATION);
+  const census = new V3State(tree, reign || CREATION);
   const grants = [...tree.grants.values()].filter((grant) => census.exists(grant));
   const numbers = Array.from({ length: MESSAGES }, (_, i) => i + 1);
   const counting = (device: PeerId) => numbers.filter((n) => tree.grantsOf(device).some((g) => census.admits(g, n)));

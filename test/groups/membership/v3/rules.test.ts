@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { CREATION } from '../../../../src/groups/membership/v2/statements.ts';
-import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../../src/groups/membership/v3/forgetting.ts';
+import { CREATION } from '../../../../src/groups/membership/statements.ts';
+import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../../src/groups/membership/v3/garbage-collection.ts';
 import { bodyFor } from '../../../../src/groups/membership/v3/statement-wire.ts';
-import { QUOTAS } from '../../../../src/groups/membership/v3/turn.ts';
+import { QUOTAS } from '../../../../src/groups/membership/v3/evaluation-turn.ts';
 import { Device, settle } from './device.ts';
 
 /** Ann owns the group, and has invited the others. */
@@ -131,7 +131,7 @@ describe('removing a person', () => {
     const { ann, mal, all } = group();
     const phone = mal.link('Phone');
     const spare = new Device('Spare', mal, true);
-    const backup = phone.sign([...phone.log.letIn(spare.id, true, 'Spare')][0]!);
+    const backup = phone.sign([...phone.log.admit(spare.id, true, 'Spare')][0]!);
     mal.say(mal.log.remove(new Map([[phone.id, 0]]), () => 'ab'.repeat(32), [mal.log.idOf(backup)]));
     settle(...all);
     const before = new Device('Witness', ann);
@@ -157,7 +157,7 @@ describe('removing a person', () => {
     settle(ann, laptop, phone);
     laptop.remove(ann, phone);
     phone.remove(laptop);
-    ann.say(ann.log.renew(() => 'ab'.repeat(32)));
+    ann.say(ann.log.rotateKey(() => 'ab'.repeat(32)));
     laptop.log.merge([...phone.statements, ...ann.statements]);
     expect(laptop.names).toEqual(['Laptop']);
   });
@@ -181,8 +181,8 @@ describe('removing a person', () => {
   test('the target of a removal that is on its way does not get the key by naming its secret again', () => {
     const { ann, cat, mal } = group();
     ann.remove(mal);
-    for (const one of [cat, mal]) one.log.merge(ann.log.keyPapers);
-    mal.say(mal.log.renew(() => ann.log.secrets[0]!));
+    for (const one of [cat, mal]) one.log.merge(ann.log.keyProof);
+    mal.say(mal.log.rotateKey(() => ann.log.secrets[0]!));
     cat.hear(mal);
     expect([cat.log.secrets, cat.log.isIn(mal.id), cat.log.mayRead(mal.id)]).toEqual([ann.log.secrets, true, false]);
   });
@@ -190,7 +190,7 @@ describe('removing a person', () => {
   test('a removed inviter cannot undo an admission with the key of her link', () => {
     const { ann, mal, all } = group();
     const [key, dan] = [new Device('Key', mal), new Device('Dan', mal)];
-    mal.say([...mal.log.letIn(key.id, false, 'link')].map((add) => ({ ...add, isKey: true })));
+    mal.say([...mal.log.admit(key.id, false, 'link')].map((add) => ({ ...add, isKey: true })));
     const origin = { place: mal.log.grants.find(({ device }) => device === key.id)!.id, count: 1 };
     const add = key.sign(
       bodyFor({ type: 'add', ...origin, device: dan.id, isOwn: false, name: 'Dan', reign: CREATION }),
@@ -247,7 +247,7 @@ describe('readers', () => {
     settle(...all);
     const phone = mal.link('Phone');
     const unanswered = new Device('Unanswered', mal);
-    mal.say(mal.log.letIn(unanswered.id, true, 'Unanswered'));
+    mal.say(mal.log.admit(unanswered.id, true, 'Unanswered'));
     mal.invite('Late');
     settle(...all);
     expect(ann.roles).toMatchObject({ Early: 'member', Phone: 'reader', Unanswered: 'reader' });
@@ -262,7 +262,7 @@ describe('readers', () => {
     const { ann, cat, mal, all } = group();
     ann.setRole(mal, 'reader');
     settle(...all);
-    mal.say(mal.log.letIn(cat.id, true, 'Cat'));
+    mal.say(mal.log.admit(cat.id, true, 'Cat'));
     settle(...all);
     expect([ann.roles['Cat'], counting(ann, cat, 1)]).toEqual(['member', [1]]);
   });
@@ -367,7 +367,7 @@ describe('a long life', () => {
   function churn(host: Device, count: number, messages: number): readonly Device[] {
     return Array.from({ length: count }, () => {
       const guest = new Device(`Guest ${host.signatures}`, host);
-      host.say(host.log.letIn(guest.id, false, 'Guest'));
+      host.say(host.log.admit(guest.id, false, 'Guest'));
       guest.messages = messages;
       host.remove(guest);
       host.tick();
@@ -396,7 +396,7 @@ describe('a long life', () => {
     churn(ann, FORGET_BATCH, 0);
     expect(ann.log.members.has(mal.id)).toBe(false);
     ann.hear(bob);
-    mal.log.merge([...ann.log.papersFor(mal.id).values()]);
+    mal.log.merge([...ann.log.proofFor(mal.id).values()]);
     expect([ann, mal].map(({ log }) => log.isIn(mal.id))).toEqual([false, false]);
   });
 
@@ -423,7 +423,7 @@ describe('a long life', () => {
     const { ann, bob, mal } = group();
     ann.remove(mal);
     churn(ann, FORGET_BATCH + 1, 0);
-    bob.log.merge(ann.log.keyPapers);
+    bob.log.merge(ann.log.keyProof);
     expect([bob.log.isIn(mal.id), bob.log.mayRead(mal.id), bob.log.mayRead(ann.id)]).toEqual([true, false, true]);
     bob.hear(ann);
     expect([bob.log.isIn(mal.id), bob.log.mayRead(bob.id)]).toEqual([false, true]);
@@ -431,8 +431,8 @@ describe('a long life', () => {
 
   test('a restored backup displaces nobody in a full group', () => {
     const ann = new Device('Ann');
-    const backup = ann.sign([...ann.log.letIn(new Device('Spare', ann).id, true, 'Spare')][0]!);
-    for (let i = 0; ann.log.mayAdd(); i += 1) ann.say(ann.log.letIn(new Device(`Guest ${i}`, ann).id, false, 'Guest'));
+    const backup = ann.sign([...ann.log.admit(new Device('Spare', ann).id, true, 'Spare')][0]!);
+    for (let i = 0; ann.log.mayAdd(); i += 1) ann.say(ann.log.admit(new Device(`Guest ${i}`, ann).id, false, 'Guest'));
     expect(ann.names).toHaveLength(256);
     ann.log.merge([backup]);
     expect(ann.names).toHaveLength(257);

@@ -3,7 +3,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { contextOf } from '../../../../src/groups/keys/credentials.ts';
-import { isGenuine } from '../../../../src/groups/keys/seal.ts';
+import { hasValidSignature } from '../../../../src/groups/keys/group-crypto.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 import { referenceOutcome } from './reference.ts';
@@ -56,7 +56,7 @@ test('each statement in the vectors has its id, and a valid signature of its aut
 test('the product accepts the signatures of the vectors, but not in a group with another secret', () => {
   const genuineWith = (secret: Uint8Array): Entry[] => {
     const context = contextOf({ creator: group.creator as PeerId, secret, rules: 3 }, 'statement');
-    return statements.filter((entry) => isGenuine([context], bytesOf(entry)));
+    return statements.filter((entry) => hasValidSignature([context], bytesOf(entry)));
   };
   expect(genuineWith(new Uint8Array(Buffer.from(group.secret, 'hex')))).toEqual(statements);
   expect(genuineWith(new Uint8Array(32))).toEqual([]);

@@ -6,7 +6,7 @@ import { contextOf } from '../../../../src/groups/keys/credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-messages.ts';
 import { idOf } from '../../../../src/groups/messages/log.ts';
 import type { Change, Entry } from '../../../../src/groups/messages/log.ts';
-import { AUTHOR_BYTES, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/seal.ts';
+import { AUTHOR_BYTES, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
 import { Circle, Member, NOW } from '../../support/circle.ts';
 

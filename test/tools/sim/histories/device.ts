@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { implementationOf } from '../../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import type { Group, GroupOptions } from '../../../../src/groups/group.ts';
-import type { RankedMembership } from '../../../../src/groups/membership/v3/ranked-membership.ts';
+import type { V3MembershipLog } from '../../../../src/groups/membership/v3/v3-membership-log.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
 import { startNode } from '../../../../src/node/node.ts';
@@ -249,7 +249,7 @@ export class Device {
         return face.protocolVersion === 3;
       },
       get reign() {
-        return this.hasRoles ? (shell().members as RankedMembership)['all'].reign : undefined;
+        return this.hasRoles ? (shell().members as V3MembershipLog)['roster'].reign : undefined;
       },
       get secrets() {
         return shell().members.secrets.map((id) => world.model.secrets.get(id.slice(0, SECRET_ID_LENGTH))!);

@@ -21,7 +21,7 @@ const NO_NOTE_OF_LEAVE = change(
 );
 const REMOVES_ONLY_WHAT_SHOWS = [
   change('groups/membership/departures.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
-  change('groups/membership/roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
+  change('groups/membership/base-roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
 ];
 const CACHES_HANDLES = change(
   'groups/devices/my-groups.ts',
@@ -29,8 +29,8 @@ const CACHES_HANDLES = change(
   'const handle = await ((this.cached ??= {})[id] ??= this.#port.running.openForFriends(name));\n    this.#wereOpen',
 );
 const NO_ROTATION = [
-  change('groups/membership/v3/ranked-membership.ts', 'if (this.isIn(this.our)) yield* this.renew(newSecret);'),
-  change('groups/membership/roster-view.ts', 'return this.all.access.isStale;', 'return false;'),
+  change('groups/membership/v3/v3-membership-log.ts', 'if (this.isIn(this.our)) yield* this.renew(newSecret);'),
+  change('groups/membership/base-membership-log.ts', 'return this.all.access.isStale;', 'return false;'),
 ];
 const NO_ERASURE = change(
   'groups/messages/erasure/eraser.ts',
@@ -41,9 +41,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'key-before-removal': {
     fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
     changes: [
-      change('groups/keys/key-mail.ts', '...newestOf(members.removalPapers), '),
+      change('groups/keys/key-distribution.ts', '...newestOf(members.removalPapers), '),
       change(
-        'groups/membership/roster-view.ts',
+        'groups/membership/base-membership-log.ts',
         'this.isIn(device) && this.all.access.mayRead(device)',
         'this.isIn(device)',
       ),
@@ -55,7 +55,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
     changes: [
       NO_NOTE_OF_LEAVE,
-      change('groups/membership/roster-view.ts', 'return this.all.access.isStale;', 'return false;'),
+      change('groups/membership/base-membership-log.ts', 'return this.all.access.isStale;', 'return false;'),
     ],
     checker: 'new-key',
     ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],
@@ -77,7 +77,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '!isUnanswered(grant)',
       ),
       change(
-        'groups/devices/own-members.ts',
+        'groups/devices/device-differences.ts',
         '!group.members.has(device)',
         '!group.isIn(device) && group.members.get(device)?.person !== group.members.get(our).person',
       ),
@@ -112,8 +112,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '...this.#shelves.tidy(now)]',
         '...this.#shelves.tidy(now), ...this.#letters.tidy(now)]',
       ),
-      change('groups/keys/key-mail.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
-      change('groups/keys/key-mail.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
+      change('groups/keys/key-distribution.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
+      change('groups/keys/key-distribution.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
     seed: 15,
@@ -183,7 +183,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'reader-writes-on': {
     fault: 'Members show what a reader wrote before hearing of that role',
-    changes: [change('groups/roles/voids.ts', 'return this.covers(entry.author, entry.number)', 'return false')],
+    changes: [change('groups/roles/void-ranges.ts', 'return this.covers(entry.author, entry.number)', 'return false')],
     checker: 'readers-write-nothing',
     seed: 100004,
   },

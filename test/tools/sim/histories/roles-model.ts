@@ -3,13 +3,13 @@
  * of a person decides their role, unless something in its epoch may have overruled it.
  */
 import type { Inviters } from '../../../../src/groups/group.ts';
-import type { Role } from '../../../../src/groups/membership/membership.ts';
+import type { MemberRole } from '../../../../src/groups/membership/membership-log.ts';
 import type { Device, Open } from './device.ts';
 import type { Act, Model, Room, Said } from './model.ts';
 
 export interface Terms {
   /** The new role of each person whom a change concerns. */
-  readonly roles?: Readonly<Record<string, Role>>;
+  readonly roles?: Readonly<Record<string, MemberRole>>;
   readonly inviters?: Inviters;
 }
 
@@ -81,7 +81,7 @@ export class RolesModel {
   }
 
   /** The role that a person has once all devices have met, or `undefined` if the docs leave it open. */
-  roleOf(room: Room, person: string): Role | undefined {
+  roleOf(room: Room, person: string): MemberRole | undefined {
     // Each invite makes another entry in `people`, with a role of its own.
     if (room.admissionsOf(person).length + Number(room.founder === person) !== 1) return undefined;
     const last = this.#lastOf(room, person);
@@ -97,7 +97,7 @@ export class RolesModel {
   }
 
   /** The role that a person has had since an earlier epoch, which this device has to know. */
-  settledRoleOf(open: Open, person: string): Role | undefined {
+  settledRoleOf(open: Open, person: string): MemberRole | undefined {
     const [model, { room, device }] = [this.#model, open];
     const { epoch } = model;
     const wasThere = open.hasRoles && open.isMember && model.memoryOf(open).memberSince < model.epochBegan;

@@ -3,19 +3,19 @@ import { jest } from '@jest/globals';
 import { primitives } from '../../../../../src/base/crypto/index.ts';
 import { chunksIn, HashList } from '../../../../../src/groups/files/reading.ts';
 import { seal as sealParcel } from '../../../../../src/groups/files/sealing.ts';
-import { contextOf, idOfGroup, topicOf, type Credentials } from '../../../../../src/groups/keys/credentials.ts';
+import { contextOf, idOfGroup, topicOf, type GroupCredentials } from '../../../../../src/groups/keys/credentials.ts';
 import { GroupCore } from '../../../../../src/groups/core/group-core.ts';
 import { DEFAULT_KEEP } from '../../../../../src/groups/api/group-options.ts';
 import type { KeepingPort } from '../../../../../src/groups/keepers/client/keeping-port.ts';
 import { Keeping } from '../../../../../src/groups/keepers/client/keeping.ts';
 import { sealedFor } from '../../../../../src/groups/attachments/kept-files.ts';
-import { letterKeyOf, sealLetter } from '../../../../../src/groups/keys/letters.ts';
+import { boxPublicKeyOf, sealBox } from '../../../../../src/groups/keys/sealed-box.ts';
 import { keysFrom, writeGroupPart } from '../../../../../src/groups/invites/any-member/link-format.ts';
 import { granting, keyGrantIn, redemption } from '../../../../../src/groups/invites/any-member/link-statements.ts';
 import { idOf } from '../../../../../src/groups/messages/log.ts';
 import type { Outcome } from '../../../../../src/groups/core/outcome.ts';
 import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/own-items.ts';
-import { hashOfMessage, Keyring, signed, type Use } from '../../../../../src/groups/keys/seal.ts';
+import { hashOfMessage, Keyring, signed, type EnvelopeUse } from '../../../../../src/groups/keys/group-crypto.ts';
 import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/open-broadcasts.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';
 import { tipOf } from '../../../../../src/groups/keepers/server/tip.ts';
@@ -23,9 +23,9 @@ import type { Put } from '../../../../../src/groups/keepers/server/wire.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../../src/base/limits.ts';
 import { dataIn, encodePayload } from '../../../../../src/marks/payload.ts';
 import { payloadOf } from '../../../../../src/groups/devices/backup/backup-content.ts';
-import { sealBackup } from '../../../../../src/groups/devices/backup/backup-file.ts';
-import { letIn, membersOf } from '../../../../../src/groups/devices/backup/backup-key.ts';
-import { groupTag } from '../../../../../src/groups/devices/lost-by-friends.ts';
+import { encryptBackup } from '../../../../../src/groups/devices/backup/backup-file.ts';
+import { admitOffline, membersOf } from '../../../../../src/groups/devices/backup/offline-admission.ts';
+import { groupTag } from '../../../../../src/groups/devices/lost-devices-of-friends.ts';
 import { tokenHash } from '../../../../../src/pals/invite-table.ts';
 import { createInvite, type InvitePurpose } from '../../../../../src/pals/invite-link.ts';
 import { identityFromSeed } from '../../../../../src/transport/identity.ts';
@@ -37,7 +37,7 @@ const hex = (value: Uint8Array): string => Buffer.from(value).toString('hex');
 
 type Author = Pick<Input<'hello'>, 'creator' | 'secret' | 'seed'>;
 
-function groupOf({ creator, secret }: Omit<Author, 'seed'>): Credentials {
+function groupOf({ creator, secret }: Omit<Author, 'seed'>): GroupCredentials {
   return { creator: creator as PeerId, secret: bytes(secret), rules: 3 };
 }
 
@@ -101,7 +101,7 @@ function logOf(input: Author, during: ReturnType<typeof coreOf>): Uint8Array {
 /** The first `put` of a member who finds an empty shelf. */
 function firstPut(input: Input<'shelf'>): Put {
   const [ring, keeper] = [ringOf(input, input.epochSecrets), input.keeper as PeerId];
-  const shelf = input.isAtMember ? ring.shelfInside(keeper) : ring.shelf(keeper)!;
+  const shelf = input.isAtMember ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)!;
   const puts: Put[] = [];
   const port: Partial<KeepingPort> = {
     our: input.creator as PeerId,
@@ -142,7 +142,9 @@ const PRODUCT: Implementation = {
 
   async envelope(input) {
     const ring = ringOf(input, input.epochSecrets);
-    const { result, key } = await drawing([input.nonce], () => ring.seal(input.use as Use, bytes(input.content))!);
+    const { result, key } = await drawing([input.nonce], () =>
+      ring.seal(input.use as EnvelopeUse, bytes(input.content))!,
+    );
     return { key, keyId: hex(result.subarray(0, 8)), envelope: hex(result) };
   },
 
@@ -195,7 +197,7 @@ const PRODUCT: Implementation = {
   logItem(input) {
     const [chain, our] = [
       ringOf(input)
-        .shelf(input.keeper as PeerId)!
+        .storeAtKeeper(input.keeper as PeerId)!
         .chain('log'),
       input.creator as PeerId,
     ];
@@ -204,9 +206,12 @@ const PRODUCT: Implementation = {
   },
 
   async letter({ receiverSecret, ephemeralSecret, epochSecret }) {
-    const to = letterKeyOf(bytes(receiverSecret));
-    const [content, { letterTag }] = [encodePayload([bytes(epochSecret)]), new Keyring(new Uint8Array(32), 3)];
-    const { result, key } = await drawing([ephemeralSecret], () => sealLetter(to, content, letterTag));
+    const to = boxPublicKeyOf(bytes(receiverSecret));
+    const [content, { sealedBoxTag: letterTag }] = [
+      encodePayload([bytes(epochSecret)]),
+      new Keyring(new Uint8Array(32), 3),
+    ];
+    const { result, key } = await drawing([ephemeralSecret], () => sealBox(to, content, letterTag));
     return { receiverKey: hex(to), key, letter: hex(result!) };
   },
 
@@ -261,14 +266,14 @@ const PRODUCT: Implementation = {
 
   async backup(input) {
     const [group, spare] = [groupOf(input), bytes(input.spare)];
-    const roll = letIn([], group, identityFromSeed(bytes(input.seed)), identityFromSeed(spare), 'backup', 0);
+    const roll = admitOffline([], group, identityFromSeed(bytes(input.seed)), identityFromSeed(spare), 'backup', 0);
     const saved = {
       groups: { [`group/${input.groupName}`]: encodePayload({ ...group, person: group.creator }) },
       [topicOf(group)]: { roll: encodePayload(roll) },
     };
     const book = encodePayload({ version: 1, entries: [], topics: [] });
     const content = payloadOf({ name: input.name, spare, saved, pals: [], book });
-    const { result, key } = await drawing([input.salt], () => sealBackup(content, input.words));
+    const { result, key } = await drawing([input.salt], () => encryptBackup(content, input.words));
     return { content: hex(content), key, file: hex(result) };
   },
 };

@@ -1,5 +1,5 @@
 /** Steps that change roles and the owner. Only the histories of protocol v3 draw them. */
-import type { Role } from '../../../../../src/groups/membership/membership.ts';
+import type { MemberRole } from '../../../../../src/groups/membership/membership-log.ts';
 import type { Device, Open } from '../device.ts';
 import type { Terms } from '../roles-model.ts';
 import { at } from '../views.ts';
@@ -16,8 +16,8 @@ export const beginsWithV2 = (seed: number): boolean => seed % 11 < 3;
 
 export const personOf = ({ group }: Open, device: Device | undefined) =>
   group.people.find(({ devices }) => devices.includes(device?.id as never));
-export const roleAt = ({ group }: Open): Role | undefined => group.people.find(({ me }) => me)?.role;
-export const isOfficer = (role: Role | undefined): boolean => role === 'owner' || role === 'admin';
+export const roleAt = ({ group }: Open): MemberRole | undefined => group.people.find(({ me }) => me)?.role;
+export const isOfficer = (role: MemberRole | undefined): boolean => role === 'owner' || role === 'admin';
 
 /** Mostly a group in which the device has one of these roles, and another person in it. */
 function withRole<More>(dice: Dice, roles: readonly string[], more: () => More) {
@@ -47,7 +47,7 @@ async function change(
   open: Open,
   terms: Terms,
   call: () => Promise<void>,
-  may: (ours: Role, ...theirs: readonly Role[]) => boolean = (ours) => ours === 'owner',
+  may: (ours: MemberRole, ...theirs: readonly MemberRole[]) => boolean = (ours) => ours === 'owner',
 ): Promise<boolean> {
   const [{ model }, { device, room }] = [world, open];
   const people = [device.person, ...Object.keys(terms.roles ?? {})];
@@ -106,7 +106,7 @@ export const ROLES = {
       const target = world.find(whom);
       const person = personOf(open, target);
       if (target === undefined || person === undefined) return false;
-      const may = (ours: Role, theirs?: Role): boolean =>
+      const may = (ours: MemberRole, theirs?: MemberRole): boolean =>
         ours === 'owner' ? theirs !== 'owner' : ours === 'admin' && !isOfficer(role) && !isOfficer(theirs);
       if (
         await change(world, open, { roles: { [target.person]: role } }, () => open.group.setRole(person.id, role), may)

@@ -1,0 +1,104 @@
+/** The new device's side of a link: knocks at the device that made it, and waits for the answer of its user. */
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import { PROTOCOL_V2 } from '../keys/credentials.ts';
+import { isPeerId, readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { isPersonName } from '../../marks/names.ts';
+import { dataIn } from '../../marks/payload.ts';
+import { parseInvite } from '../../pals/invite-link.ts';
+import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
+import { LINK_MS, linkPath } from './me-agent.ts';
+import type { DeviceLinkAnswer } from './me-agent.ts';
+
+export interface DeviceLinkClientPort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly peers: RemoteAgents;
+  /** The agent `hearsay/me` on the wire. */
+  readonly place: string;
+  readonly deviceName: string;
+  connect(addresses: readonly string[], peer: PeerId): Promise<void>;
+}
+
+/** What a new device gets. */
+export interface DeviceWelcome extends GroupCredentials {
+  /** The person's first device in the group of all devices. */
+  readonly person: PeerId;
+  /** What our user is called. */
+  readonly name: string;
+  /** Blocks and configs, as in src/groups/devices/my-trust.ts. Release 9ff840f neither sends nor reads them. */
+  readonly trust?: unknown;
+}
+
+/** How long the other device may be unreachable during the question, in ms (our choice: a phone's app wakes up). */
+const ABSENT_MS = 5 * 60_000;
+
+/** @returns the welcome, and the device that made the link */
+export async function requestDeviceLink(
+  port: DeviceLinkClientPort,
+  link: string,
+  showCode: (code: string) => void,
+): Promise<DeviceWelcome & { readonly by: PeerId }> {
+  const { our, clock, peers, place, deviceName, connect } = port;
+  // The other device decides whether the link has expired: our clock may be ahead of its own.
+  const { inviter, addresses, token } = parseInvite(link, 0, 'device');
+  if (inviter === our) throw failed('HEARSAY_BAD_INVITE', 'This device made the link. Open it on the new one.');
+  await connect(addresses, inviter);
+  const path = linkPath(readHex(token, 0, token.length), our, deviceName);
+  return new Promise((resolve, reject) => {
+    let cancelAbsence: (() => void) | undefined;
+    const over = (): void => {
+      cancel();
+      cancelAbsence?.();
+      watch.end();
+    };
+    const fail = (code: ErrorCode, message: string): void => {
+      over();
+      reject(failed(code, message));
+    };
+    const gone = (): void =>
+      fail('HEARSAY_UNREACHABLE', 'The other device closed the app. Open it again, and make a new link.');
+    const cancel = clock.after(LINK_MS, () =>
+      fail('HEARSAY_TIMEOUT', 'Nobody answered on the other device. Make a new link there.'),
+    );
+    const watch = peers.watch(inviter, place, path, {
+      acked: (refused) => {
+        cancelAbsence?.();
+        cancelAbsence = undefined;
+        if (refused !== undefined)
+          fail(
+            'HEARSAY_BAD_INVITE',
+            'This link is over: it works once, for an hour, while the app that made it is open. Make a new one there.',
+          );
+      },
+      fact: (_mark, payload) => {
+        const answer = dataIn(payload) as DeviceLinkAnswer | undefined;
+        if (answer?.type === 'code') return showCode(answer.code);
+        if (answer?.type === 'no')
+          return fail('HEARSAY_REFUSED', 'The other device did not let this one in. Make a new link there.');
+        const welcome = answer?.welcome;
+        if (!isWelcome(welcome))
+          return fail('HEARSAY_BAD_INVITE', 'The other device has a newer version. Update hearsay.');
+        over();
+        resolve({ ...welcome, by: inviter });
+      },
+      rumors: () => undefined,
+      // It subscribes again with the next link.
+      lost: () => void (cancelAbsence ??= clock.after(ABSENT_MS, gone)),
+      kicked: gone,
+    });
+  });
+}
+
+function isWelcome(data: unknown): data is DeviceWelcome {
+  const { creator, secret, rules, person, name } = (data ?? {}) as Readonly<Record<string, unknown>>;
+  return isPeerId(creator) && isPeerId(person) && isBytes(secret) && rules === PROTOCOL_V2 && isPersonName(name);
+}
+
+function failed(code: ErrorCode, message: string): HearsayError {
+  return new HearsayError(code, { field: 'link', message });
+}

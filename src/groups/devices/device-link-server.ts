@@ -1,0 +1,97 @@
+/**
+ * Lets new devices of our user in. Each link lives here only, as long as it is valid and this process runs. So it never
+ * waits anywhere for somebody to find it.
+ */
+import { primitives } from '../../base/crypto/index.ts';
+import type { Clock } from '../../base/clock.ts';
+import { readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Invites } from '../../pals/invites.ts';
+import { TOKEN_BYTES } from '../../pals/messages.ts';
+import { LINK_MS } from './me-agent.ts';
+import type { DeviceLinkAnswer, DeviceLinkRequest } from './me-agent.ts';
+import type { Me, Newcomer } from './me.ts';
+
+export interface DeviceLinkServerPort {
+  readonly clock: Clock;
+  readonly invites: Invites;
+  /** Makes the device one of ours. @returns the welcome */
+  admit(device: PeerId, speaks: number): Promise<unknown>;
+  answer(path: string, answer: DeviceLinkAnswer): void;
+}
+
+interface Link {
+  readonly confirm: Parameters<Me['link']>[0]['confirm'];
+  readonly expiresMs: number;
+  /** The devices that knocked, and what each of them knows. */
+  readonly requests: Map<PeerId, DeviceLinkAnswer>;
+  /** Our user is asked about one after the other. */
+  queue: Promise<void>;
+}
+
+/** Links at once, and devices that may knock with one: the others found it somewhere (our choice). */
+const MAX_LINKS = 16;
+const MAX_REQUESTS = 8;
+
+export class DeviceLinkServer {
+  readonly #port: DeviceLinkServerPort;
+  /** By token in hex. */
+  readonly #links = new Map<string, Link>();
+
+  constructor(port: DeviceLinkServerPort) {
+    this.#port = port;
+  }
+
+  async open(confirm: Link['confirm']): Promise<string> {
+    const { clock, invites } = this.#port;
+    const token = primitives().randomBytes(TOKEN_BYTES);
+    const expiresMs = clock.now() + LINK_MS;
+    const link = await invites.write({ token, expiresMs, for: 'device' });
+    const [oldest] = this.#links.keys();
+    if (this.#links.size >= MAX_LINKS) this.#links.delete(oldest!);
+    this.#links.set(readHex(token, 0, TOKEN_BYTES), {
+      confirm,
+      expiresMs,
+      requests: new Map(),
+      queue: Promise.resolve(),
+    });
+    return link;
+  }
+
+  onRequest(knock: DeviceLinkRequest): DeviceLinkAnswer | undefined {
+    const link = this.#links.get(knock.token);
+    if (link === undefined) return undefined;
+    const { requests: knocks, expiresMs } = link;
+    // A device whose link was lost comes again.
+    const before = knocks.get(knock.device);
+    if (before !== undefined) return before;
+    if (knocks.size >= MAX_REQUESTS || isUsed(link) || expiresMs <= this.#port.clock.now()) return undefined;
+    const answer = { type: 'code', code: newCode() } as const;
+    knocks.set(knock.device, answer);
+    link.queue = link.queue.then(() => this.#ask(link, knock, answer.code));
+    return answer;
+  }
+
+  async #ask(link: Link, { path, device, name, speaks }: DeviceLinkRequest, code: string): Promise<void> {
+    let answer: DeviceLinkAnswer = { type: 'no' };
+    try {
+      const isOurs = !isUsed(link) && (await link.confirm({ name, code } satisfies Newcomer));
+      if (isOurs === true) answer = { type: 'welcome', welcome: await this.#port.admit(device, speaks) };
+    } catch {
+      // Whatever went wrong in the app, it was no yes.
+    }
+    link.requests.set(device, answer);
+    this.#port.answer(path, answer);
+  }
+}
+
+function isUsed({ requests: knocks }: Link): boolean {
+  return [...knocks.values()].some(({ type }) => type === 'welcome');
+}
+
+/** Our dice make it once the device has knocked, so nobody can choose a key that fits. */
+function newCode(): string {
+  const [a = 0, b = 0, c = 0, d = 0] = primitives().randomBytes(4);
+  const digits = String((a * 2 ** 24 + b * 2 ** 16 + c * 2 ** 8 + d) % 1_000_000).padStart(6, '0');
+  return `${digits.slice(0, 3)} ${digits.slice(3)}`;
+}

@@ -1,0 +1,168 @@
+/**
+ * The part of `node.me` that creates, joins and opens the group of our devices, and links devices and backups to it.
+ * `me-handle.ts` loads it on demand.
+ */
+import { HearsayError } from '../../base/errors.ts';
+import { PROTOCOL_V2 } from '../keys/credentials.ts';
+import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { RunningAgent } from '../invites/running-agent.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
+import { memberHash } from '../../pals/invite-table.ts';
+import { parseInvite } from '../../pals/invite-link.ts';
+import type { PauseApp } from './backup/backup-apps.ts';
+import type { NodeOnDisk } from './backup/backup-content.ts';
+import type { Backup } from './backup/backup.ts';
+import { DeviceLinkServer } from './device-link-server.ts';
+import { requestDeviceLink } from './device-link-client.ts';
+import type { DeviceLinkClientPort } from './device-link-client.ts';
+import { lastBackupMs } from './backup/last-backup.ts';
+import { IS_RESTORED, OUR_GROUP } from './me-agent.ts';
+import type { MeCommand } from './me-agent.ts';
+import type { Device } from './me.ts';
+import { MyDevices } from './my-devices.ts';
+import type { MyDevicesPort } from './my-devices.ts';
+import { MyTrust } from './my-trust.ts';
+
+const loadBackups = /* @__PURE__ */ lazily(() => import('./backup/backup.ts'));
+
+export interface DevicePort {
+  device(): NodeOnDisk;
+  /** What our user is called, if somebody has said so. */
+  givenName(): string | undefined;
+  /** Another device has changed a block or a config, or there are other warnings. */
+  trustChanged(): void;
+  readonly hold: PauseApp;
+}
+
+export type LinkingPort = DevicePort & DeviceLinkClientPort & MyDevicesPort;
+
+/** The list of devices that the app sees. */
+export interface DeviceList {
+  devices(): readonly Device[];
+  changed(): void;
+}
+
+export class DeviceLinking {
+  readonly trust: MyTrust;
+  myDevices: MyDevices | undefined;
+  linkServer: DeviceLinkServer | undefined;
+  /** When this device last made a backup, in ms since 1970. */
+  backedUpMs: number | undefined;
+  readonly #port: LinkingPort;
+  readonly #app: RunningAgent;
+  readonly #list: DeviceList;
+  #beginning: Promise<MyDevices> | undefined;
+
+  constructor(port: LinkingPort, app: RunningAgent, list: DeviceList) {
+    [this.#port, this.#app, this.#list] = [port, app, list];
+    this.trust = new MyTrust({
+      ...port,
+      store: port.device().store,
+      saved: () => app.peek('/') as ReadonlyMap<string, unknown>,
+      save: (key, value) => this.#command({ type: 'save', key, value }),
+      devices: () => this.myDevices,
+    });
+  }
+
+  /** Opens the group of our devices at the start of the node. */
+  async resume(group: SavedGroup): Promise<MyDevices> {
+    this.backedUpMs = await lastBackupMs(this.#port.device());
+    return this.#open(group, false);
+  }
+
+  /** A backup is older than what the other devices have, so they get some seconds to answer. */
+  async learnTrust(mine: MyDevices): Promise<void> {
+    const isRestored = this.#app.peek(IS_RESTORED) === true;
+    if (isRestored) await mine.answered().then(() => mine.reconciled());
+    await this.trust.reconciled();
+    if (isRestored) await this.#command({ type: 'save', key: IS_RESTORED, value: undefined });
+  }
+
+  async link(confirm: Parameters<DeviceLinkServer['open']>[0]): Promise<string> {
+    const mine = await this.begin();
+    const { clock, invites } = this.#port;
+    this.linkServer ??= new DeviceLinkServer({
+      clock,
+      invites,
+      admit: async (device, speaks) => ({
+        ...(await (await this.begin()).admit(device, speaks)),
+        trust: await this.trust.forWelcome(this.#port.limits.maxPayloadBytes / 2),
+      }),
+      answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),
+    });
+    const link = await this.linkServer.open(confirm);
+    // Everything is ready when the new device comes.
+    void mine.reconciled();
+    return link;
+  }
+
+  async backup(): Promise<Required<Backup>> {
+    const { makeBackup } = await loadBackups();
+    const mine = await this.begin();
+    await mine.reconciled();
+    await this.trust.reconciled();
+    const device = this.#port.device();
+    const { data, words, leftOut, unseen } = await makeBackup(device, this.#port.givenName(), this.#port.hold);
+    await mine.revocation.recordBackup(unseen, device.nowMs);
+    this.backedUpMs = device.nowMs;
+    return { data, words, leftOut };
+  }
+
+  async join(link: string, showCode: (code: string) => void): Promise<void> {
+    const { token, inviter } = parseInvite(link, 0, 'device');
+    const invite = memberHash(token);
+    const before = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
+    if (before?.invite === invite) return;
+    // We may have been removed without hearing of it, so a new link of a known device knocks, too.
+    const devices = this.#list.devices();
+    const isKnown = devices.some(({ id, isThis }) => id === inviter && !isThis);
+    if (devices.length > 1 && !isKnown)
+      throw new HearsayError('HEARSAY_GROUP_EXISTS', {
+        field: 'link',
+        message: 'This device is linked to others already. Remove it there first.',
+      });
+    const { by, name, person, trust, ...credentials } = await requestDeviceLink(this.#port, link, showCode);
+    // Before this device is one of ours on disk, so that it never runs an app without them.
+    await this.trust.reconciled(trust);
+    // Backups from before go on working in their groups, so they have to stay in the list.
+    const backups = this.myDevices?.is(credentials) === false ? this.myDevices.revocation.backupEntries : {};
+    await (this.myDevices?.is(credentials) === true && isKnown ? this.myDevices.close() : this.myDevices?.wipe());
+    // Before friends see this device.
+    await this.#port.rename(name);
+    await this.#port.agree(name);
+    await this.#port.pals.meet(by);
+    const mine = await this.#save({ ...credentials, person, invite }, true);
+    await mine.joined();
+    await this.trust.reconciled();
+    if (mine.inside.includes(this.#port.our)) await mine.revocation.adopt(backups);
+  }
+
+  /** The group of our devices. Concurrent callers get the same one. */
+  begin(): Promise<MyDevices> {
+    return (this.#beginning ??= this.#beginNow().finally(() => (this.#beginning = undefined)));
+  }
+
+  /** If there is none, or a thief has removed us from it, we begin a new one. */
+  async #beginNow(): Promise<MyDevices> {
+    const { our, newSecret } = this.#port;
+    if (this.myDevices?.inside.includes(our) === true) return this.myDevices;
+    await this.myDevices?.wipe();
+    return this.#save({ creator: our, secret: newSecret(), rules: PROTOCOL_V2, purpose: 'me' }, false);
+  }
+
+  async #save(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
+    await this.#command({ type: 'save', key: OUR_GROUP, value: group });
+    return this.#open(group, isNew);
+  }
+
+  async #open(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
+    const mine = await MyDevices.open(this.#port, group, () => this.#list.changed(), isNew);
+    this.myDevices = this.#port.running.own = mine;
+    this.#list.changed();
+    return mine;
+  }
+
+  #command(command: MeCommand): Promise<void> {
+    return this.#app.poke('command', command);
+  }
+}

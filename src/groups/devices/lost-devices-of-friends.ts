@@ -1,0 +1,52 @@
+/**
+ * A friend's `me.remove` covers the groups that the friend's other devices are in. In any other group, such as one
+ * that the lost device joined after the last backup, only the other members can end its access.
+ */
+import { idOfGroup } from '../keys/credentials.ts';
+import type { Directory } from '../invites/directory.ts';
+import type { RunningGroups } from '../lifecycle/running-groups.ts';
+import { shortHash } from '../keys/group-crypto.ts';
+import type { PeerId } from '../../base/ids.ts';
+
+/** A friend's word that devices are lost. */
+export interface DeviceLoss {
+  readonly lost: readonly PeerId[];
+  /** The friend's other devices. */
+  readonly inside: readonly PeerId[];
+  /** The groups in which those do the removing, each as {@link groupTag}. */
+  readonly covered: readonly string[];
+}
+
+interface LossPort {
+  readonly our: PeerId;
+  readonly directory: Directory;
+  readonly running: RunningGroups;
+}
+
+/** Names a group to one friend, who recognises it only as a member. Two friends cannot compare their lists. */
+export function groupTag(friend: PeerId, group: string): string {
+  return shortHash(new TextEncoder().encode(`hearsay/2 covered group\0${friend}${group}`)).slice(0, 12);
+}
+
+/** Removes the lost devices where the friend cannot. Without the right to, it raises the event `lost-device`. */
+export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
+  // Elsewhere our removal would also end the backup by which the friend is about to return.
+  const uncovered = [...port.directory.groups].filter(
+    ([, saved]) => !loss.covered.includes(groupTag(port.our, idOfGroup(saved))),
+  );
+  await Promise.all(uncovered.map(([name]) => removeFrom(name, port, loss)));
+}
+
+async function removeFrom(name: string, { our, running }: LossPort, { lost, inside }: DeviceLoss): Promise<void> {
+  const group = await running.openForFriends(name);
+  const departures = await group.departures();
+  const { members } = group.shell!;
+  const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));
+  // A device that has never spoken here may not know of the group.
+  const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasProfile(device);
+  if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) return;
+  const { person } = members.members.get(devices[0]!)!;
+  await group.command((core) => core.mayRemove(devices) && core.remove(devices));
+  const reason = 'this person has lost a device, which still reads the group. Ask their inviter to remove it';
+  if (devices.some((device) => group.shell!.members.isIn(device))) group.warn({ name: 'lost-device', person, reason });
+}

@@ -1,0 +1,187 @@
+/**
+ * Our friends see which devices are ours, so that they accept all of them: the signed statements about them, without
+ * the secret or the topic of the group that they are from. No other group has such signatures.
+ */
+import * as z from 'zod/mini';
+import { concat } from '../../base/util/concat.ts';
+import { contextOf, PROTOCOL_V2, tagOf } from '../keys/credentials.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
+import { V2Roster } from '../membership/v2/v2-roster.ts';
+import { authorOf, hasValidSignature, shortHash } from '../keys/group-crypto.ts';
+import { decodeV2Statement } from '../membership/v2/statement-wire.ts';
+import { isPeerId, readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import { PalsHandle } from '../../pals/pals-handle.ts';
+import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
+import { noteCause } from './friend-change-causes.ts';
+import type { DeviceLoss } from './lost-devices-of-friends.ts';
+import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
+
+export interface SignedDeviceList {
+  readonly creator: PeerId;
+  /** In place of the group's topic. */
+  readonly name: Uint8Array;
+  readonly statements: readonly Uint8Array[];
+}
+
+/** What we have of a friend's devices. */
+export interface KnownDevices extends SignedDeviceList {
+  readonly inside: readonly PeerId[];
+  readonly removed: readonly PeerId[];
+}
+
+const NAME_BYTES = 32;
+/** More than 32 devices need in a life. Each new one costs a signature check. */
+const MAX_STATEMENTS = 128;
+/** Groups that a friend can name as covered (our choice: 13 KiB). */
+export const MAX_COVERED = 1_024;
+
+const shape = z.object({
+  creator: z.custom<PeerId>(isPeerId),
+  name: z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === NAME_BYTES)),
+  statements: z.array(z.custom<Uint8Array>(isBytes)).check(z.maxLength(MAX_STATEMENTS)),
+  covered: z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED))),
+}) satisfies z.ZodMiniType<SignedDeviceList, unknown>;
+
+/** The types of the statements that were shown, since each friend who connects gets to see them all. */
+const types = /* @__PURE__ */ new WeakMap<Uint8Array, string>();
+
+function typeOf(signed: Uint8Array): string {
+  if (!types.has(signed)) types.set(signed, decodeV2Statement(signed)?.statement.type ?? '');
+  return types.get(signed)!;
+}
+
+/** @param statements of the group of our devices */
+export function signedDeviceList(group: GroupCredentials, statements: readonly Uint8Array[]): SignedDeviceList {
+  const isAboutDevices = (signed: Uint8Array): boolean => /^(add|remove|agree|profile)$/.test(typeOf(signed));
+  const name = contextOf(group).slice(-NAME_BYTES);
+  return { creator: group.creator, name, statements: statements.filter(isAboutDevices).slice(-MAX_STATEMENTS) };
+}
+
+/**
+ * A peer shows its devices. Those of a friend become our friends, until the friend removes them. Only changes since the
+ * last time count, so our user can drop one of them. Those of a blocked person are followed too, friend or not.
+ * @param learn called before that, since all devices of a friend count as one person
+ * @param remove ends the access of newly lost devices to our groups
+ * @returns what to save, and under which key, or `undefined` if it is neither a friend nor blocked
+ * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
+ */
+export async function meetDevices(
+  pals: PalsHandle,
+  peer: PeerId,
+  data: unknown,
+  saved: ReadonlyMap<string, unknown>,
+  learn: (known: KnownDevices) => void,
+  remove: (loss: DeviceLoss) => Promise<void>,
+): Promise<readonly [key: string, known: KnownDevices] | undefined> {
+  const shown = shape.safeParse(data).data;
+  const targets = new Set(pals.targets());
+  if (shown === undefined) return undefined;
+  const key = FRIEND + readHex(shown.name, 0, NAME_BYTES);
+  const before = saved.get(key) as KnownDevices | undefined;
+  const blocked = new Set(pals.blocked());
+  const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
+  // A stranger must not make us check signatures.
+  if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
+  // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
+  const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
+  if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
+  const known = devicesIn(peer, shown, before);
+  const friend = known && [...known.inside, ...known.removed].find((device) => targets.has(device));
+  if (known === undefined || (friend === undefined && !isBlocked)) return undefined;
+  const { inside, removed } = known;
+  const lost = removed.filter((device) => before?.removed.includes(device) !== true);
+  const { covered } = shown;
+  const isLoss = friend !== undefined && lost.length > 0 && covered !== undefined;
+  const removing = isLoss ? remove({ lost, inside, covered }) : undefined;
+  await Promise.allSettled([removing]);
+  learn(known);
+  // The block must not end with the device that it names.
+  if (lost.some((device) => blocked.has(device) && before?.inside.includes(device) === true)) await pals.block(peer);
+  if (friend === undefined) return [key, known];
+  const added = inside.filter((device) => before?.inside.includes(device) !== true);
+  await changeDevices(pals, friend, lost, added);
+  // If a group failed, nothing is saved, and the friend shows the list again at the next link.
+  await removing;
+  return [key, known];
+}
+
+async function changeDevices(
+  pals: PalsHandle,
+  friend: PeerId,
+  lost: readonly PeerId[],
+  added: readonly PeerId[],
+): Promise<void> {
+  const targets = new Set(pals.targets());
+  const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
+  // First, so that a lost device goes even if there is no room for others.
+  for (const device of lost.filter((one) => targets.has(one))) {
+    noteCause(pals, device, 'lost');
+    await PalsHandle.drop(pals, device);
+  }
+  for (const device of added.filter((one) => !targets.has(one))) {
+    noteCause(pals, device, friend);
+    await pals.meet(device, lists);
+  }
+}
+
+/**
+ * Tells a friend's device of the removals that it has missed. Devices of one person who are never online together
+ * would otherwise go on letting a lost one into their groups.
+ * @param data what the device showed, which {@link meetDevices} has accepted
+ */
+export function returnMissing(
+  { peers, place }: { readonly peers: RemoteAgents; readonly place: string },
+  peer: PeerId,
+  data: unknown,
+  known: KnownDevices,
+): void {
+  const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
+  const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
+  // If this is lost, the device shows its list again at its next start.
+  if (missing.some(isRemoval)) peers.poke(peer, place, YOUR_DEVICES, encodePayload(missing), () => undefined);
+}
+
+/** The genuine statements about our devices in what {@link returnMissing} has sent. */
+export function returnedStatements(group: GroupCredentials, data: unknown): readonly Uint8Array[] {
+  const statements = shape.shape.statements.safeParse(data).data ?? [];
+  return statements.filter((signed) => hasValidSignature([contextOf(group)], signed));
+}
+
+export function isRemoval(signed: Uint8Array): boolean {
+  return typeOf(signed) === 'remove';
+}
+
+/** @returns `undefined` if something is not signed, or if the peer is none of these devices */
+function devicesIn(
+  peer: PeerId,
+  { creator, name, statements }: SignedDeviceList,
+  before: KnownDevices | undefined,
+): KnownDevices | undefined {
+  const known = new Map((before?.statements ?? []).map((signed) => [shortHash(signed), signed]));
+  const context = concat([tagOf(PROTOCOL_V2, 'me signature'), name]);
+  const news = statements.filter((signed) => !known.has(shortHash(signed)));
+  if (
+    (before !== undefined && before.creator !== creator) ||
+    !news.every((signed) => hasValidSignature([context], signed))
+  )
+    return undefined;
+  const members = new V2Roster(creator);
+  members.merge([...known.values(), ...news].flatMap((signed) => decodeV2Statement(signed) ?? []));
+  const person = members.members.get(peer)?.person;
+  const devices = [...members.members.values()].filter(
+    (member) => member.person === person && !members.isSpare(member.device),
+  );
+  if (!members.isIn(peer)) return undefined;
+  // The grant of a device stops counting if a removal of its signer does not keep it.
+  const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.members.has(one));
+  return {
+    creator,
+    name,
+    statements: members.statements.map(({ signed }) => signed),
+    inside: devices.filter(({ isIn }) => isIn).map(({ device }) => device),
+    removed: [...new Set([...devices.filter(({ isIn }) => !isIn).map(({ device }) => device), ...unseated])],
+  };
+}

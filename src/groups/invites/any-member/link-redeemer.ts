@@ -1,0 +1,217 @@
+/**
+ * The newcomer's side of a link that any member can honour. It dials all members that the link names, and asks them in
+ * the order in which they answer, until one admits it or knows that the link has ended.
+ */
+import { primitives } from '../../../base/crypto/index.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import type { ErrorCode } from '../../../base/errors.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { memberHash, tokenHash } from '../../../pals/invite-table.ts';
+import { parseInvite } from '../../../pals/invite-link.ts';
+import type { Invite } from '../../../pals/invite-link.ts';
+import { refusalError } from '../../../pals/invites.ts';
+import type { Identity } from '../../../transport/identity.ts';
+import { idOfGroup, isBelow, NEWEST_PROTOCOL } from '../../keys/credentials.ts';
+import { LINK_PATH } from '../directory-agent.ts';
+import type { PeerContact, InvitedTo, SavedGroup, GroupWelcome } from '../directory-agent.ts';
+import { answerOf, isInvitedTo, isWelcome } from '../inviter-client.ts';
+import type { JoinRoute } from '../inviter-client.ts';
+import { hasValidSignature } from '../../keys/group-crypto.ts';
+import { keysFrom, readGroupPart } from './link-format.ts';
+import type { GroupPart } from './link-format.ts';
+import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './link-port.ts';
+import { keyGrantIn, redemption } from './link-statements.ts';
+import type { KeyGrant } from './link-statements.ts';
+
+/** Links whose attempts a node remembers, the newest (our choice: more than somebody tries at a time). */
+const MAX_ATTEMPTS = 16;
+
+/** A member's answer, of which only `name` and `id` have been checked. */
+type MemberAnswer = InvitedTo & Partial<Record<keyof Offer | keyof Admitted, unknown>>;
+
+const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+  withdrawn: ['HEARSAY_BAD_INVITE', 'This invite was taken back, or two people have used it. Ask for a new one.'],
+  'inviter-gone': ['HEARSAY_NOT_A_MEMBER', 'The inviter is no longer in the group. Ask somebody else for an invite.'],
+  'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
+  'invite-expired': ['HEARSAY_INVITE_EXPIRED', 'This invite has expired by the clock of a member. Ask for a new one.'],
+  'update-hearsay': [
+    'HEARSAY_BAD_INVITE',
+    'This group needs a newer version than yours. Update hearsay, then use the same link again.',
+  ],
+};
+/** After these refusals we ask nobody else. A member who has not heard yet would admit us only to see it undone. */
+const FINAL: ReadonlySet<unknown> = new Set([
+  'invite-used',
+  'withdrawn',
+  'inviter-gone',
+  'may-not-invite',
+  'update-hearsay',
+]);
+
+export class LinkRedeemer implements JoinRoute {
+  readonly hash: string;
+  readonly groupId: string;
+  asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'> = {};
+  readonly #text: string;
+  readonly #invite: Invite;
+  readonly #part: GroupPart;
+  /** The hash by which the grants name the link. */
+  readonly #link: string;
+  readonly #port: AnyMemberLinkPort;
+
+  /** @param invite the content of the link @throws HearsayError `HEARSAY_BAD_INVITE` */
+  constructor(text: string, invite: Invite, port: AnyMemberLinkPort) {
+    [this.#text, this.#port] = [text, port];
+    this.#invite = invite;
+    this.#part = readGroupPart(this.#invite);
+    this.#link = tokenHash(this.#invite.token);
+    this.hash = memberHash(this.#invite.token);
+    this.groupId = this.#part.id;
+  }
+
+  group(): Promise<InvitedTo> {
+    return this.#atAnyMember((member) => this.#ask(member, { grant: this.#part.grant }));
+  }
+
+  /** The link is used with the welcome. */
+  redeem(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async welcome(): Promise<GroupWelcome> {
+    const { inviter } = this.#invite;
+    const { welcome, isUser, member } = await this.#atAnyMember((one) => this.#enterAt(one));
+    const invitedBy = this.#part.members.find(({ id }) => id === inviter && id !== member.id);
+    this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }) };
+    // The inviter adds us when it hears that we came.
+    if (isUser && !this.#part.isGuest) await this.#port.node.pals.meet(inviter);
+    return welcome;
+  }
+
+  async #enterAt(member: PeerContact): Promise<{ welcome: GroupWelcome; isUser: boolean; member: PeerContact }> {
+    const keys = keysFrom(this.#invite.token, this.#part.places);
+    const tried = new Set<string>();
+    let standing = await this.#ask(member, { grant: this.#part.grant });
+    // Another newcomer may take the key that we chose. If that key is offered again, the member could not admit us.
+    while (standing.welcome === undefined) {
+      const { context, grants } = standing;
+      const offered = isBytes(context) && Array.isArray(grants) ? this.#verified(context, grants) : [];
+      const [grant, key] = this.#choose(offered, keys, member) ?? [];
+      if (grant === undefined || offered.some((one) => tried.has(one.key))) throw refusalError('failed');
+      tried.add(grant.key);
+      const name = await this.#noteAttempt(key!);
+      const signatures: Uint8Array[] = [];
+      const sign = (message: Uint8Array): Uint8Array => signatures[signatures.push(key!.sign(message)) - 1]!;
+      redemption(context as Uint8Array, grant, { device: this.#port.node.our, name }, sign);
+      standing = await this.#ask(member, { key: grant.key, name, signatures });
+    }
+    const { welcome, isUser } = standing;
+    const isOurs = isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, this.#part.rules);
+    if (!isOurs || idOfGroup(welcome) !== this.groupId) throw refusalError('failed');
+    return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member };
+  }
+
+  /** A member who made up a grant could have us sign two goodbyes for one key, which ends our admission. */
+  #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
+    return grants
+      .slice(0, this.#part.places)
+      .flatMap((bytes) => keyGrantIn(bytes) ?? [])
+      .filter(({ inviter, signed }) => inviter === this.#invite.inviter && hasValidSignature([context], signed));
+  }
+
+  /**
+   * Two newcomers who use one key at two members are both out. So each member of the link has keys that come first
+   * there. Key 0 is not among the inviter's, since other members may know no other. The key of an earlier attempt
+   * comes before all, since that attempt may have worked.
+   */
+  #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
+    const { members, places } = this.#part;
+    const lanes = Math.min(members.length, places);
+    const earlier = this.#port.directory.attempts[this.hash]?.key;
+    const ranked = keys.flatMap((key, index) => {
+      const grant = offered.find((one) => one.key === key.id);
+      const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
+      // Newcomers at one member spread over its keys, and so rarely have to choose again.
+      const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
+      return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
+    });
+    const [best] = ranked.sort((a, b) => (a.rank < b.rank ? -1 : 1));
+    return best && [best.grant, best.key];
+  }
+
+  /**
+   * Saves what we are about to sign, so that an attempt after a crash or a rename signs the same bytes.
+   * @returns the name to sign
+   */
+  async #noteAttempt({ id: key }: Identity): Promise<string> {
+    const { directory, node } = this.#port;
+    const { [this.hash]: earlier, ...others } = directory.attempts;
+    const name = earlier?.name ?? node.name;
+    const newest = Object.entries(others).sort(([, a], [, b]) => b.atMs - a.atMs);
+    const attempt = { key, name, atMs: node.clock.now() };
+    const attempts = { ...Object.fromEntries(newest.slice(0, MAX_ATTEMPTS - 1)), [this.hash]: attempt };
+    await directory.command({ type: 'attempts', attempts });
+    return name;
+  }
+
+  async #ask({ id }: PeerContact, shown: Omit<LinkRequest, 'group' | 'link'>): Promise<MemberAnswer> {
+    const { directory, node } = this.#port;
+    const path = `${LINK_PATH}/${this.groupId}/${this.#link}/${this.#part.places}/${NEWEST_PROTOCOL}`;
+    const asked = directory.ask(id, path, { group: this.groupId, link: this.#link, ...shown } satisfies LinkRequest);
+    const { refused, said } = await answerOf(asked, node.clock, () => refusalError('unreachable'));
+    if (refused === undefined && isInvitedTo(said) && said.id === this.groupId) return said;
+    throw refusalError(refused ?? 'failed', REFUSALS);
+  }
+
+  async #atAnyMember<T>(work: (member: PeerContact) => Promise<T>): Promise<T> {
+    const { node } = this.#port;
+    parseInvite(this.#text, node.clock.now());
+    if (this.#invite.inviter === node.our)
+      throw new HearsayError('HEARSAY_BAD_INVITE', {
+        field: 'link',
+        message: 'This is your own invite. Send it to a friend, who can redeem it.',
+      });
+    const errors: HearsayError[] = [];
+    const dial = (member: PeerContact): Promise<readonly [PeerContact, HearsayError?]> =>
+      node.connect(member.addresses, member.id).then(
+        () => [member],
+        (error: HearsayError) => [member, error],
+      );
+    const dials = new Map(this.#part.members.filter(({ id }) => id !== node.our).map((one) => [one, dial(one)]));
+    while (dials.size > 0) {
+      const [member, failure] = await Promise.race(dials.values());
+      dials.delete(member);
+      try {
+        if (failure !== undefined) throw failure;
+        return await work(member);
+      } catch (error) {
+        if (!(error instanceof HearsayError) || FINAL.has(error.value) || isLocal(error)) throw error;
+        errors.push(error);
+      }
+    }
+    throw errors.find(({ code }) => code === 'HEARSAY_INVITE_EXPIRED') ?? nobodyError(errors);
+  }
+}
+
+/** Whether this node has failed, so that no other member would help. */
+function isLocal({ code }: HearsayError): boolean {
+  return code === 'HEARSAY_STORE_FAILED' || code === 'HEARSAY_CLOSED';
+}
+
+/** @param errors one for each member, in the order in which they came */
+function nobodyError(errors: readonly HearsayError[]): HearsayError {
+  const refusal = errors.find(({ field, value }) => field === 'link' && value !== 'unreachable');
+  const isSilent = ({ code }: HearsayError): boolean => code === 'HEARSAY_UNREACHABLE';
+  // Another network, another password or a wrong clock keeps us from all members alike.
+  if (refusal === undefined && errors.length > 0 && !errors.some(isSilent)) return errors[0]!;
+  const why =
+    refusal === undefined
+      ? 'No member of the group answers.'
+      : 'The members who are online cannot let you in: they do not know this link, have left, or need to update hearsay.';
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'link',
+    message: `${why} Ask the inviter or another member to start the app, then try again with the same link.`,
+    ...(refusal !== undefined && { value: refusal.value }),
+    cause: refusal ?? errors.at(-1),
+  });
+}

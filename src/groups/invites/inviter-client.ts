@@ -1,0 +1,185 @@
+/** The friend whose link we accept: makes us friends, and asks for what it takes to be a member. */
+import { filter, firstValueFrom, map, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import { isPeerId, readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { isName } from '../../marks/names.ts';
+import { parseInvite } from '../../pals/invite-link.ts';
+import type { Invite } from '../../pals/invite-link.ts';
+import { memberHash } from '../../pals/invite-table.ts';
+import { refusalError } from '../../pals/invites.ts';
+import type { Invites } from '../../pals/invites.ts';
+import type { PalsHandle } from '../../pals/pals-handle.ts';
+import { after } from '../api/after.ts';
+import { isSpoken } from '../keys/credentials.ts';
+import { groupPath, welcomePath } from './directory-agent.ts';
+import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './directory-agent.ts';
+import type { Directory } from './directory.ts';
+import { SECRET_BYTES } from '../keys/group-crypto.ts';
+
+export interface InviterPort {
+  readonly our: PeerId;
+  /** What our user wants to be called. */
+  readonly name: string;
+  readonly clock: Clock;
+  readonly pals: PalsHandle;
+  readonly invites: Invites;
+  /** Resolves once there is a link to the peer. */
+  connect(addresses: readonly string[], peer: PeerId): Promise<void>;
+}
+
+/** The way into a group that a link opens. */
+export interface JoinRoute {
+  /** Names the invite without its token. */
+  readonly hash: string;
+  /** The id of the group, if the link names it. */
+  readonly groupId?: string;
+  /** The fields by which a newcomer without a friend in the group finds it. Read them after {@link welcome}. */
+  readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
+  /** Which group it is, before the link is used up. `undefined` if only the welcome says so, as in older versions. */
+  group(): Promise<InvitedTo | undefined>;
+  /** Makes us friends, if that comes first. Whoever did not get in can use the link again. */
+  redeem(): Promise<void>;
+  /** Lets us into the group. */
+  welcome(): Promise<GroupWelcome>;
+}
+
+/** How long a newcomer waits for an answer, in ms. Our choice: as long as a poke waits. */
+const ANSWER_MS = 30_000;
+/** How long to wait until an inviter who has let us in adds us as a friend, in ms (our choice). */
+const FRIEND_MS = 5_000;
+
+export class InviterClient implements JoinRoute {
+  readonly hash: string;
+  readonly #link: string;
+  readonly #invite: Invite;
+  readonly #token: string;
+  readonly #port: InviterPort;
+  readonly #directory: Directory;
+
+  /** @param invite the content of the link */
+  constructor(link: string, invite: Invite, port: InviterPort, directory: Directory) {
+    this.#link = link;
+    this.#invite = invite;
+    const { token } = this.#invite;
+    this.#token = readHex(token, 0, token.length);
+    this.hash = memberHash(token);
+    this.#port = port;
+    this.#directory = directory;
+  }
+
+  get asHost(): JoinRoute['asHost'] {
+    const { isGuest, inviter: id, addresses } = this.#invite;
+    return isGuest === true ? { guestOf: { id, addresses } } : {};
+  }
+
+  async group(): Promise<InvitedTo | undefined> {
+    const { inviter, addresses, name } = this.#invite;
+    parseInvite(this.#link, this.#port.clock.now());
+    if (inviter === this.#port.our) return undefined;
+    await this.#port.connect(addresses, inviter).catch((error: unknown) => {
+      throw explained(error, name);
+    });
+    const { said } = await this.#ask(groupPath(this.#token));
+    return isInvitedTo(said) ? said : undefined;
+  }
+
+  /** Uses the link, which makes us friends unless it is for guests. */
+  async redeem(): Promise<void> {
+    try {
+      await this.#port.invites.redeem(this.#link, true);
+    } catch (error) {
+      if ((error as HearsayError).code === 'HEARSAY_INVITE_USED' && (await this.#isFriend())) return;
+      throw explained(error, this.#invite.name);
+    }
+  }
+
+  async welcome(): Promise<GroupWelcome> {
+    const { refused, said } = await this.#ask(welcomePath(this.#token, this.#port.name));
+    if (refused !== undefined) throw refusalError(refused, REFUSALS);
+    if (isWelcome(said)) return said;
+    throw refusalError('update-hearsay', REFUSALS);
+  }
+
+  /** An answer that got lost leaves the inviter a target of ours, and then it adds us as soon as we are connected. */
+  async #isFriend(): Promise<boolean> {
+    const { pals, clock } = this.#port;
+    const { inviter } = this.#invite;
+    if (pals.mutuals().includes(inviter) || !pals.targets().includes(inviter)) return pals.mutuals().includes(inviter);
+    const near = pals.changes$.pipe(
+      filter(({ type, peer }) => type === 'near' && peer === inviter),
+      map(() => true),
+    );
+    return firstValueFrom(merge(near, after(clock, FRIEND_MS).pipe(map(() => false))));
+  }
+
+  #ask(path: string): Promise<DirectoryAnswer> {
+    const { inviter, name } = this.#invite;
+    return answerOf(this.#directory.ask(inviter, path), this.#port.clock, () => unreachable(name));
+  }
+}
+
+/** The first answer. @param late makes the error for when none comes in time */
+export function answerOf(
+  asked$: Observable<DirectoryAnswer>,
+  clock: Clock,
+  late: () => Error,
+): Promise<DirectoryAnswer> {
+  const late$ = after(clock, ANSWER_MS).pipe(
+    map(() => {
+      throw late();
+    }),
+  );
+  return firstValueFrom(merge(asked$, late$));
+}
+
+export function isInvitedTo(data: unknown): data is InvitedTo {
+  if (typeof data !== 'object' || data === null) return false;
+  const { name, id } = data as Readonly<Record<string, unknown>>;
+  return isName(name) && typeof id === 'string';
+}
+
+export function isWelcome(data: unknown): data is GroupWelcome {
+  if (typeof data !== 'object' || data === null) return false;
+  const { name, creator, secret, person, rules = 1 } = data as Readonly<Record<string, unknown>>;
+  const isKnown = typeof rules === 'number' && isSpoken({ rules });
+  const isFull = isName(name) && isPeerId(creator) && isPeerId(person);
+  return isKnown && isFull && isBytes(secret) && secret.length === SECRET_BYTES;
+}
+
+/** @param name of the inviter */
+function explained(error: unknown, name: string | undefined): unknown {
+  return (error as HearsayError).code === 'HEARSAY_UNREACHABLE' ? unreachable(name, error) : error;
+}
+
+/** @param name of the inviter */
+function unreachable(name: string | undefined, cause?: unknown): HearsayError {
+  const [whose, whom] = name === undefined ? ['The node of your friend', 'your friend'] : [`${name}'s node`, name];
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'link',
+    message: `${whose} does not answer. Ask ${whom} to start the app, then try again. The link is still good.`,
+    cause,
+  });
+}
+
+/** What else a refusal of somebody who was to let us in means. */
+const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+  'bad-invite': [
+    'HEARSAY_BAD_INVITE',
+    'You are friends now, but this invite is not for a group. Ask for one from `group.invite()`.',
+  ],
+  'not-a-member': ['HEARSAY_NOT_A_MEMBER', 'The inviter is no longer in the group. Ask somebody else for an invite.'],
+  'update-hearsay': [
+    'HEARSAY_BAD_INVITE',
+    'This group needs a newer version than yours. Update hearsay, then use the same link again.',
+  ],
+  full: [
+    'HEARSAY_OVERLOADED',
+    'The group is full, or the inviter has let in as many as one person may. Ask somebody else for an invite.',
+  ],
+  'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
+};

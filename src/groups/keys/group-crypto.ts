@@ -1,0 +1,257 @@
+/**
+ * What members sign, and what they encrypt for the group.
+ *
+ *     signed  author 32 · signature 64 · body. The signature names the group, so it counts in no other one.
+ *     sealed  key 8 · nonce 12 · ChaCha20-Poly1305 of the content. Its use is the associated data.
+ *
+ * Bodies are payloads (marks/payload.ts).
+ */
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { readHex, writeHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import { dataIn, encodePayload } from '../../marks/payload.ts';
+import { sealedBoxTagOf, secretDigitsOf, tagOf } from './credentials.ts';
+import type { SealedShelf } from '../keepers/client/shelf.ts';
+import { storeKeysAt } from './keeper-store-keys.ts';
+
+/** What the sealed bytes are for. Those for one use are nothing for another. */
+export type EnvelopeUse = 'said' | 'now' | 'sync';
+
+export const AUTHOR_BYTES = 32;
+/** Bytes of the hash that links a message of group protocol v1 or v2 to the one before. */
+export const LINK_BYTES = 16;
+export const BODY_AT: number = AUTHOR_BYTES + 64;
+/** The CBOR heads of byte strings with a length of one byte and of two. A v3 header is one, other bodies are not. */
+const SHORT_HEADER = 0x58;
+const LONG_HEADER = 0x59;
+const KEY_ID_BYTES = 8;
+const NONCE_BYTES = 12;
+const CIPHERTEXT_AT: number = KEY_ID_BYTES + NONCE_BYTES;
+/** Bytes of a group's secret. */
+export const SECRET_BYTES = 32;
+/** Keys that we remember. Messages that were on their way while the key changed need an old one. */
+const MAX_KEYS = 16;
+/** A message of 1 MiB, with room for its number, its time and its link. */
+export const MAX_BODY_BYTES: number = 2 ** 20 + 1_024;
+
+const encoder = new TextEncoder();
+const ASSOCIATED: Readonly<Record<EnvelopeUse, Uint8Array>> = {
+  said: encoder.encode('said'),
+  now: encoder.encode('now'),
+  sync: encoder.encode('sync'),
+};
+
+export function newSecret(): Uint8Array {
+  return new Uint8Array(primitives().randomBytes(SECRET_BYTES));
+}
+
+/** Names signed bytes, or a secret, by their hash: 32 hex digits. */
+export function shortHash(bytes: Uint8Array): string {
+  return primitives()
+    .sha256Hex(bytes)
+    .slice(0, 2 * LINK_BYTES);
+}
+
+/** The same hash in bytes, for the message that follows. Empty for the first one. */
+export function linkTo(before: Uint8Array | undefined): Uint8Array {
+  return before === undefined ? new Uint8Array(0) : primitives().sha256(before).slice(0, LINK_BYTES);
+}
+
+/** Whether a message has the format of group protocol v3, in which the content follows a signed header. */
+export function isDetached(signed: Uint8Array): boolean {
+  return signed[BODY_AT] === SHORT_HEADER || signed[BODY_AT] === LONG_HEADER;
+}
+
+/** The part of a message that its signature and its hash cover. Erasing the content leaves it as it is. */
+export function headerOf(signed: Uint8Array): Uint8Array {
+  if (!isDetached(signed)) return signed;
+  const first = signed[BODY_AT + 1] ?? 0;
+  const second = signed[BODY_AT + 2] ?? 0;
+  return signed.subarray(0, BODY_AT + (signed[BODY_AT] === SHORT_HEADER ? 2 + first : 3 + first * 256 + second));
+}
+
+/** The hash by which changes and copies name a message: 64 hex digits in the format of v3, and 32 in earlier ones. */
+export function hashOfMessage(signed: Uint8Array): string {
+  return isDetached(signed) ? primitives().sha256Hex(headerOf(signed)) : shortHash(signed);
+}
+
+/** Its first 32 digits, for summaries. A collision there only keeps the author's own entries from spreading. */
+export function shortHashOfMessage(signed: Uint8Array): string {
+  return shortHash(headerOf(signed));
+}
+
+/** Whether a link, in hex and of either length, names this message. */
+export function isLinkTo(link: string, signed: Uint8Array): boolean {
+  return link !== '' && primitives().sha256Hex(headerOf(signed)).startsWith(link);
+}
+
+/** @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE` */
+export function signed(our: PeerId, sign: (bytes: Uint8Array) => Uint8Array, body: unknown): Uint8Array {
+  const encoded = encodePayload(body, MAX_BODY_BYTES);
+  const bytes = new Uint8Array(BODY_AT + encoded.length);
+  writeHex(our, bytes, 0);
+  bytes.set(sign(encoded), AUTHOR_BYTES);
+  bytes.set(encoded, BODY_AT);
+  return bytes;
+}
+
+/** Whether the author signed this in the group of these contexts. */
+export function hasValidSignature(contexts: readonly Uint8Array[], bytes: Uint8Array): boolean {
+  if (bytes.length <= BODY_AT) return false;
+  const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
+  const body = bytes.subarray(BODY_AT);
+  return contexts.some((context) => primitives().ed25519Verify(author, concat([context, body]), signature));
+}
+
+/** Pre-verifies signed bytes with WebCrypto, so that {@link hasValidSignature} finds the result cached. For browsers. */
+export async function preverify(context: Uint8Array, bytes: Uint8Array): Promise<void> {
+  const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
+  await primitives().ed25519Preverify?.(author, concat([context, headerOf(bytes).subarray(BODY_AT)]), signature);
+}
+
+/** Interns the last author's id: its messages share one string, which maps then hash only once. */
+let lastAuthor = { key: new Uint8Array(AUTHOR_BYTES), id: '0'.repeat(2 * AUTHOR_BYTES) };
+
+export function authorOf(bytes: Uint8Array): PeerId {
+  let same = 0;
+  while (same < AUTHOR_BYTES && bytes[same] === lastAuthor.key[same]) same += 1;
+  if (same < AUTHOR_BYTES) lastAuthor = { key: new Uint8Array(bytes.subarray(0, AUTHOR_BYTES)), id: readHex(bytes, 0) };
+  return lastAuthor.id as PeerId;
+}
+
+/** @returns `undefined` if it is no payload */
+export function bodyOf(bytes: Uint8Array): unknown {
+  return dataIn(bytes.subarray(BODY_AT));
+}
+
+interface Key {
+  readonly id: Uint8Array;
+  readonly secret: Uint8Array;
+}
+
+/**
+ * The keys of a group. Each removal adds a secret that the removed member does not get, and the key is made of all of
+ * them.
+ */
+export class Keyring {
+  readonly #groupSecret: Uint8Array;
+  readonly #version: number;
+  /** By the hash that the removal names. */
+  readonly #secrets = new Map<string, Uint8Array>();
+  readonly #keys = new Map<string, Key>();
+  /** Of summaries and differences, so that also a newcomer can read them. */
+  readonly #syncKey: Key;
+  #current: Key | undefined;
+
+  constructor(first: Uint8Array, rules: number = 1) {
+    this.#groupSecret = first;
+    this.#version = rules;
+    this.#syncKey = this.#keyFor('group sync', []);
+    this.#current = this.#learn([]);
+  }
+
+  /** The key for messages now. `undefined` while we lack a secret. */
+  get current(): object | undefined {
+    return this.#current;
+  }
+
+  /** The hash by which statements name a secret. */
+  hashOf(secret: Uint8Array): string {
+    return primitives().sha256Hex(secret).slice(0, secretDigitsOf(this.#version));
+  }
+
+  /** The same with the short hash, which the statements from before an upgrade to v3 have. */
+  namesOf(secret: Uint8Array): readonly string[] {
+    const hash = this.hashOf(secret);
+    return [hash, hash.slice(0, 2 * LINK_BYTES)];
+  }
+
+  /** @returns whether it is new */
+  add(secret: Uint8Array): boolean {
+    const names = this.namesOf(secret);
+    if (secret.length !== SECRET_BYTES || this.#secrets.has(names[0]!)) return false;
+    for (const name of names) this.#secrets.set(name, secret);
+    return true;
+  }
+
+  /** Adds only the secrets that these hashes name. @returns whether any is new */
+  addNamed(secrets: readonly Uint8Array[], hashes: readonly string[]): boolean {
+    const isNamed = (secret: Uint8Array): boolean => this.namesOf(secret).some((name) => hashes.includes(name));
+    return secrets.filter((secret) => isNamed(secret) && this.add(secret)).length > 0;
+  }
+
+  get sealedBoxTag(): Uint8Array {
+    return sealedBoxTagOf(this.#version);
+  }
+
+  has(hash: string): boolean {
+    return this.#secrets.has(hash);
+  }
+
+  /** Those of the named secrets that we have. */
+  secrets(hashes: readonly string[]): readonly Uint8Array[] {
+    return hashes.flatMap((hash) => this.#secrets.get(hash) ?? []);
+  }
+
+  /**
+   * Call it when the members or the secrets have changed.
+   * @param hashes of the secrets that the group uses now, in order
+   */
+  use(hashes: readonly string[]): void {
+    const secrets = this.secrets(hashes);
+    this.#current = secrets.length === hashes.length ? this.#learn(secrets) : undefined;
+  }
+
+  /** The group's place at a keeper. `undefined` while we lack a secret */
+  storeAtKeeper(keeper: PeerId): SealedShelf | undefined {
+    return this.#current && storeKeysAt(keeper, this.#current.secret);
+  }
+
+  /** The group's place at a member. It never changes, since members let nobody else use it. */
+  storeAtMember(member: PeerId): SealedShelf {
+    return storeKeysAt(member, this.#syncKey.secret);
+  }
+
+  /** @returns `undefined` while we lack a secret */
+  seal(use: EnvelopeUse, content: Uint8Array): Uint8Array | undefined {
+    const key = use === 'sync' ? this.#syncKey : this.#current;
+    if (key === undefined) return undefined;
+    const nonce = primitives().randomBytes(NONCE_BYTES);
+    const sealed = primitives().seal(key.secret, nonce, content, ASSOCIATED[use]);
+    const bytes = new Uint8Array(CIPHERTEXT_AT + sealed.length);
+    bytes.set(key.id);
+    bytes.set(nonce, KEY_ID_BYTES);
+    bytes.set(sealed, CIPHERTEXT_AT);
+    return bytes;
+  }
+
+  /** @returns `undefined` for an unknown key or altered bytes */
+  open(use: EnvelopeUse, bytes: Uint8Array): Uint8Array | undefined {
+    const key = use === 'sync' ? this.#syncKey : this.#keys.get(readHex(bytes, 0, KEY_ID_BYTES));
+    if (key === undefined || bytes.length < CIPHERTEXT_AT) return undefined;
+    return primitives().open(
+      key.secret,
+      bytes.subarray(KEY_ID_BYTES, CIPHERTEXT_AT),
+      bytes.subarray(CIPHERTEXT_AT),
+      ASSOCIATED[use],
+    );
+  }
+
+  #learn(secrets: readonly Uint8Array[]): Key {
+    const key = this.#keyFor('group key', secrets);
+    const name = readHex(key.id, 0, KEY_ID_BYTES);
+    this.#keys.delete(name);
+    this.#keys.set(name, key);
+    keepNewest(this.#keys, MAX_KEYS);
+    return key;
+  }
+
+  #keyFor(use: string, secrets: readonly Uint8Array[]): Key {
+    const hashOf = (text: string, ...parts: readonly Uint8Array[]): Uint8Array =>
+      primitives().sha256(concat([tagOf(this.#version, text), ...parts]));
+    const secret = hashOf(use, this.#groupSecret, ...secrets);
+    return { id: hashOf('group key id', secret).slice(0, KEY_ID_BYTES), secret };
+  }
+}

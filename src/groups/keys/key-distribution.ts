@@ -1,0 +1,270 @@
+/**
+ * Key distribution through keepers. A device that lacks a secret of the group follows another shelf than the others,
+ * so letters are its only way back. Three rules bring all devices to one shelf again, after any absence:
+ *
+ *   - The author of a secret writes it to every device.
+ *   - A device that may have missed a letter asks every device for the secrets.
+ *   - The reader of a letter that lacks a current secret answers with all of them.
+ *
+ * A letter is a list of secrets and signed statements. Its last statement is the writer's profile.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { backoff } from '../../base/util/backoff.ts';
+import { MAX_LETTER_BYTES } from '../keepers/server/wire.ts';
+import type { Post } from '../keepers/server/wire.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import { BOX_OVERHEAD_BYTES, sealBox } from './sealed-box.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import { authorOf, SECRET_BYTES, shortHash } from './group-crypto.ts';
+import type { Keyring } from './group-crypto.ts';
+
+/** The letters about one change, and the keepers that they were posted to. */
+interface OutboxEntry {
+  readonly atMs: number;
+  /** The content of each letter. It is sealed when it is posted, for the devices that are in the group then. */
+  readonly parts?: readonly Uint8Array[];
+  /** The only receiver of an answer. */
+  readonly to?: PeerId;
+  /** In place of `parts`, as release 9ff840f saved them. */
+  readonly letters?: readonly (readonly [to: PeerId, sealed: Uint8Array])[];
+  readonly at: readonly PeerId[];
+  /** The shelves that the group had before. A writer who is no friend of a keeper has to name one. */
+  readonly shelves?: readonly (readonly [keeper: PeerId, shelf: string])[];
+}
+
+export interface KeyDistributionPort {
+  readonly our: PeerId;
+  readonly members: MembershipLog;
+  readonly ring: Keyring;
+  now(): number;
+  save(key: string, value: unknown): void;
+  post(keeper: PeerId, post: Post): void;
+  /** A statement is too large for any letter, so the letter was not written. */
+  tooLarge(): void;
+}
+
+/** The keepers that answer now. */
+export interface ReachableKeepers {
+  /** Keepers that have the group's current shelf. */
+  readonly keeping: readonly PeerId[];
+  /** The same with those that have nothing on it yet. */
+  readonly answering: readonly PeerId[];
+  /** Whether a member has closed the current shelf, which it does when it has a newer secret. */
+  readonly isClosed: boolean;
+}
+
+/** Where a member saves the letters that some keeper may lack yet, and when a keeper last answered. */
+const OUTBOX_KEY = 'keeper-mail';
+const LAST_ANSWER_KEY = 'keeper-heard';
+/** Changes that we write letters to everybody about: more than happen in a month (our choice). */
+const MAX_BROADCASTS = 8;
+/** Answers that we hold, one for each device (our choice). A device whose answer was dropped asks again. */
+const MAX_ANSWERS = 32;
+const DAY_MS: number = 24 * 60 * 60 * 1000;
+/** As long as keepers of release 9ff840f keep letters. */
+const MAILBOX_TTL_MS: number = 30 * DAY_MS;
+/** How long a letter may come after the news that its writer closed the shelf, in ms (our choice: within a tick). */
+const CLOSED_MS = 4_000;
+/** The first pause before we post again to a keeper that refuses. It doubles, up to a day. */
+const FIRST_BACKOFF_MS = 5_000;
+/** Ends each letter that another one continues. It has the length of a secret, so no reader takes it for a request. */
+const CONTINUED = new Uint8Array(SECRET_BYTES);
+/** The most that a payload adds to a list of bytes, and to each of its items. */
+const HEAD_BYTES = 3;
+/** The removals that go with a secret (our choice: some twenty, in three letters). */
+const MAX_REMOVALS_BYTES = 12_000;
+
+export class KeyDistribution {
+  readonly #port: KeyDistributionPort;
+  #outbox: readonly OutboxEntry[];
+  #lastAnswerMs: number;
+  /** The last shelf that the group had at each keeper, and whether this run has seen that it exists. */
+  readonly #stores = new Map<PeerId, { readonly id: string; readonly isSeen: boolean }>();
+  /** When to ask for the secrets because our shelf is closed. `Infinity` once we have. */
+  #askMs: number | undefined;
+  /** The devices that got our secrets unasked, and which. Two who count different secrets would answer for ever. */
+  #answered = { secrets: '', devices: new Set<PeerId>() };
+  readonly #backoffs = new Map<PeerId, { readonly refusals: number; readonly sinceMs: number }>();
+
+  /** @param hadKeepers whether the group used keepers in an earlier run */
+  constructor(port: KeyDistributionPort, saved: ReadonlyMap<string, unknown>, hadKeepers: boolean) {
+    this.#port = port;
+    this.#outbox = (saved.get(OUTBOX_KEY) as readonly OutboxEntry[] | undefined) ?? [];
+    this.#lastAnswerMs = (saved.get(LAST_ANSWER_KEY) as number | undefined) ?? (hadKeepers ? -Infinity : Infinity);
+  }
+
+  /** Whether a letter has yet to get to that keeper. */
+  isWaiting(keeper: PeerId): boolean {
+    return this.#outbox.some(({ at }) => !at.includes(keeper));
+  }
+
+  /** Notes the current shelf at a keeper. @param isSeen whether the keeper has shown it */
+  noteStore(keeper: PeerId, isSeen: boolean): void {
+    if (isSeen || !this.#stores.has(keeper))
+      this.#stores.set(keeper, { id: this.#port.ring.storeAtKeeper(keeper)?.id ?? '', isSeen });
+  }
+
+  /** Writes the group's secrets, with the statements that name them. @param to by default, every device that is in */
+  writeSecrets(to?: PeerId): void {
+    const { ring, members } = this.#port;
+    const secrets = ring.secrets(members.secrets);
+    if (secrets.length === 0) return;
+    const statements = [...newestOf(members.removalProofs), ...members.keyProof, ...members.profileProof];
+    this.#write([...new Set(statements)], secrets, to);
+  }
+
+  /** Writes the removals by which this device has left. A shelf can expire, and a letter does not. */
+  writeGoodbye(): void {
+    const { our, members } = this.#port;
+    const ours = members.removalProofs.filter((papers) => authorOf(papers.at(-1)!) === our);
+    // An owner's handover goes with it. The goodbye comes last, since the last statement names the writer.
+    this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
+  }
+
+  askForSecrets(): void {
+    const { profileProof: ourPapers } = this.#port.members;
+    if (ourPapers.length > 0) this.#write(ourPapers, []);
+  }
+
+  /** Call it once the content of a letter is merged. */
+  answer(letter: readonly Uint8Array[]): void {
+    const { ring, members } = this.#port;
+    const given = letter.filter(({ length }) => length === SECRET_BYTES).flatMap((one) => ring.namesOf(one));
+    const last = letter.findLast(({ length }) => length > SECRET_BYTES);
+    if (last === undefined || given.includes(ring.hashOf(CONTINUED))) return;
+    const writer = authorOf(last);
+    if (!members.mayRead(writer)) return;
+    if (given.length > 0) {
+      const ours = members.secrets.filter((hash) => ring.has(hash));
+      if (this.#answered.secrets !== ours.join()) this.#answered = { secrets: ours.join(), devices: new Set() };
+      if (ours.every((hash) => given.includes(hash)) || this.#answered.devices.has(writer)) return;
+      this.#answered.devices.add(writer);
+    }
+    this.writeSecrets(writer);
+  }
+
+  /** A keeper refused a letter, was gone before it got one, or lost what it had. */
+  postFailed(keeper: PeerId): void {
+    if (!this.#outbox.some(({ at }) => at.includes(keeper))) return;
+    const nowMs = this.#port.now();
+    const before = this.#backoffs.get(keeper);
+    const refusals = before === undefined || nowMs > before.sinceMs + 2 * DAY_MS ? 1 : before.refusals + 1;
+    this.#backoffs.set(keeper, { refusals, sinceMs: nowMs });
+    this.#save(this.#outbox.map((mail) => ({ ...mail, at: mail.at.filter((one) => one !== keeper) })));
+  }
+
+  /** Asks for the secrets if a letter may be lost, and posts what the keepers lack. */
+  flush({ keeping, answering, isClosed }: ReachableKeepers): void {
+    if (answering.length === 0) return;
+    const nowMs = this.#port.now();
+    const wasAway = nowMs - this.#lastAnswerMs > MAILBOX_TTL_MS - DAY_MS;
+    if (Math.abs(nowMs - this.#lastAnswerMs) >= DAY_MS) this.#port.save(LAST_ANSWER_KEY, (this.#lastAnswerMs = nowMs));
+    this.#askMs = isClosed ? (this.#askMs ?? nowMs + CLOSED_MS) : undefined;
+    const isLeftBehind = nowMs >= (this.#askMs ?? Infinity);
+    if (isLeftBehind) this.#askMs = Infinity;
+    if (wasAway || isLeftBehind) this.askForSecrets();
+    for (const keeper of answering)
+      if (this.isWaiting(keeper) && !this.#isBackingOff(keeper, nowMs)) this.#post(keeper, keeping.includes(keeper));
+  }
+
+  #isBackingOff(keeper: PeerId, nowMs: number): boolean {
+    const { refusals = 0, sinceMs = 0 } = this.#backoffs.get(keeper) ?? {};
+    return refusals > 1 && nowMs >= sinceMs && nowMs < sinceMs + backoff(FIRST_BACKOFF_MS, refusals - 2, DAY_MS);
+  }
+
+  #write(statements: readonly Uint8Array[], secrets: readonly Uint8Array[], to?: PeerId): void {
+    if (this.#receivers(to).length === 0) return;
+    const parts = partsOf(statements, secrets);
+    if (parts === undefined) return this.#port.tooLarge();
+    const nowMs = this.#port.now();
+    const isRecent = ({ atMs }: OutboxEntry): boolean => atMs + MAILBOX_TTL_MS > nowMs;
+    // Until somebody begins the new shelf, an old one is all that the keeper knows of the group.
+    const shelves = new Map(this.#outbox.filter(isRecent).flatMap((mail) => mail.shelves ?? []));
+    for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !shelves.has(keeper)) shelves.set(keeper, id);
+    const isReplaced = (mail: OutboxEntry): boolean =>
+      to === undefined ? secrets.length > 0 && (mail.to !== undefined || !isRecent(mail)) : mail.to === to;
+    const next: OutboxEntry = { atMs: nowMs, parts, ...(to !== undefined && { to }), at: [], shelves: [...shelves] };
+    // A request has the same content each time, and must not push out the secrets.
+    const isSame = (mail: OutboxEntry): boolean => mail.to === to && hashOf(mail.parts ?? []) === hashOf(parts);
+    const all = [...this.#outbox.filter((mail) => !isReplaced(mail) && !isSame(mail)), next];
+    const kept = new Set([
+      ...all.filter((mail) => mail.to === undefined).slice(-MAX_BROADCASTS),
+      ...all.filter((mail) => mail.to !== undefined).slice(-MAX_ANSWERS),
+    ]);
+    this.#save(all.filter((mail) => kept.has(mail)));
+  }
+
+  /** @param hasShelf whether the keeper has the current shelf */
+  #post(keeper: PeerId, hasShelf: boolean): void {
+    const { ring, members } = this.#port;
+    const known = this.#stores.get(keeper);
+    const mail = this.#outbox.map((one) => {
+      const before = known?.isSeen === true ? known.id : new Map(one.shelves).get(keeper);
+      const shelf = hasShelf ? ring.storeAtKeeper(keeper)?.id : before;
+      // Nobody has asked this friend to keep for the group.
+      if (one.at.includes(keeper) || shelf === undefined) return one;
+      for (const [to, bytes] of one.letters ?? [])
+        if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf });
+      for (const [to, key] of this.#receivers(one.to))
+        for (const part of one.parts ?? []) {
+          const bytes = sealBox(key, part, ring.sealedBoxTag);
+          if (bytes !== undefined) this.#port.post(keeper, { to, bytes, shelf });
+        }
+      return { ...one, at: [...one.at, keeper] };
+    });
+    if (mail.some((one, i) => one !== this.#outbox[i])) this.#save(mail);
+  }
+
+  /** The other devices that may get secrets, with their keys for letters. */
+  #receivers(only: PeerId | undefined): readonly (readonly [PeerId, Uint8Array])[] {
+    const { our, members } = this.#port;
+    return [...members.members.keys()].flatMap((device) => {
+      const isFor = device !== our && (only === undefined || device === only) && members.mayRead(device);
+      const key = isFor ? members.sealedBoxKey(device) : undefined;
+      return key === undefined ? [] : [[device, key] as const];
+    });
+  }
+
+  #save(mail: readonly OutboxEntry[]): void {
+    this.#outbox = mail;
+    this.#port.save(OUTBOX_KEY, mail);
+  }
+}
+
+/**
+ * Cuts content into letters that keepers take. A reader merges each by itself, so the statements stay in their order,
+ * and the secrets come in the last letter: after everything that they depend on.
+ * @returns `undefined` if a statement fits no letter
+ */
+function partsOf(statements: readonly Uint8Array[], secrets: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
+  const lists = [[...secrets]];
+  for (const statement of statements.toReversed()) {
+    if (!fits([statement, ...lists[0]!])) lists.unshift([CONTINUED]);
+    lists[0]!.unshift(statement);
+  }
+  return lists.every(fits) ? lists.map((list) => encodePayload(list)) : undefined;
+}
+
+function fits(letter: readonly Uint8Array[]): boolean {
+  const bytes = letter.reduce((sum, { length }) => sum + HEAD_BYTES + length, HEAD_BYTES + BOX_OVERHEAD_BYTES);
+  return bytes <= MAX_LETTER_BYTES;
+}
+
+/**
+ * The newest removals, each with the statements that it depends on. A reader of release 9ff840f would otherwise hand
+ * the new secret to a removed member.
+ */
+function newestOf(removals: MembershipLog['removalProofs']): readonly Uint8Array[] {
+  const found = new Set<Uint8Array>();
+  let room = MAX_REMOVALS_BYTES;
+  for (const papers of removals.filter((all) => all.every((one) => fits([one, CONTINUED])))) {
+    for (const one of papers) if (!found.has(one)) room -= one.length;
+    if (room < 0) break;
+    for (const one of papers) found.add(one);
+  }
+  return [...found];
+}
+
+function hashOf(parts: readonly Uint8Array[]): string {
+  return parts.map(shortHash).join();
+}

@@ -1,5 +1,0 @@
-/** The code-splitting entry for groups that end: one that was left offline, or that another one replaces. */
-export { Farewells } from './farewells.ts';
-// With this, bundlers keep the code that both entries share in one chunk.
-export { runGroup } from '../group-code.ts';
-export { Predecessors } from './predecessors.ts';

@@ -1,0 +1,99 @@
+/**
+ * Groups that this device left while no member could hear it. Each runs on, hidden from the app, until a member has the
+ * goodbye. Its messages are deleted as soon as a member or a keeper has them.
+ */
+import { filter, firstValueFrom, merge, ReplaySubject } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { after } from '../api/after.ts';
+import { idOfGroup } from '../keys/credentials.ts';
+import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { Directory } from '../invites/directory.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import { goodbyeDelivered$, stayOut } from './goodbye-delivery.ts';
+import { TICK_MS } from '../presence/presence.ts';
+
+export interface PendingLeavesPort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly directory: Directory;
+  run(group: SavedGroup): Promise<GroupShell>;
+}
+
+interface PendingLeave {
+  /** Settles once the group's data are deleted, or the node closes. */
+  readonly over: Promise<void>;
+  readonly giveUp: ReplaySubject<boolean>;
+}
+
+export class PendingLeaves {
+  readonly #port: PendingLeavesPort;
+  /** By group id. */
+  readonly #running = new Map<string, PendingLeave>();
+
+  constructor(port: PendingLeavesPort) {
+    this.#port = port;
+  }
+
+  /** Runs the saved farewells that do not run yet, and deletes those that the directory has given up. */
+  resume(): void {
+    for (const { group, isGivenUp } of this.#port.directory.pendingLeaves) {
+      const id = idOfGroup(group);
+      const { giveUp } = this.#running.get(id) ?? this.#begin(id, group);
+      if (isGivenUp) giveUp.next(true);
+    }
+  }
+
+  /** Waits until the farewell from that group is over. @returns `false` if it still runs after that time */
+  async ended(id: string, withinMs: number): Promise<boolean> {
+    const farewell = this.#running.get(id);
+    if (farewell !== undefined) await firstValueFrom(merge(farewell.over, after(this.#port.clock, withinMs)));
+    return !this.#port.directory.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
+  }
+
+  /** The node closes. The farewells go on at its next start. */
+  close(): void {
+    for (const { giveUp } of this.#running.values()) giveUp.next(false);
+  }
+
+  #begin(id: string, group: SavedGroup): PendingLeave {
+    const giveUp = new ReplaySubject<boolean>(1);
+    const forget = (): void => void this.#running.delete(id);
+    // After a failure the entry stays on disk, and the next `resume` tries again.
+    const farewell = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
+    this.#running.set(id, farewell);
+    return farewell;
+  }
+
+  async #run(id: string, group: SavedGroup, giveUp$: Observable<boolean>): Promise<void> {
+    const { clock, directory } = this.#port;
+    const shell = await this.#port.run(group);
+    let cancel = (): void => undefined;
+    const tick = (): void => {
+      cancel = clock.after(TICK_MS, tick);
+      shell.command((core) => core.tick()).catch(() => undefined);
+      shell.tickEarlier();
+    };
+    tick();
+    const out = stayOut(shell, this.#port.our);
+    try {
+      const endOf = (...takers: readonly string[]): Promise<string | boolean> =>
+        firstValueFrom(merge(giveUp$, goodbyeDelivered$(shell, clock).pipe(filter((taker) => takers.includes(taker)))));
+      let end = await endOf('member', 'keeper');
+      if (end === 'keeper') {
+        // The members may never ask that keeper, so the goodbye stays.
+        await shell.command((core) => core.keep({ messages: 0, bytes: 0 }));
+        end = await endOf('member');
+      }
+      if (end === false) return;
+      await shell.commandEarlier((core) => core.wipe());
+      await shell.command((core) => core.wipe());
+    } finally {
+      cancel();
+      out.unsubscribe();
+      await shell.close();
+    }
+    await directory.command({ type: 'farewell-over', id });
+  }
+}

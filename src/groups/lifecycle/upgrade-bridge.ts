@@ -1,0 +1,67 @@
+/**
+ * The topic that a group has left for a newer protocol version. The successor has the same creator and the same secret,
+ * so all members find it by themselves. Statements and messages cross in one direction only: into the successor.
+ */
+import { filter, firstValueFrom, ignoreElements } from 'rxjs';
+import type { GroupCore } from '../core/group-core.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Entry } from '../messages/log.ts';
+import type { News } from '../core/news.ts';
+import { protocolOf } from '../protocol.ts';
+import { APP_VALUES } from '../core/saved-group.ts';
+
+/**
+ * Stays in the old topic, for members who are away or have yet to update. Their statements and messages come along.
+ * Resolves when the old topic can be deleted. Rejects if the successor closes before.
+ */
+export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell): Promise<void> {
+  const brings = old.news$.subscribe({ next: (news) => forward(news, old, successor), error: () => undefined });
+  // Members who are not pals have only the overlay of the old topic, and would never meet in the successor's.
+  old.onMet = (peer) => successor.topic.seek(peer);
+  old.topic.neighbours.forEach(old.onMet);
+  try {
+    await firstValueFrom(successor.news$.pipe(filter(() => hasEverybody(successor))));
+    if (protocolOf(old).isUpgradable) await remainForBackups(old, successor);
+  } finally {
+    brings.unsubscribe();
+    old.onMet = undefined;
+  }
+}
+
+function forward(news: News, old: GroupShell, successor: GroupShell): void {
+  const run = (shell: GroupShell, work: (core: GroupCore) => void): void =>
+    // The next start brings everything again.
+    void shell.command(work).catch(() => undefined);
+  const hasStatements = news.type === 'all' || news.type === 'people';
+  const entries = entriesIn(news, old);
+  if (hasStatements || entries.length > 0)
+    run(successor, (core) => core.bring(hasStatements ? old.statements : [], entries));
+  // A secret may arrive after the statement that names it.
+  if (hasStatements || news.type === 'sync') run(successor, (core) => core.membership.importSecrets(old.secrets));
+  // A concurrent removal may have cut the statement that this device followed, and there is no way back.
+  if (hasStatements && old.members.isUpgraded === false) run(old, (core) => core.membership.announceUpgrade());
+}
+
+function entriesIn(news: News, old: GroupShell): readonly Entry[] {
+  if (news.type === 'all') return [...news.entries, ...old.apps.log.entries];
+  return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
+}
+
+/** Whether every member has signed a profile under the version of this shell. */
+function hasEverybody({ members }: GroupShell): boolean {
+  return [...members.members.values()].every(({ device, isIn }) => !isIn || members.isBehind?.(device) !== true);
+}
+
+/**
+ * A backup from before the upgrade starts in the topic of v2, and nobody knows of it until then. So members stay there
+ * with the statements, and without the content. Rejects when the successor closes.
+ */
+async function remainForBackups(old: GroupShell, successor: GroupShell): Promise<void> {
+  await old
+    .command((core) => {
+      core.keep({ messages: 0, bytes: 0 });
+      core.wipe(APP_VALUES);
+    })
+    .catch(() => undefined);
+  await firstValueFrom(successor.news$.pipe(ignoreElements()));
+}

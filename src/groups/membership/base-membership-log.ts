@@ -1,0 +1,157 @@
+/** The part of `Membership` that group protocol v2 and v3 share: a roster, as one device sees it. */
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import type { Grant } from './grants.ts';
+import type { Member, OwnProfile } from './membership-log.ts';
+import type { BaseRoster } from './base-roster.ts';
+import type { Statement } from './statements.ts';
+
+/** Statements that we remember to have dropped: as many as may count. */
+const MAX_UNUSED = 4_096;
+
+/** A roster that knows what its members may do. */
+interface RosterWithRights extends BaseRoster {
+  removalsLeft(by: PeerId): number;
+  mayAdd(by: PeerId, isOwn?: boolean): boolean;
+  mayRemove(by: PeerId, device: PeerId): boolean;
+  profile(by: PeerId, name: string, key: Uint8Array): Statement;
+}
+
+export abstract class BaseMembershipLog<All extends RosterWithRights> {
+  protected readonly our: PeerId;
+  protected readonly roster: All;
+  /** Statements that counted for nothing. They may do so after the next change, so then we take them again. */
+  protected readonly unused: Set<string> = new Set<string>();
+
+  constructor(our: PeerId, all: All) {
+    this.our = our;
+    this.roster = all;
+  }
+
+  abstract idOf(signed: Uint8Array): string;
+  abstract has(id: string): boolean;
+
+  get members(): ReadonlyMap<PeerId, Member> {
+    return this.roster.members;
+  }
+
+  get secrets(): readonly string[] {
+    return this.roster.secrets;
+  }
+
+  isIn(device: PeerId): boolean {
+    return this.roster.isIn(device);
+  }
+
+  get grants(): readonly Grant[] {
+    return this.roster.grants;
+  }
+
+  get uncounted(): readonly PeerId[] {
+    return this.roster.uncounted;
+  }
+
+  mayRead(device: PeerId): boolean {
+    return this.isIn(device) && this.roster.access.mayRead(device);
+  }
+
+  get isKeyStale(): boolean {
+    return this.roster.access.isStale;
+  }
+
+  get suspended(): readonly PeerId[] {
+    return this.roster.access.suspended;
+  }
+
+  isRevoked(grant: string): boolean {
+    return this.roster.isRevoked(grant);
+  }
+
+  get removalsLeft(): number {
+    return this.roster.removalsLeft(this.our);
+  }
+
+  isRemoved(device: PeerId): boolean {
+    return this.roster.isRemoved(device);
+  }
+
+  sealedBoxKey(device: PeerId): Uint8Array | undefined {
+    return this.roster.profileBy(device)?.key;
+  }
+
+  nameOf(person: PeerId): string {
+    return this.roster.nameOf(person);
+  }
+
+  mayAdd(isOwn?: boolean): boolean {
+    return this.roster.mayAdd(this.our, isOwn);
+  }
+
+  mayRemove(device: PeerId): boolean {
+    return this.roster.mayRemove(this.our, device);
+  }
+
+  isOutside(peer: PeerId): boolean {
+    return !this.isIn(peer) && this.isIn(this.our);
+  }
+
+  proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
+    const removals = this.roster.reasonsAgainst(peer);
+    const reasons = this.roster.withDependencies(removals.length === 0 ? this.roster.addsOf(this.our) : removals);
+    return new Map(reasons.map(({ signed }) => [this.idOf(signed), signed]));
+  }
+
+  get profileProof(): readonly Uint8Array[] {
+    return this.roster.profileProofOf(this.our).map(({ signed }) => signed);
+  }
+
+  get keyProof(): readonly Uint8Array[] {
+    return this.roster.withDependencies(this.roster.current).map(({ signed }) => signed);
+  }
+
+  get hasLeft(): boolean {
+    return this.goodbyes.length > 0 && !this.isRemoved(this.our);
+  }
+
+  get goodbyes(): readonly Uint8Array[] {
+    return this.roster.endsOf(this.our).flatMap(({ by, signed }) => (by === this.our ? [signed] : []));
+  }
+
+  get removalProofs(): readonly (readonly Uint8Array[])[] {
+    return this.roster.removals.map((removal) => this.roster.withDependencies([removal]).map(({ signed }) => signed));
+  }
+
+  noteReceived(ids: readonly string[]): void {
+    for (const id of ids) if (!this.has(id)) this.unused.add(id);
+    keepNewest(this.unused, MAX_UNUSED);
+  }
+
+  knows(id: string): boolean {
+    return this.has(id) || this.unused.has(id);
+  }
+
+  newest(): readonly Uint8Array[] {
+    return [];
+  }
+
+  /**
+   * The statements by which this device joins its person, and names that person and its key for letters.
+   * @param isOutdated whether its last profile is wrong in another field
+   */
+  protected *ownStatements(
+    profile: OwnProfile,
+    key: () => Uint8Array,
+    isOutdated: boolean = false,
+  ): Iterable<Statement> {
+    const { our, roster: all } = this;
+    const { person, name, isOwn } = profile;
+    const grant = all.toAgree(our, person, isOwn);
+    if (grant !== undefined) yield all.agreement(our, grant);
+    const letterKey = key();
+    const { name: said, key: known } = all.profileBy(our) ?? {};
+    const hasKey = known !== undefined && primitives().isSame(known, letterKey);
+    const isRenamed = this.nameOf(person) !== name && said !== name;
+    if (!hasKey || isRenamed || isOutdated) yield all.profile(our, name, letterKey);
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * Answers questions about the members from a census of the statements. Group protocol v2 (`members.ts`) and v3
+ * (`v3/ranked-members.ts`) take the census by their own rules, and make their own statements. Pure.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import type { Grant } from './grants.ts';
+import { KeyAccess, lineOf } from '../keys/key-access.ts';
+import type { KeyRules } from '../keys/key-access.ts';
+import type { Member } from './membership-log.ts';
+import { lastOf, personAt } from './membership-state.ts';
+import type { MembershipState, EvaluatedGrant } from './membership-state.ts';
+import { byAge } from './statements.ts';
+import type { Add, Agreement, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from './statements.ts';
+
+interface Profiles {
+  /** The newest of each device. */
+  readonly ofDevice: ReadonlyMap<PeerId, SignedStatement<ProfileStatement>>;
+  readonly names: ReadonlyMap<PeerId | undefined, string>;
+}
+
+export abstract class BaseRoster<Taken extends MembershipState = MembershipState> {
+  readonly creator: PeerId;
+  protected state: Taken;
+  /** Everybody who is, or was, in. */
+  members: ReadonlyMap<PeerId, Member>;
+  /** Ids of grants that this object has seen ended. */
+  #witnessed: ReadonlySet<string> = new Set();
+  /** Derived from the census on demand. */
+  #access: KeyAccess | undefined;
+  #grants: readonly Grant[] | undefined;
+  #profiles: Profiles | undefined;
+
+  constructor(creator: PeerId, census: Taken) {
+    this.creator = creator;
+    this.state = census;
+    this.members = membersIn(census.grants);
+  }
+
+  /** Replaces the census. @returns whether other statements are stored now */
+  protected adopt(census: Taken): boolean {
+    const before = this.state.stored;
+    const ended = this.state.grants.filter(({ add, ends }) => ends.length > 0 || this.#witnessed.has(add));
+    this.#witnessed = new Set(ended.map(({ add }) => add));
+    this.#access = this.#grants = this.#profiles = undefined;
+    this.state = census;
+    this.members = membersIn(census.grants);
+    return before.size !== census.stored.size || [...census.stored.keys()].some((id) => !before.has(id));
+  }
+
+  /** The parts of {@link access} that depend on the protocol version. */
+  protected abstract keyRules(): KeyRules;
+
+  get access(): KeyAccess {
+    if (this.#access !== undefined) return this.#access;
+    const secrets = { counted: this.counted<NewSecret>('secret'), current: this.current };
+    return (this.#access = new KeyAccess(this.keyRules(), this.state, secrets, this.#witnessed));
+  }
+
+  get grants(): readonly Grant[] {
+    if (this.#grants !== undefined) return this.#grants;
+    const grants = new Map<EvaluatedGrant | undefined, Grant>();
+    for (const place of this.state.grants) {
+      const { add: id, device, under, ends } = place;
+      const grant = { id, device, person: personAt(place).add, under: grants.get(under) };
+      grants.set(place, { ...grant, isOwn: this.#isClaimed(place), isOpen: ends.length === 0 });
+    }
+    return (this.#grants = [...grants.values()]);
+  }
+
+  get statements(): readonly SignedStatement[] {
+    return [...this.state.stored.values()];
+  }
+
+  /** Devices whose only grants do not count, since a removal of the signer does not keep them. */
+  get uncounted(): readonly PeerId[] {
+    const named = this.statements.flatMap(({ statement }) =>
+      statement.type === 'add' && statement.isKey !== true ? statement.device : [],
+    );
+    return [...new Set(named)].filter((device) => !this.members.has(device));
+  }
+
+  has(id: string): boolean {
+    return this.state.stored.has(id);
+  }
+
+  isIn(device: PeerId): boolean {
+    return this.members.get(device)?.isIn === true;
+  }
+
+  /** Whether the device is out, and did not leave by itself. */
+  isRemoved(device: PeerId): boolean {
+    const places = this.state.grants.filter((place) => place.device === device);
+    // A goodbye names all grants that its device knew, so one that names them all came after any removal.
+    const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
+      by === device &&
+      (places.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= places.length);
+    if (this.isIn(device) || places.some(({ ends }) => ends.some(isLastWord))) return false;
+    return places.some(({ ends }) => !ends.some(({ by }) => by === device));
+  }
+
+  /** The name in the person's newest profile, or else in the `add` of their first device. */
+  nameOf(person: PeerId): string {
+    return this.#indexed.names.get(person) ?? person.slice(0, 8);
+  }
+
+  /** The device's newest profile. */
+  profileBy(device: PeerId): ProfileStatement | undefined {
+    return this.#indexed.ofDevice.get(device)?.statement;
+  }
+
+  /** The same, after the statements that let the device in. */
+  profileProofOf(device: PeerId): readonly SignedStatement[] {
+    const profile = this.#indexed.ofDevice.get(device);
+    return profile === undefined ? [] : this.withDependencies([profile]);
+  }
+
+  get #indexed(): Profiles {
+    if (this.#profiles !== undefined) return this.#profiles;
+    const [adds, profiles] = [
+      this.counted<Add>('add').sort(byAge),
+      this.counted<ProfileStatement>('profile').sort(byAge),
+    ];
+    const names = new Map<PeerId | undefined, string>(adds.map(({ statement }) => [statement.device, statement.name]));
+    for (const { by, statement } of profiles) names.set(this.members.get(by)?.person, statement.name);
+    return (this.#profiles = { ofDevice: new Map(profiles.map((one) => [one.by, one])), names });
+  }
+
+  /** Whether it is the spare key of a backup: one of a person's devices that never says anything about itself. */
+  isSpare(device: PeerId): boolean {
+    const { isIn, person } = this.members.get(device) ?? { isIn: false };
+    return isIn && person !== device && this.profileBy(device) === undefined;
+  }
+
+  /**
+   * The id of an open grant in which the device's owner calls it one of their own, if the device has yet to agree.
+   * @param person the owner's first device in this group
+   * @param isOwn whether a device is linked to this one
+   */
+  toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
+    return this.state.grants.find((place) => {
+      const { under, home, ends } = place;
+      if (place.device !== device || ends.length > 0 || home !== undefined || !this.#isClaimed(place)) return false;
+      return under !== undefined && (personAt(under).device === person || isOwn(under.device));
+    })?.add;
+  }
+
+  #isClaimed({ add }: EvaluatedGrant): boolean {
+    const statement = this.state.counted.get(add)?.statement;
+    return statement?.type === 'add' && statement.isOwn;
+  }
+
+  /** The hashes of the secrets that make the group's key. In order, and the same for all. */
+  get secrets(): readonly string[] {
+    return [...new Set(this.current.map(({ statement }) => statement.hash))].sort();
+  }
+
+  /** The statements that name the {@link secrets}. */
+  get current(): readonly SignedStatement<NewSecret>[] {
+    const all = this.counted<NewSecret>('secret');
+    const replaced = new Set(all.flatMap(({ statement }) => statement.replaces));
+    return all.filter(({ id }) => !replaced.has(id));
+  }
+
+  /** The removals that count, newest first. */
+  get removals(): readonly SignedStatement[] {
+    return [...new Set(this.state.grants.flatMap(({ ends }) => ends))].sort(byAge).reverse();
+  }
+
+  /** Whether a removal that counts names that grant, which nobody may have seen. */
+  isRevoked(grant: string): boolean {
+    return this.counted<Removal>('remove').some(({ statement }) => statement.ends.includes(grant));
+  }
+
+  /** The statements that let that device in. */
+  addsOf(device: PeerId): readonly SignedStatement[] {
+    return this.counted<Add>('add').filter(({ statement }) => statement.device === device);
+  }
+
+  /** The removals that ended the places of that device. */
+  endsOf(device: PeerId): readonly SignedStatement[] {
+    return this.isIn(device)
+      ? []
+      : this.state.grants.filter((place) => place.device === device).flatMap(({ ends }) => ends);
+  }
+
+  /** The same, and the removals of devices that let it in too late for that to count. */
+  reasonsAgainst(device: PeerId): readonly SignedStatement[] {
+    const asked = new Set([device]);
+    const { counted, grants: places } = this.state;
+    const reasons: SignedStatement[] = [];
+    for (const one of asked) {
+      reasons.push(...this.endsOf(one));
+      for (const { id, by, statement } of this.statements)
+        if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
+          asked.add(by);
+          // The signer may be back, under another grant.
+          reasons.push(...(places.find(({ add }) => add === statement.place)?.ends ?? []));
+        }
+    }
+    return reasons;
+  }
+
+  /** These statements, after all that they need to count for somebody who knows nothing. */
+  withDependencies(said: readonly SignedStatement[]): readonly SignedStatement[] {
+    const { counted, grants: places } = this.state;
+    const overruled = this.statements.filter(({ id, statement }) => statement.type === 'remove' && !counted.has(id));
+    const agreements = new Map(this.counted<Agreement>('agree').map((one) => [one.statement.place, one]));
+    const found = new Set<SignedStatement>();
+    const take = (one: SignedStatement | undefined): void => {
+      if (one === undefined || found.has(one)) return;
+      take(counted.get(one.statement.place));
+      found.add(one);
+      // It speaks for its person.
+      take(agreements.get(one.id));
+      // The reader may know a removal of its author, and not the removal which overrules that one.
+      for (const { statement } of overruled as readonly SignedStatement<Removal>[])
+        if (statement.ends.includes(one.statement.place)) {
+          for (const end of places.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
+          // Where devices remove each other, the oldest one's statement that the removal does not keep decides.
+          const { ends, keeps } = statement;
+          take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
+        }
+    };
+    said.forEach(take);
+    return [...found];
+  }
+
+  /** @param grant see {@link toAgree} */
+  agreement(by: PeerId, grant?: string): Agreement {
+    return { type: 'agree', ...this.origin(by, grant) };
+  }
+
+  /** Backup keys of people whom the person of `by` let in, and whose devices are all out. */
+  orphans(by: PeerId): readonly PeerId[] {
+    const our = this.signingGrantOf(by);
+    const open = this.state.grants.filter(({ ends }) => ends.length === 0);
+    const isOrphan = ({ home }: EvaluatedGrant): boolean =>
+      home !== undefined &&
+      home.ends.length > 0 &&
+      lineOf(home.under).some((one) => our !== undefined && personAt(one) === personAt(our)) &&
+      open.every((one) => one.home !== home || this.isSpare(one.device));
+    return open.filter(isOrphan).map(({ device }) => device);
+  }
+
+  protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
+    const open = this.state.grants.filter((place) => place.device === device && place.ends.length === 0);
+    // Anybody can claim a device. It speaks from such a grant only if it has no other.
+    return open.find((place) => place.home !== undefined || !this.#isClaimed(place)) ?? open[0];
+  }
+
+  protected origin(
+    by: PeerId,
+    place: string = this.signingGrantOf(by)?.add ?? '',
+  ): { readonly place: string; readonly count: number } {
+    const person = this.members.get(by)?.person;
+    const counts = this.statements
+      .filter((one) => this.members.get(one.by)?.person === person || one.id === place)
+      .map(({ statement }) => statement.count);
+    return { place, count: Math.max(0, ...counts) + 1 };
+  }
+
+  protected counted<S extends Statement>(type: S['type']): SignedStatement<S>[] {
+    return [...this.state.counted.values()].filter((one): one is SignedStatement<S> => one.statement.type === type);
+  }
+}
+
+/** A device with several places has the best of them. A key is no member. */
+function membersIn(places: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
+  const members = new Map<PeerId, Member>();
+  for (const place of places) {
+    const { device, isKey, ends } = place;
+    if (isKey) continue;
+    const upTo = Math.min(...ends.map(({ statement }) => lastOf(statement, device)));
+    const member = { device, person: personAt(place).device, isIn: ends.length === 0, upTo };
+    const before: Member = members.get(device) ?? member;
+    const [best, other] = !before.isIn && upTo > before.upTo ? [member, before] : [before, member];
+    const former = other.isIn || other.person === best.person ? before.former : other;
+    members.set(device, former === undefined ? best : { ...best, former });
+  }
+  return members;
+}

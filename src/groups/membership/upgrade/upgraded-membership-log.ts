@@ -1,0 +1,138 @@
+/**
+ * The membership log of a group that was upgraded to protocol v3. It also takes statements of v1 and v2 at any time,
+ * since members who have yet to update, and backups from before the upgrade, still sign them.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { V1Roster } from '../v1/v1-roster.ts';
+import type { SignedV1Statement } from '../v1/v1-roster.ts';
+import { bodyOf, shortHash } from '../../keys/group-crypto.ts';
+import { decodeV2Statement as saidInV2 } from '../v2/statement-wire.ts';
+import type { SignedStatement } from '../statements.ts';
+import { V3MembershipLog } from '../v3/v3-membership-log.ts';
+import { decodeV3Statement } from '../v3/statement-wire.ts';
+import { decodeV1Statement } from '../v1/statement-wire.ts';
+import { translated } from './translation.ts';
+
+export class UpgradedMembershipLog extends V3MembershipLog {
+  #v1: V1Roster = new V1Roster(this.roster.creator);
+  /** The statements of v2 of which a translation is stored, by id. */
+  #v2: ReadonlyMap<string, SignedStatement> = new Map();
+  /** The ids of all translations. */
+  #translated: ReadonlySet<string> = new Set();
+
+  override idOf(signed: Uint8Array): string {
+    return isOfV3(signed) ? super.idOf(signed) : shortHash(signed);
+  }
+
+  override has(id: string): boolean {
+    return super.has(id) || this.#v2.has(id) || this.#v1.has(id);
+  }
+
+  override hasProfile(device: PeerId): boolean {
+    return super.hasProfile(device) || this.#v1.lastOf(device, 'profile') !== undefined;
+  }
+
+  override isSpare(device: PeerId): boolean {
+    return super.isSpare(device) && !this.hasProfile(device);
+  }
+
+  /** A translated profile names no reign. The spare keys of backups never sign one. */
+  isBehind(device: PeerId): boolean {
+    return this.roster.profileBy(device)?.reign === undefined && !this.isSpare(device);
+  }
+
+  override signed(isLater: boolean): ReadonlyMap<string, Uint8Array> {
+    const all = isLater ? this.#v1.statements : [...this.#v2.values(), ...this.#native];
+    return new Map(all.map(({ id, signed }) => [id, signed]));
+  }
+
+  override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
+    return new Map([...super.proofFor(peer).values()].map((signed) => [this.idOf(signed), signed]));
+  }
+
+  override merge(signed: readonly Uint8Array[]): boolean {
+    const [v1, v2, v3]: [SignedV1Statement[], SignedStatement[], SignedStatement[]] = [[], [], []];
+    for (const one of signed) {
+      const [list, said] = isOfV3(one) ? [v3, decodeV3Statement(one)] : [v2, saidInV2(one)];
+      if (said !== undefined) list.push(said);
+      else if (list === v2) v1.push(...[decodeV1Statement(one) ?? []].flat());
+    }
+    const isNews = this.#evaluate(v2, v3);
+    const isV1News = this.#mergeV1(v1);
+    // The grants under which these were signed may have come only now.
+    if (isV1News) this.#evaluate(v2, v3);
+    if (isNews || isV1News) this.unused.clear();
+    return isNews || isV1News;
+  }
+
+  get #native(): readonly SignedStatement[] {
+    return this.roster.statements.filter(({ id }) => !this.#translated.has(id));
+  }
+
+  /** @returns whether anything changed */
+  #evaluate(v2: readonly SignedStatement[], v3: readonly SignedStatement[]): boolean {
+    const given = new Map([...this.#v2, ...v2.map((one) => [one.id, one] as const)]);
+    const translations = translated(this.#v1, given.values());
+    const isChanged = this.roster.merge([...translations, ...v3], this.#native);
+    this.#translated = new Set(translations.map(({ id }) => id));
+    const stored = new Set(translations.flatMap(({ id, signed }) => (this.roster.has(id) ? [signed] : [])));
+    this.#v2 = new Map([...given].filter(([, { signed }]) => stored.has(signed)));
+    return isChanged;
+  }
+
+  /**
+   * The rules of v1 place its statements, and drop those that one of its removals cuts. So a statement that v3 would
+   * refuse must not reach them.
+   * @returns whether anything changed
+   */
+  #mergeV1(given: readonly SignedV1Statement[]): boolean {
+    const before = this.#v1.statements;
+    const lasting = before.filter((one) => !this.#isOverruled(one));
+    const news = given.filter((one) => !this.#v1.has(one.id) && !this.#isOverruled(one) && !this.#isRewrite(one));
+    if (lasting.length === before.length && news.length === 0) return false;
+    const { creator, result } = this.roster;
+    const rollOf = (statements: readonly SignedV1Statement[]): V1Roster => {
+      const roll = new V1Roster(creator);
+      roll.learn(statements);
+      return roll;
+    };
+    const all = rollOf([...lasting, ...news]);
+    // In v1, newer grants can also displace older ones.
+    const roll = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rollOf(lasting);
+    this.#v1 = roll;
+    return roll.statements.length !== before.length || before.some(({ id }) => !roll.has(id));
+  }
+
+  /** Whether a grant or a removal of v1 is cut by a later version, or goes against the roles. */
+  #isOverruled({ id, by, statement }: SignedV1Statement): boolean {
+    if (statement.type !== 'add' && statement.type !== 'remove') return false;
+    const { grants: places, tree, authority, pinned } = this.roster.result;
+    if (pinned.has(id)) return false;
+    // A statement of v1 names no grant, so it may stand under any of its author's.
+    const cuts = places
+      .filter(({ device, add }) => device === by && this.#v1.evaluatedGrants.some((place) => place.add === add))
+      .map(({ ends }) => ends.filter((end) => !end.statement.keeps.some((kept) => kept.startsWith(id))));
+    const isLater = ({ signed }: SignedStatement): boolean => !this.#v1.has(shortHash(signed));
+    if (cuts.every(({ length }) => length > 0) && cuts.flat().some(isLater)) return true;
+    if (statement.type === 'add') return false;
+    const targets = statement.adds.flatMap((grant) => tree.grants.get(grant) ?? []);
+    const isProtected = targets.some(
+      (grant) =>
+        authority.isOfficer(grant.claimant) && !tree.grantsOf(by).some(({ person }) => authority.mayEnd(person, grant)),
+    );
+    const cut = targets.flatMap(({ statements: said }) => said.filter((one) => !statement.keeps.includes(one.id)));
+    return isProtected || cut.some((one) => pinned.has(one.id) && this.#v1.has(one.id));
+  }
+
+  /** A profile of v1 says whose device it is, so a second one could take a device out of a removal or a restriction. */
+  #isRewrite({ by, statement }: SignedV1Statement): boolean {
+    const isBound = !this.isIn(by) || this.roles.roleOf(by) === 'reader';
+    return statement.type === 'profile' && isBound && this.#v1.lastOf(by, 'profile') !== undefined;
+  }
+}
+
+/** In v2 a `place` is text, and v1 has none. */
+function isOfV3(signed: Uint8Array): boolean {
+  return isBytes((bodyOf(signed) as { readonly place?: unknown } | null | undefined)?.place);
+}

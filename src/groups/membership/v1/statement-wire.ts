@@ -1,0 +1,67 @@
+/**
+ * Reads the membership statements of group protocol v1. A bad one is `undefined`; nothing here throws. Release 8aa7245
+ * refuses a statement with an unknown field, and {@link SignedV1Statement.isExtended} marks those.
+ */
+import * as z from 'zod/mini';
+import { isPeerId } from '../../../base/ids.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { isPersonName } from '../../../marks/names.ts';
+import { orElse } from '../../../base/util/zod-fallback.ts';
+import type { SignedV1Statement, V1Statement } from './v1-roster.ts';
+import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
+import { hash, natural } from '../../messages/wire.ts';
+
+const peer = z.custom<PeerId>(isPeerId);
+const name = z.string().check(z.refine(isPersonName));
+const at = natural;
+
+const add = z.object({ type: z.literal('add'), device: peer, isOwn: z.boolean(), name, at });
+const remove = z.object({
+  type: z.literal('remove'),
+  device: peer,
+  adds: z.array(z.string().check(z.maxLength(32))).check(z.maxLength(128)),
+  keeps: z.array(hash).check(z.maxLength(1_024)),
+  upTo: natural,
+  secret: z.union([hash, z.literal('')]),
+});
+const profile = z.object({ type: z.literal('profile'), person: peer, name, at });
+/** What the first version reads. */
+const strictStatement = z.discriminatedUnion('type', [
+  z.strictObject(add.shape),
+  z.strictObject(remove.shape),
+  z.strictObject(profile.shape),
+]);
+const statement = z.discriminatedUnion('type', [
+  add,
+  remove,
+  profile,
+  z.object({ type: z.literal('name'), name, at }),
+]) satisfies z.ZodMiniType<V1Statement, unknown>;
+/** A statement of a type that we do not know. */
+const unknown = z.pipe(
+  z.object({ type: z.string(), at: orElse(natural, 0) }),
+  z.transform(({ at: time }): V1Statement => ({ type: 'unknown', at: time })),
+);
+
+/** Statements in bytes, with fields that we do not know: those about places, and all others. */
+const MAX_STATEMENT_BYTES: number = 64 * 1_024;
+const MAX_OTHER_BYTES = 4_096;
+const GRANT_TYPES: ReadonlySet<unknown> = new Set(['add', 'remove', 'profile']);
+
+/** Check the signature as well. */
+export function decodeV1Statement(signed: Uint8Array): SignedV1Statement | undefined {
+  const body = bodyOf(signed);
+  const { type } = (body ?? {}) as { readonly type?: unknown };
+  if (signed.length > (GRANT_TYPES.has(type) ? MAX_STATEMENT_BYTES : MAX_OTHER_BYTES)) return undefined;
+  const plain = strictStatement.safeParse(body).data;
+  const read = plain ?? (GRANT_TYPES.has(type) || type === 'name' ? statement : unknown).safeParse(body).data;
+  if (read === undefined) return undefined;
+  const isLater = plain === undefined;
+  return {
+    id: shortHash(signed),
+    by: authorOf(signed),
+    statement: read,
+    signed,
+    ...(isLater && { isExtended: isLater }),
+  };
+}

@@ -1,0 +1,155 @@
+/** The members of a group with the rules of the first version. */
+import type { PeerId } from '../../../base/ids.ts';
+import { v1NameOf } from '../../../marks/v1-names.ts';
+import type { Grant } from '../grants.ts';
+import type { MembershipLog, OwnProfile } from '../membership-log.ts';
+import { V1Roster } from './v1-roster.ts';
+import type { V1Grant, V1Statement } from './v1-roster.ts';
+import { decodeV1Statement } from './statement-wire.ts';
+import { shortHash } from '../../keys/group-crypto.ts';
+
+export class V1MembershipLog extends V1Roster implements MembershipLog {
+  readonly #our: PeerId;
+  /** In group protocol v1 only a removal rotates the key, and it carries its own secret. */
+  readonly isKeyStale = false;
+  readonly suspended: readonly PeerId[] = [];
+  readonly uncounted: readonly PeerId[] = [];
+  readonly removalProofs: readonly (readonly Uint8Array[])[] = [];
+  readonly removalsLeft: number = Infinity;
+
+  constructor(our: PeerId, creator: PeerId) {
+    super(creator);
+    this.#our = our;
+  }
+
+  get grants(): readonly Grant[] {
+    const own = new Set(this.statements.filter(({ statement: s }) => s.type === 'add' && s.isOwn).map(({ id }) => id));
+    const grants = new Map<V1Grant | undefined, Grant>();
+    for (const place of this.evaluatedGrants) {
+      const { add: id, device, above, keeps } = place;
+      const under = grants.get(above[0]);
+      const person = under !== undefined && own.has(id) && place.person === above[0]!.person ? under.person : id;
+      grants.set(place, { id, device, person, under, isOwn: own.has(id), isOpen: keeps === undefined });
+    }
+    return [...grants.values()];
+  }
+
+  get hasLeft(): boolean {
+    return !this.isIn(this.#our) && this.goodbyes.length > 0;
+  }
+
+  get goodbyes(): readonly Uint8Array[] {
+    const ours = this.statements.filter(({ by }) => by === this.#our);
+    return ours.flatMap(({ statement: s, signed }) => (s.type === 'remove' && s.device === this.#our ? [signed] : []));
+  }
+
+  idOf(signed: Uint8Array): string {
+    return shortHash(signed);
+  }
+
+  mayRead(device: PeerId): boolean {
+    return this.isIn(device);
+  }
+
+  isRevoked(): boolean {
+    return false;
+  }
+
+  hasProfile(device: PeerId): boolean {
+    return this.lastOf(device, 'profile') !== undefined;
+  }
+
+  /** Here, a device has to say who it is. */
+  isSpare(): boolean {
+    return false;
+  }
+
+  sealedBoxKey(): undefined {
+    return undefined;
+  }
+
+  mayAdd(): boolean {
+    return this.canAdd(this.#our);
+  }
+
+  mayRemove(device: PeerId): boolean {
+    return this.canRemove(this.#our, device);
+  }
+
+  /** Members of the first version tell everybody who is in. */
+  isOutside(peer: PeerId): boolean {
+    return this.isRemoved(peer);
+  }
+
+  proofFor(): ReadonlyMap<string, Uint8Array> {
+    return this.signed(false);
+  }
+
+  get keyProof(): readonly Uint8Array[] {
+    return [];
+  }
+
+  get profileProof(): readonly Uint8Array[] {
+    return [];
+  }
+
+  signed(wantsLater: boolean): ReadonlyMap<string, Uint8Array> {
+    const some = this.statements.filter(({ isExtended: isLater = false }) => isLater === wantsLater);
+    return new Map(some.map(({ id, signed }) => [id, signed]));
+  }
+
+  newest(max: number): readonly Uint8Array[] {
+    return this.extendedBy(this.#our, max).map(({ signed }) => signed);
+  }
+
+  merge(signed: readonly Uint8Array[]): boolean {
+    return this.learn(signed.flatMap((one) => decodeV1Statement(one) ?? []));
+  }
+
+  *admit(device: PeerId, isOwn: boolean, name: string, nowMs: number): Iterable<V1Statement> {
+    yield { type: 'add', device, isOwn, name: v1NameOf(name, device.slice(0, 8)), at: nowMs };
+  }
+
+  *remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string): Iterable<V1Statement> {
+    for (const [device, upTo] of devices) yield this.removal(device, upTo, device === this.#our ? '' : newSecret());
+  }
+
+  *revoke(): Iterable<V1Statement> {
+    // Group protocol v1 drops a removal whose grant is unknown.
+  }
+
+  *rotateKey(): Iterable<V1Statement> {
+    // Only a removal can do that.
+  }
+
+  *introduce(profile: OwnProfile, nowMs: number): Iterable<V1Statement> {
+    for (const type of ['profile', 'name'] as const) {
+      const statement = introduction(type, this.#our, profile, this, nowMs);
+      if (statement !== undefined) yield statement;
+    }
+  }
+}
+
+/**
+ * What we have to say about ourselves, so that everybody knows who we are.
+ * @param type First comes the profile, with a name in plain characters. Then the name, if there is more to it.
+ * @returns `undefined` if everybody knows, or if we have said it. Another device may have said something else since.
+ */
+function introduction(
+  type: 'profile' | 'name',
+  our: PeerId,
+  { person, name }: OwnProfile,
+  roll: V1Roster,
+  nowMs: number,
+): V1Statement | undefined {
+  const before = roll.members.get(our);
+  if (before?.isIn !== true) return undefined;
+  const plain = v1NameOf(name, person.slice(0, 8));
+  const said = roll.lastOf(our, type)?.statement;
+  // After what our devices have said, also if a clock was ahead then.
+  const at = Math.max(nowMs, roll.newestAt(before.person, type) + 1);
+  if (type === 'name') return roll.nameOf(person) === name || said?.name === name ? undefined : { type, name, at };
+  const isKnown = before.person === person && roll.plainNameOf(person) === plain;
+  const isSaid = said?.type === 'profile' && said.person === person && said.name === plain;
+  return isKnown || isSaid ? undefined : { type, person, name: plain, at };
+}

@@ -1,0 +1,388 @@
+/**
+ * The members of a group: signed statements, in any order, and the rules to read them. Pure.
+ *
+ *   - The creator is a member. Every member can let others in.
+ *   - You can remove those whom you let in, and those whom they let in. So no two people can remove each other.
+ *   - A removal names the last message that still counts, and the statements. So nobody can write or let others in with
+ *     an earlier date.
+ *   - Who left or was removed can be let in again.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { v1NameOf } from '../../../marks/v1-names.ts';
+import type { Member } from '../membership-log.ts';
+
+export type V1Statement =
+  /** Lets a device in. `isOwn`: it belongs to the person who says so, if it agrees. Otherwise it is a new person. */
+  | {
+      readonly type: 'add';
+      readonly device: PeerId;
+      readonly isOwn: boolean;
+      readonly name: string;
+      readonly at: number;
+    }
+  | V1Removal
+  /** A device says to which person it belongs, and what that person is called in plain characters. */
+  | { readonly type: 'profile'; readonly person: PeerId; readonly name: string; readonly at: number }
+  /** The same name in full. It counts as long as its plain form is the name that everybody knows. */
+  | { readonly type: 'name'; readonly name: string; readonly at: number }
+  /** Of a later version. We only store it and pass it on. */
+  | { readonly type: 'unknown'; readonly at: number };
+
+/** Ends the places that `adds` made for the device. Members remove themselves to leave. */
+export interface V1Removal {
+  readonly type: 'remove';
+  readonly device: PeerId;
+  /** Ids of statements. */
+  readonly adds: readonly string[];
+  /** The device's statements that still count. */
+  readonly keeps: readonly string[];
+  /** The device's last message that still counts. */
+  readonly upTo: number;
+  /** The hash of a new secret that only the remaining members get, or "". */
+  readonly secret: string;
+}
+
+export interface SignedV1Statement<S extends V1Statement = V1Statement> {
+  /** 32 hex digits of the hash of `signed`. */
+  readonly id: string;
+  readonly by: PeerId;
+  readonly statement: S;
+  readonly signed: Uint8Array;
+  /** The first version cannot read it. */
+  readonly isExtended?: boolean;
+}
+
+/** Devices in a group, and devices that one person may let in (our choice). */
+export const MAX_DEVICES = 256;
+export const MAX_ADMITTED = 32;
+/** The same with devices that left (our choice). */
+const MAX_GRANTS: number = 4 * MAX_DEVICES;
+const MAX_GRANTS_EACH: number = 4 * MAX_ADMITTED;
+/** Statements that we do not know, of each device (our choice). The newest stay. */
+const MAX_UNKNOWN_EACH = 16;
+/** Statements that we remember to have dropped: as many as may count. */
+const MAX_DROPPED = 4_096;
+/** In place of the statement that lets the creator in. */
+const CREATION = 'creation';
+
+/** A place in the group, made by one `add`. A device that was let in twice has two. */
+export interface V1Grant {
+  readonly add: string;
+  readonly device: PeerId;
+  readonly person: PeerId;
+  /** The places of those who let it in, up to the creator. */
+  readonly above: readonly V1Grant[];
+  /** Only for a removed one: its statements that still count. */
+  keeps?: ReadonlySet<string>;
+  upTo: number;
+}
+
+type Add = Extract<V1Statement, { type: 'add' }>;
+type Profile = Extract<V1Statement, { type: 'profile' }>;
+type Name = Extract<V1Statement, { type: 'name' }>;
+type Unknown = Extract<V1Statement, { type: 'unknown' }>;
+
+export class V1Roster {
+  readonly creator: PeerId;
+  #statements: ReadonlyMap<string, SignedV1Statement> = new Map();
+  #grants: readonly V1Grant[] = [];
+  #members: ReadonlyMap<PeerId, Member> = new Map();
+  /** Ids of statements that count for nothing. Nobody has to give them again until the members change. */
+  readonly #dropped = new Set<string>();
+
+  constructor(creator: PeerId) {
+    this.creator = creator;
+    this.#read([]);
+  }
+
+  /** Adds statements. Those that count for nothing are dropped. @returns whether anything changed */
+  learn(statements: readonly SignedV1Statement[]): boolean {
+    const before = [...this.#statements.keys()];
+    this.#read([...this.#statements.values(), ...statements]);
+    const isChanged = before.length !== this.#statements.size || before.some((id) => !this.#statements.has(id));
+    if (isChanged) this.#dropped.clear();
+    return isChanged;
+  }
+
+  /** All statements that count. */
+  get statements(): readonly SignedV1Statement[] {
+    return [...this.#statements.values()];
+  }
+
+  has(id: string): boolean {
+    return this.#statements.has(id);
+  }
+
+  /** Whether we have that statement, or had it and could not use it. */
+  knows(id: string): boolean {
+    return this.has(id) || this.#dropped.has(id);
+  }
+
+  /** Notes that somebody gave these. Call it after {@link learn}. */
+  noteReceived(ids: readonly string[]): void {
+    for (const id of ids) if (!this.has(id)) this.#dropped.add(id);
+    keepNewest(this.#dropped, MAX_DROPPED);
+  }
+
+  /** From the creator downwards. */
+  get evaluatedGrants(): readonly V1Grant[] {
+    return this.#grants;
+  }
+
+  get members(): ReadonlyMap<PeerId, Member> {
+    return this.#members;
+  }
+
+  isIn(device: PeerId): boolean {
+    return this.#members.get(device)?.isIn === true;
+  }
+
+  /** Whether the device is out, and did not leave by itself. */
+  isRemoved(device: PeerId): boolean {
+    const isEnd = ({ by, statement }: SignedV1Statement<V1Removal>): boolean =>
+      by !== device && statement.device === device;
+    return !this.isIn(device) && this.#all<V1Removal>('remove').some(isEnd);
+  }
+
+  /** What the person is called. */
+  nameOf(person: PeerId): string {
+    const plain = this.plainNameOf(person);
+    const full = newestName(this.#signedBy<Name>(person, 'name'));
+    return full !== undefined && v1NameOf(full, person.slice(0, 8)) === plain ? full : plain;
+  }
+
+  /**
+   * The same in characters that the first version takes: the last thing that one of the devices said, or the one who
+   * let the first one in.
+   */
+  plainNameOf(person: PeerId): string {
+    const said = this.#signedBy<Profile>(person, 'profile');
+    const given = this.#all<Add>('add').filter(({ statement }) => statement.device === person);
+    return newestName(said.length > 0 ? said : given) ?? person.slice(0, 8);
+  }
+
+  #signedBy<S extends V1Statement>(person: PeerId, type: S['type']): SignedV1Statement<S>[] {
+    return this.#all<S>(type).filter(({ by }) => this.#members.get(by)?.person === person);
+  }
+
+  /** The time of the newest statement of that type by the person's devices, or 0. */
+  newestAt(person: PeerId, type: 'profile' | 'name'): number {
+    return Math.max(0, ...this.#signedBy<Profile | Name>(person, type).map(({ statement }) => statement.at));
+  }
+
+  /** The last statement of that type that the device made. */
+  lastOf(device: PeerId, type: 'profile' | 'name'): SignedV1Statement<Profile | Name> | undefined {
+    return this.#all<Profile | Name>(type)
+      .filter(({ by }) => by === device)
+      .sort(byAge)
+      .at(-1);
+  }
+
+  /** The device's newest statements that members with the first version do not pass on. */
+  extendedBy(device: PeerId, max: number): readonly SignedV1Statement[] {
+    return this.statements
+      .filter(
+        (one): one is SignedV1Statement<Name | Unknown> => one.isExtended === true && one.statement.type !== 'remove',
+      )
+      .filter(({ by }) => by === device)
+      .sort(byAge)
+      .slice(-max);
+  }
+
+  /** The hashes of the secrets that members need besides the first one. In order, and the same for all. */
+  get secrets(): readonly string[] {
+    const hashes = this.#all<V1Removal>('remove').map(({ statement }) => statement.secret);
+    return [...new Set(hashes)].filter((hash) => hash !== '').sort();
+  }
+
+  /** Whether that device may let one more in. */
+  canAdd(device: PeerId): boolean {
+    return this.isIn(device) && hasRoom(this.#grants, this.#members.get(device)?.person);
+  }
+
+  /** Whether `by` may remove that device, which is in. */
+  canRemove(by: PeerId, device: PeerId): boolean {
+    const before = (place: V1Grant): readonly V1Grant[] => this.#grants.slice(0, this.#grants.indexOf(place));
+    return this.#openGrants(device).every(
+      (place) => by === device || place.above.some((up) => isFor(up, place, { by, id: '' }, before(place))),
+    );
+  }
+
+  /** The statement that removes a device. @param upTo its last message @param secret the hash of a new secret, or "" */
+  removal(device: PeerId, upTo: number, secret: string): V1Removal {
+    const keeps = this.statements.filter(({ by }) => by === device).map(({ id }) => id);
+    return { type: 'remove', device, adds: this.#openGrants(device).map(({ add }) => add), keeps, upTo, secret };
+  }
+
+  #openGrants(device: PeerId): readonly V1Grant[] {
+    return this.#grants.filter((place) => place.device === device && place.keeps === undefined);
+  }
+
+  #all<S extends V1Statement>(type: S['type']): SignedV1Statement<S>[] {
+    return allOf<S>(this.statements, type);
+  }
+
+  #read(given: readonly SignedV1Statement[]): void {
+    const all = new Map(given.map((one) => [one.id, one]));
+    const sorted = [...all.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+    const { places, counted } = grantsIn(this.creator, sorted);
+    this.#grants = places;
+    this.#members = membersIn(places);
+    const spoken = sorted.filter(
+      ({ by, id, statement: { type } }) =>
+        type !== 'add' &&
+        type !== 'remove' &&
+        places.some(({ device, keeps }) => device === by && keeps?.has(id) !== false),
+    );
+    for (const { id } of [
+      ...newestOf(allOf<Profile>(spoken, 'profile')).values(),
+      ...newestOf(allOf<Name>(spoken, 'name')).values(),
+      ...[...byAuthor(allOf<Unknown>(spoken, 'unknown')).values()].flatMap((all) =>
+        [...all].sort(byAge).slice(-MAX_UNKNOWN_EACH),
+      ),
+    ])
+      counted.add(id);
+    this.#statements = new Map(sorted.filter(({ id }) => counted.has(id)).map((one) => [one.id, one]));
+  }
+}
+
+/**
+ * Finds all places, from the creator downwards, since only those above can remove somebody.
+ * @param sorted by id, so that everybody finds the same
+ */
+function grantsIn(
+  creator: PeerId,
+  sorted: readonly SignedV1Statement[],
+): { readonly places: readonly V1Grant[]; readonly counted: Set<string> } {
+  const adds = byAuthor(allOf<Add>(sorted, 'add'));
+  const profiles = newestOf(allOf<Profile>(sorted, 'profile'));
+  const removals = allOf<V1Removal>(sorted, 'remove');
+  const places: V1Grant[] = [];
+  const counted = new Set<string>();
+  const line: V1Grant[] = [{ add: CREATION, device: creator, person: creator, above: [], upTo: Infinity }];
+  for (let place = line.shift(); place !== undefined && places.length < MAX_GRANTS; place = line.shift()) {
+    const ends = endsOf(place, removals, places);
+    if (counted.has(place.add) || (ends.length === 0 && !hasRoom(places, place.above[0]?.person))) continue;
+    if (ends.length > 0) {
+      place.keeps = new Set(
+        ends[0]!.statement.keeps.filter((id) => ends.every(({ statement }) => statement.keeps.includes(id))),
+      );
+      place.upTo = Math.min(...ends.map(({ statement }) => statement.upTo));
+    }
+    places.push(place);
+    for (const id of [place.add, ...ends.map((end) => end.id)]) counted.add(id);
+    const { keeps, person, above } = place;
+    for (const {
+      id,
+      statement: { device, isOwn },
+    } of (adds.get(place.device) ?? []).filter((add) => keeps?.has(add.id) !== false).slice(0, MAX_GRANTS_EACH)) {
+      const isOwnDevice = isOwn && profiles.get(device)?.statement.person === person;
+      const below: V1Grant = {
+        add: id,
+        device,
+        person: isOwnDevice ? person : device,
+        above: [place, ...above],
+        upTo: Infinity,
+      };
+      // A person's devices come first, since all of them can remove those whom one of them let in.
+      if (isOwnDevice) line.unshift(below);
+      else line.push(below);
+    }
+  }
+  return { places, counted };
+}
+
+/** Whether one more may come in. @param by the person who lets it in */
+function hasRoom(places: readonly V1Grant[], by: PeerId | undefined): boolean {
+  const open = places.filter(({ keeps }) => keeps === undefined);
+  return (
+    open.length < MAX_DEVICES &&
+    open.filter(({ above: [up] }) => by !== undefined && up?.person === by).length < MAX_ADMITTED
+  );
+}
+
+function allOf<S extends V1Statement>(
+  statements: readonly SignedV1Statement[],
+  type: S['type'],
+): SignedV1Statement<S>[] {
+  return statements.filter((one): one is SignedV1Statement<S> => one.statement.type === type);
+}
+
+function byAuthor<S extends V1Statement>(
+  statements: readonly SignedV1Statement<S>[],
+): ReadonlyMap<PeerId, readonly SignedV1Statement<S>[]> {
+  const found = new Map<PeerId, SignedV1Statement<S>[]>();
+  for (const one of statements) found.set(one.by, [...(found.get(one.by) ?? []), one]);
+  return found;
+}
+
+/**
+ * The removals that end a place: one of each author who may remove it.
+ * @param places those that were found before it
+ */
+function endsOf(
+  place: V1Grant,
+  removals: readonly SignedV1Statement<V1Removal>[],
+  places: readonly V1Grant[],
+): readonly SignedV1Statement<V1Removal>[] {
+  const ends = new Map<PeerId, SignedV1Statement<V1Removal>>();
+  for (const removal of removals) {
+    const {
+      by,
+      statement: { device, adds },
+    } = removal;
+    if (device !== place.device || !adds.includes(place.add) || ends.has(by)) continue;
+    if (by === device || place.above.some((up) => isFor(up, place, removal, places))) ends.set(by, removal);
+  }
+  return [...ends.values()];
+}
+
+/**
+ * Whether a statement speaks for the place `up`, above `place`: it is by that device, or by another one of the same
+ * person.
+ */
+function isFor(
+  up: V1Grant,
+  place: V1Grant,
+  { by, id }: Pick<SignedV1Statement, 'by' | 'id'>,
+  places: readonly V1Grant[],
+): boolean {
+  return places.some(
+    (one) =>
+      one.device === by &&
+      one.keeps?.has(id) !== false &&
+      (one === up || (one.person === up.person && up.person !== place.person)),
+  );
+}
+
+function membersIn(places: readonly V1Grant[]): ReadonlyMap<PeerId, Member> {
+  const members = new Map<PeerId, Member>();
+  for (const { device, person, keeps, upTo } of places) {
+    const before = members.get(device);
+    if (before === undefined || (!before.isIn && (keeps === undefined || upTo > before.upTo)))
+      members.set(device, { device, person, isIn: keeps === undefined, upTo });
+  }
+  return members;
+}
+
+/** The newest of each device. */
+function newestOf<S extends Profile | Name>(
+  statements: readonly SignedV1Statement<S>[],
+): ReadonlyMap<PeerId, SignedV1Statement<S>> {
+  const newest = new Map<PeerId, SignedV1Statement<S>>();
+  for (const one of statements)
+    if (one.statement.at >= (newest.get(one.by)?.statement.at ?? -Infinity)) newest.set(one.by, one);
+  return newest;
+}
+
+function newestName(statements: readonly SignedV1Statement<Add | Profile | Name>[]): string | undefined {
+  return [...statements].sort(byAge).at(-1)?.statement.name;
+}
+
+function byAge(
+  a: SignedV1Statement<Exclude<V1Statement, V1Removal>>,
+  b: SignedV1Statement<Exclude<V1Statement, V1Removal>>,
+): number {
+  return a.statement.at - b.statement.at || (a.id < b.id ? -1 : 1);
+}

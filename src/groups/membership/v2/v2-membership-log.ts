@@ -1,0 +1,135 @@
+/** The members of a group with the rules of the second version, as this device sees them. */
+import type { PeerId } from '../../../base/ids.ts';
+import { translateV1 } from '../v1/translation-to-v2.ts';
+import type { MembershipLog, OwnProfile } from '../membership-log.ts';
+import { V2Roster } from './v2-roster.ts';
+import { V1Roster } from '../v1/v1-roster.ts';
+import type { SignedV1Statement } from '../v1/v1-roster.ts';
+import { BaseMembershipLog } from '../base-membership-log.ts';
+import { decodeV1Statement } from '../v1/statement-wire.ts';
+import { shortHash } from '../../keys/group-crypto.ts';
+import { decodeV2Statement } from './statement-wire.ts';
+import type { SignedStatement, Statement } from '../statements.ts';
+
+export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements MembershipLog {
+  /** What members said with the first rules, if the group has moved. */
+  #v1: V1Roster;
+
+  constructor(our: PeerId, creator: PeerId) {
+    super(our, new V2Roster(creator));
+    this.#v1 = new V1Roster(creator);
+  }
+
+  idOf(signed: Uint8Array): string {
+    return shortHash(signed);
+  }
+
+  get isUpgraded(): boolean {
+    return this.roster.isUpgraded;
+  }
+
+  isBehind(device: PeerId): boolean {
+    return this.sealedBoxKey(device) === undefined;
+  }
+
+  hasProfile(device: PeerId): boolean {
+    return this.#v1.lastOf(device, 'profile') !== undefined || this.roster.profileBy(device) !== undefined;
+  }
+
+  isSpare(device: PeerId): boolean {
+    // A device that has yet to update has introduced itself in the old group.
+    return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
+  }
+
+  signed(isLater: boolean): ReadonlyMap<string, Uint8Array> {
+    return new Map((isLater ? this.#v1.statements : this.roster.own).map(({ id, signed }) => [id, signed]));
+  }
+
+  has(id: string): boolean {
+    return this.roster.has(id) || this.#v1.has(id);
+  }
+
+  merge(signed: readonly Uint8Array[]): boolean {
+    const said: SignedStatement[] = [];
+    const earlier = signed.filter((one) => {
+      const today = decodeV2Statement(one);
+      if (today !== undefined) said.push(today);
+      return today === undefined;
+    });
+    const isNews = this.roster.merge(said);
+    const isEarlierNews = this.#mergeV1(earlier.flatMap((one) => decodeV1Statement(one) ?? []));
+    if (isEarlierNews) this.roster.merge([], translateV1(this.#v1));
+    const isChanged = isNews || isEarlierNews;
+    if (isChanged) this.unused.clear();
+    return isChanged;
+  }
+
+  /** Somebody who was removed since the group moved could still sign with the rules before. */
+  #mergeV1(statements: readonly SignedV1Statement[]): boolean {
+    const before = this.#v1.statements;
+    const lasting = before.filter((one) => !this.roster.isTooLate(one));
+    if (lasting.length < before.length) {
+      this.#v1 = new V1Roster(this.roster.creator);
+      this.#v1.learn(lasting);
+    }
+    const news = statements.filter((one) => !this.roster.isTooLate(one));
+    return (news.length > 0 && this.#v1.learn(news)) || lasting.length < before.length;
+  }
+
+  #removal(device: PeerId, upTo: number, unseen: readonly string[] = []): Statement {
+    const earlier = this.#v1.statements.filter(({ by }) => by === device).map(({ id }) => id);
+    return this.roster.removal(this.our, device, upTo, [...unseen, ...earlier]);
+  }
+
+  *admit(
+    device: PeerId,
+    isOwn: boolean,
+    name: string,
+    _nowMs?: number,
+    isAutomatic: boolean = false,
+  ): Iterable<Statement> {
+    const knew = this.grants.filter((grant) => grant.device === device && !grant.isOpen).length;
+    yield { ...this.roster.add(this.our, device, isOwn, name), ...(isAutomatic && { knew }) };
+  }
+
+  *remove(
+    devices: ReadonlyMap<PeerId, number>,
+    newSecret: () => string,
+    unseen: readonly string[],
+  ): Iterable<Statement> {
+    for (const [device, upTo] of devices) yield this.#removal(device, upTo, unseen);
+    if (this.isIn(this.our)) yield* this.rotateKey(newSecret);
+  }
+
+  *revoke(grant: string): Iterable<Statement> {
+    if (!this.roster.isRevoked(grant)) yield this.roster.revocation(this.our, grant);
+  }
+
+  *rotateKey(newSecret: () => string): Iterable<Statement> {
+    const our = this.our;
+    if (this.isIn(our) && !this.roster.mayRotate(our) && this.mayAdd()) {
+      // Another grant has a quota of its own.
+      const { person } = this.members.get(our)!;
+      yield this.roster.add(our, our, true, this.nameOf(person));
+      yield this.roster.agreement(
+        our,
+        this.roster.toAgree(our, person, (signer) => signer === our),
+      );
+    }
+    yield this.roster.newSecret(our, newSecret());
+  }
+
+  *upgrade(): Iterable<object> {
+    yield this.roster.upgrade(this.our);
+  }
+
+  *introduce(profile: OwnProfile, _nowMs: number, letterKey: () => Uint8Array): Iterable<Statement> {
+    const our = this.our;
+    if (!this.isIn(our) || this.suspended.includes(our)) return;
+    yield* this.ownStatements(profile, letterKey);
+    for (const device of this.roster.toConfirm(our)) yield this.#removal(device, this.members.get(device)?.upTo ?? 0);
+    // The last removal is for leaving.
+    for (const device of this.roster.orphans(our)) if (this.removalsLeft > 1) yield this.#removal(device, 0);
+    for (const removal of this.roster.repeated(our)) if (this.removalsLeft > 1) yield removal;
+  }
+}

@@ -1,0 +1,211 @@
+/** The members of a group under protocol v2, and the statements that a member can make about them. Pure. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { TranslatedV1 } from '../v1/translation-to-v2.ts';
+import { isLinkKey, lineOf } from '../../keys/key-access.ts';
+import type { KeyRules } from '../../keys/key-access.ts';
+import { BaseRoster } from '../base-roster.ts';
+import { personAt } from '../membership-state.ts';
+import type { EvaluatedGrant } from '../membership-state.ts';
+import { hasRoom, evaluateV2 } from './evaluation.ts';
+import { StatementIndex } from './statement-index.ts';
+import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statements.ts';
+import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statements.ts';
+
+/** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */
+const RESERVED_REMOVALS: number = MAX_PER_GRANT / 2;
+
+export class V2Roster extends BaseRoster {
+  #v1: TranslatedV1 = { statements: [], secrets: [] };
+
+  constructor(creator: PeerId) {
+    super(creator, evaluateV2(creator, []));
+  }
+
+  /** Adds statements. @param earlier what was said before the group moved here @returns whether anything changed */
+  merge(statements: readonly SignedStatement[], earlier: TranslatedV1 = this.#v1): boolean {
+    const lasting = this.own;
+    this.#v1 = earlier;
+    return this.adopt(evaluateV2(this.creator, [...earlier.statements, ...lasting, ...statements]));
+  }
+
+  protected keyRules(): KeyRules {
+    let said: StatementIndex | undefined;
+    return { removalsOf: (grant) => (said ??= new StatementIndex(this.creator, this.statements)).removalsOf(grant) };
+  }
+
+  /** Those that were said with these rules. */
+  get own(): readonly SignedStatement[] {
+    const earlier = new Set(this.#v1.statements);
+    return this.statements.filter((one) => !earlier.has(one));
+  }
+
+  /** The hashes of the secrets that make the group's key. In order, and the same for all. */
+  override get secrets(): readonly string[] {
+    const replaced = new Set(this.counted<NewSecret>('secret').flatMap(({ statement }) => statement.replaces));
+    const earlier = this.#v1.secrets.filter((hash) => !replaced.has(hash));
+    return [...new Set([...earlier, ...super.secrets])].sort();
+  }
+
+  /** Whether that device signed it with the rules before, and a removal with these ones does not keep it. */
+  isTooLate({ by, id }: Pick<SignedStatement, 'by' | 'id'>): boolean {
+    const earlier = new Set(this.#v1.statements);
+    const ends = this.state.grants.flatMap((place) => (place.device === by ? place.ends : []));
+    return ends.some((end) => !earlier.has(end) && !end.statement.keeps.includes(id));
+  }
+
+  /** Whether an `upgrade` counts. The key of a link cannot sign one: its holder may be no member. */
+  get isUpgraded(): boolean {
+    return this.counted('unknown').some(
+      ({ statement }) =>
+        'isUpgrade' in statement &&
+        statement.isUpgrade &&
+        this.state.grants.some(({ add, isKey }) => add === statement.place && !isKey),
+    );
+  }
+
+  upgrade(by: PeerId): object {
+    return { type: 'upgrade', ...this.origin(by) };
+  }
+
+  /** Whether that device can let one more in. */
+  mayAdd(by: PeerId): boolean {
+    const place = this.signingGrantOf(by);
+    return place !== undefined && this.#left(place, 'add') > 0 && hasRoom(this.state.grants, place);
+  }
+
+  /** How many more removals that device can sign. */
+  removalsLeft(by: PeerId): number {
+    const place = this.signingGrantOf(by);
+    return place === undefined ? 0 : this.#left(place, 'remove');
+  }
+
+  /** Whether that device would be out if `by` removed it. */
+  mayRemove(by: PeerId, device: PeerId): boolean {
+    if (this.removalsLeft(by) === 0) return false;
+    return !this.#after(by, this.removal(by, device, 0)).isIn(device);
+  }
+
+  /** The members as they would be with one more statement. */
+  #after(by: PeerId, statement: Statement): V2Roster {
+    const trial = new V2Roster(this.creator);
+    trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
+    return trial;
+  }
+
+  /** @param by a device that is in, as in the methods below, or a key that can let one in */
+  add(by: PeerId, device: PeerId, isOwn: boolean, name: string, isKey?: boolean): Add {
+    return { type: 'add', ...this.origin(by), device, isOwn, name, isKey };
+  }
+
+  /**
+   * @param upTo the device's last message that still counts
+   * @param unseen ids of statements by the device that nobody has seen yet, and that count all the same
+   */
+  removal(by: PeerId, device: PeerId, upTo: number, unseen: readonly string[] = []): Removal {
+    const ends = this.state.grants.filter((place) => place.device === device).map(({ add }) => add);
+    // Its keys that nobody has used end with it. If a stolen device has removed ours, that must not count.
+    const unused = new Set(
+      this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
+    );
+    // A goodbye may arrive without the newest removal of a device, so it keeps those that this one replaced, too.
+    const replaced = this.statements.filter(({ statement }) => by === device && statement.type === 'remove');
+    const keeps = [...this.state.counted.values(), ...replaced]
+      .filter((one) => one.by === device && !unused.has(one.id))
+      .filter(({ statement }) => statement.type !== 'remove' || statement.device !== by)
+      .map(({ id }) => id);
+    // Another device may have removed it, and known of more.
+    const known = this.endsOf(device).flatMap(({ statement }) => (statement.type === 'remove' ? statement.keeps : []));
+    const more = [...unseen, ...known].filter((id) => !this.has(id));
+    return { type: 'remove', ...this.origin(by), device, ends, keeps: [...new Set([...keeps, ...more])], upTo };
+  }
+
+  /** Ends a grant that nobody has seen. Its device is unknown, so the grant's id stands in for that. */
+  revocation(by: PeerId, grant: string): Removal {
+    return {
+      type: 'remove',
+      ...this.origin(by),
+      device: grant.repeat(2) as PeerId,
+      ends: [grant],
+      keeps: [],
+      upTo: 0,
+    };
+  }
+
+  /** Removals that were undone, as `by` can sign them again. */
+  repeated(by: PeerId): readonly Removal[] {
+    const our = this.signingGrantOf(by);
+    if (our === undefined) return [];
+    return [...this.access.undone].flatMap(([place, { statement }]) => {
+      const isAbove = place.device !== by && lineOf(place).some((one) => personAt(one) === personAt(our));
+      const { device, keeps, upTo } = statement;
+      const ended = this.state.grants.filter((one) => one.device === device && one.ends.length > 0);
+      const ends = [place, ...ended].map(({ add }) => add);
+      const removal = { type: 'remove' as const, ...this.origin(by), device, ends, keeps, upTo };
+      // One that would not count would be signed again at every tick, until the quota is used up.
+      return isAbove && this.#after(by, removal).state.counted.has('trial') ? [removal] : [];
+    });
+  }
+
+  profile(by: PeerId, name: string, key: Uint8Array): ProfileStatement {
+    return { type: 'profile', ...this.origin(by), name, key };
+  }
+
+  /** Replaces all secrets, also those that we lack. So nobody can stop a group by keeping one. */
+  newSecret(by: PeerId, hash: string): NewSecret {
+    const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
+    // The current ones come first, since a statement has no room for more.
+    const replaces = [...new Set([...this.#v1.secrets, ...ids])].slice(0, MAX_REPLACED);
+    const place = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
+    const out = this.access.outFor(place);
+    return { type: 'secret', ...this.origin(by, place?.add), hash, replaces, ...(out !== undefined && { out }) };
+  }
+
+  /** Whether a new secret of that device would count. */
+  mayRotate(by: PeerId): boolean {
+    return this.#grantForSecrets(by) !== undefined;
+  }
+
+  /** The secrets that a removal keeps use up the quota of a grant, also once that removal is overruled. */
+  #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
+    const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {
+      const kept = this.statements.flatMap(({ by, statement }) =>
+        statement.type === 'remove' && by !== device && statement.ends.includes(add) ? statement.keeps : [],
+      );
+      const secrets = this.counted('secret').filter(
+        ({ id, statement }) => statement.place === add && kept.includes(id),
+      );
+      return secrets.length < QUOTAS.secret;
+    };
+    const own = this.state.grants.filter((one) => one.device === device && one.ends.length === 0 && one.home);
+    return [this.signingGrantOf(device), ...own].find((place) => place !== undefined && hasRoomAt(place));
+  }
+
+  /**
+   * Devices that are out, but only by their own word or that of devices that came after them. They could take it back.
+   * @returns those that `by` should remove, too, so that they cannot
+   */
+  toConfirm(by: PeerId): readonly PeerId[] {
+    const our = this.signingGrantOf(by);
+    if (our === undefined) return [];
+    const room = Math.max(0, this.#left(our, 'remove') - RESERVED_REMOVALS);
+    const ours = personAt(our);
+    const isBefore = ({ statement }: SignedStatement, place: EvaluatedGrant): boolean => {
+      const author = this.state.grants.find(({ add }) => add === statement.place);
+      return author !== undefined && (personAt(author) !== personAt(place) || author.since < place.since);
+    };
+    const devices = this.state.grants
+      .filter(({ ends }) => ends.length > 0)
+      .filter((place) => {
+        const inviter = lineOf(personAt(place).under).find((one) => !isLinkKey(one));
+        return personAt(place) === ours ? our.since < place.since : inviter !== undefined && personAt(inviter) === ours;
+      })
+      .filter((place) => !place.ends.some((end) => isBefore(end, place)))
+      .map(({ device }) => device);
+    return [...new Set(devices)].filter((device) => !this.isIn(device)).slice(0, room);
+  }
+
+  #left({ add }: EvaluatedGrant, type: 'add' | 'remove'): number {
+    const said = this.statements.filter(({ statement }) => statement.place === add && statement.type === type);
+    return Math.max(0, MAX_PER_GRANT - said.length);
+  }
+}

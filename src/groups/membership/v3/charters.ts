@@ -1,0 +1,58 @@
+/**
+ * Writes charters and successions so that new roles change nothing that has happened (docs/protocol/membership.md,
+ * "Rules for signing"). Pure.
+ */
+import type { Charter, SignedStatement, Succession } from '../statements.ts';
+import type { RoleTerms } from './authority.ts';
+import { V3State } from './evaluation.ts';
+import { GrantTree } from './grant-tree.ts';
+import type { GrantNode } from './grant-tree.ts';
+
+/** The types whose validity depends on roles. */
+const ACTS: ReadonlySet<string> = new Set(['add', 'remove', 'restrict', 'release']);
+/** Stands for the id of a statement that is not signed yet. */
+const DRAFT = 'draft';
+
+type Draft =
+  | Omit<Charter, 'admins' | 'inviters' | 'keeps' | 'voids'>
+  | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
+
+/** Completes a charter or a succession that brings these terms. */
+export function withTerms(census: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
+  const { tree, counted, authority } = census;
+  const next = authority.under(terms);
+  const acts = [...census.stored.values()].filter(({ statement }) => ACTS.has(statement.type));
+  const author = tree.grants.get(draft.place)!;
+  const keeps = new Set<string>();
+  const keepLine = (grant: GrantNode): void => {
+    for (const { add, statements: said } of grant.line)
+      for (const one of [add, said.findLast(({ statement }) => statement.type === 'agree')]) if (one) keeps.add(one.id);
+  };
+  const keep = (said: SignedStatement): void => {
+    keepLine(tree.placeOf(said));
+    keeps.add(said.id);
+  };
+  for (const officer of [terms.owner, ...terms.admins]) keepLine(officer);
+  for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
+  if (draft.type === 'succession') {
+    keepLine(author);
+    // A device that was away follows one handover after the other.
+    for (const one of counted.values()) if (one.statement.type === 'succession' && census.pinned.has(one.id)) keep(one);
+  }
+  const voids = new Set([
+    ...[...census.voids].filter((id) => tree.statements.has(id)),
+    ...census.proposals.map(({ id }) => id),
+    ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
+  ]);
+  const admins = [...terms.admins].map(({ id }) => id);
+  // An earlier pin may also have protected a statement from a cut. A trial finds those, and each round keeps more.
+  for (;;) {
+    const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
+    const said = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };
+    const trialTree = new GrantTree(author.line.at(-1)!.device, [...census.stored.values(), said]);
+    const trial = new V3State(trialTree, draft.type === 'succession' ? DRAFT : terms.reign);
+    const lost = acts.filter(({ id }) => census.pinned.has(id) && !trial.counted.has(id) && !keeps.has(id));
+    if (lost.length === 0) return statement;
+    lost.forEach(keep);
+  }
+}

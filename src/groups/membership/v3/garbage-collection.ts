@@ -1,0 +1,70 @@
+/**
+ * Garbage collection of the membership log: finds the statements that a device can forget, so that a group has no limit
+ * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Pure.
+ */
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import type { SignedStatement } from '../statements.ts';
+import type { V3State } from './evaluation.ts';
+import { groupBy } from './grant-tree.ts';
+import type { GrantNode } from './grant-tree.ts';
+import { isForgettable, isRemoval } from './evaluation-turn.ts';
+
+/** Former members whose messages one device keeps valid, and the same in a group with many grants (our choice). */
+export const MAX_FORMER_AUTHORS = 128;
+const MIN_FORMER_AUTHORS = 16;
+const MANY_GRANTS = 1_024;
+/** A `forget` lists all that stays, so a device waits until it can drop this many statements (our choice). */
+export const FORGET_BATCH = 32;
+
+/** @returns the `keeps` of a new `forget` at this grant, if one is due */
+export function keepsToForget(census: V3State, grant: GrantNode): readonly string[] | undefined {
+  const { tree, counted, pinned } = census;
+  const own = grant.statements.filter((one) => counted.has(one.id) && isForgettable(tree, one));
+  if (own.length < FORGET_BATCH) return undefined;
+  const existing = [...tree.grants.values()].filter((one) => census.exists(one));
+  const children = groupBy(existing, ({ parent }) => parent);
+  const below = ({ id }: SignedStatement): readonly GrantNode[] => {
+    const found = [tree.grants.get(id)!];
+    for (const one of found) found.push(...(children.get(one) ?? []));
+    return found;
+  };
+  const adds = own.filter(({ statement }) => statement.type === 'add');
+  // Members refuse the open keys of a link once a user of it is removed, so they have to remember its users.
+  const openLinks = new Set(adds.filter(({ id }) => census.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
+  const gone = adds
+    .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
+    .filter((add) => below(add).every((one) => !census.isOpen(one)));
+  const authors = gone.filter((add) => below(add).some((one) => census.admits(one, 1)));
+  const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
+  const dropped = new Set([
+    ...gone.filter((add) => !remembered.has(add)),
+    ...own.filter((one) => isSpent(census, one)),
+  ]);
+  // A reader could take back a `forget`, and so readmit a guest whom the restriction keeps.
+  const revivable = new Set(
+    [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
+  );
+  const lasting = grant.statements.filter(
+    (one) => counted.has(one.id) && isRemoval(one) && revivable.has(one.statement.ends[0]!),
+  );
+  for (const one of lasting) dropped.delete(one);
+  const keeps = new Set([...own.filter((one) => !dropped.has(one)), ...lasting].map(({ id }) => id));
+  return dropped.size < FORGET_BATCH ? undefined : [...keeps];
+}
+
+/** The invite link whose key this grant is for, if any. */
+function linksOf({ statement }: SignedStatement): readonly string[] {
+  return 'link' in statement && isBytes(statement.link) ? [statement.link.join()] : [];
+}
+
+/** Whether a statement about another grant has no effect any more. */
+function isSpent(census: V3State, { id, statement }: SignedStatement): boolean {
+  const { tree } = census;
+  if (statement.type === 'remove') return statement.isRevocation !== true;
+  if (statement.type === 'release') return statement.ends.every((one) => !tree.statements.has(one));
+  if (statement.type !== 'restrict') return false;
+  const reader = tree.grants.get(statement.grant);
+  if (reader === undefined) return true;
+  const isEmpty = (grant: GrantNode): boolean => census.coveredOf(grant).every(([after, upTo]) => upTo <= after);
+  return !census.pinned.has(id) && tree.claimedBy(reader).every(isEmpty);
+}

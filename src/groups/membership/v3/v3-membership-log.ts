@@ -1,0 +1,117 @@
+/** The membership log of group protocol v3, as this device sees it and adds to it. */
+import { primitives } from '../../../base/crypto/index.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
+import { BaseMembershipLog } from '../base-membership-log.ts';
+import { CREATION } from '../statements.ts';
+import type { Statement } from '../statements.ts';
+import { V3Roster } from './v3-roster.ts';
+import { V3Roles } from './roles.ts';
+import { bodyFor, decodeV3Statement } from './statement-wire.ts';
+
+/** The largest statement that a letter takes beside a secret. */
+const MAX_BOXED_STATEMENT_BYTES = 3_900;
+
+export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements MembershipLog {
+  readonly roles: Roles;
+
+  constructor(our: PeerId, creator: PeerId) {
+    super(our, new V3Roster(our, creator));
+    this.roles = new V3Roles(our, this.roster);
+  }
+
+  idOf(signed: Uint8Array): string {
+    return primitives().sha256Hex(signed);
+  }
+
+  has(id: string): boolean {
+    return this.roster.has(id);
+  }
+
+  hasProfile(device: PeerId): boolean {
+    return this.roster.profileBy(device) !== undefined;
+  }
+
+  isSpare(device: PeerId): boolean {
+    return this.roster.isSpare(device);
+  }
+
+  signed(isLater: boolean): ReadonlyMap<string, Uint8Array> {
+    return new Map(isLater ? [] : this.roster.statements.map(({ id, signed }) => [id, signed]));
+  }
+
+  /**
+   * The reader can judge a grant or a removal only if it knows the officers. If the succession that we follow does not
+   * count there, our profile makes it a proposal. Otherwise the reader would never learn why we tell it nothing.
+   */
+  override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
+    const { termsProof: termsPapers, forgetProof: forgetPapers, reign = CREATION } = this.roster;
+    const profile = reign === CREATION || peer === this.our ? [] : this.roster.profileProofOf(this.our);
+    const ahead = [...termsPapers, ...profile, ...(this.members.has(peer) ? [] : forgetPapers)];
+    return new Map([...ahead.map(({ id, signed }) => [id, signed] as const), ...super.proofFor(peer)]);
+  }
+
+  /** A charter that no letter takes comes from the keeper's shelf, or from a member. */
+  override get keyProof(): readonly Uint8Array[] {
+    const terms = this.roster.termsProof.map(({ signed }) => signed);
+    return [...terms.filter(({ length }) => length <= MAX_BOXED_STATEMENT_BYTES), ...super.keyProof];
+  }
+
+  merge(signed: readonly Uint8Array[]): boolean {
+    const isChanged = this.roster.merge(signed.flatMap((one) => decodeV3Statement(one) ?? []));
+    if (isChanged) this.unused.clear();
+    return isChanged;
+  }
+
+  *admit(
+    device: PeerId,
+    isOwn: boolean,
+    name: string,
+    _nowMs?: number,
+    isAutomatic: boolean = false,
+  ): Iterable<object> {
+    const knew = this.grants.filter((grant) => grant.device === device && !grant.isOpen).length;
+    yield bodyFor({ ...this.roster.add(this.our, device, isOwn, name), ...(isAutomatic && { knew }) });
+  }
+
+  *remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object> {
+    yield* this.#each(() => this.roster.nextRemoval(this.our, devices, unseen));
+    if (this.isIn(this.our)) yield* this.rotateKey(newSecret);
+  }
+
+  *revoke(grant: string): Iterable<object> {
+    if (!this.isRevoked(grant)) yield bodyFor(this.roster.revocation(this.our, grant));
+  }
+
+  *rotateKey(newSecret: () => string): Iterable<object> {
+    yield bodyFor(this.roster.newSecret(this.our, newSecret()));
+  }
+
+  *introduce(profile: OwnProfile, _nowMs: number, letterKey: () => Uint8Array): Iterable<object> {
+    const { our, roster: all } = this;
+    if (!this.isIn(our) || this.suspended.includes(our)) return;
+    const isOutdated = all.profileBy(our)?.reign !== (all.reign ?? CREATION);
+    for (const statement of this.ownStatements(profile, letterKey, isOutdated)) yield bodyFor(statement);
+    yield* this.#each(() => all.nextConfirmation(our));
+    const orphans = all.orphans(our).filter((device) => this.mayRemove(device));
+    const last = new Map(orphans.map((device) => [device, 0]));
+    yield* this.#each(() =>
+      this.removalsLeft > 1 ? (all.nextRemoval(our, last, []) ?? all.nextRepetition(our)) : undefined,
+    );
+    const forget = all.forget(our);
+    if (forget !== undefined) yield bodyFor(forget);
+  }
+
+  /** Yields statements until there is no next one, or until one does not count: it would come again for ever. */
+  *#each(next: () => Statement | undefined): Iterable<object> {
+    for (let statement = next(); statement !== undefined; statement = next()) {
+      yield bodyFor(statement);
+      const { place, count } = statement;
+      const { tree, counted } = this.roster.result;
+      if (
+        tree.grants.get(place)?.statements.some((one) => one.statement.count === count && counted.has(one.id)) !== true
+      )
+        return;
+    }
+  }
+}

@@ -1,0 +1,307 @@
+/**
+ * The members of a group under protocol v3, and the grants, removals and secrets that a member can sign
+ * (docs/protocol/membership.md, "Rules for signing"). `roles.ts` has the statements about roles. Pure.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { lineOf } from '../../keys/key-access.ts';
+import type { KeyRules } from '../../keys/key-access.ts';
+import { RANKS } from '../people.ts';
+import { BaseRoster } from '../base-roster.ts';
+import { lastOf } from '../membership-state.ts';
+import type { EvaluatedGrant } from '../membership-state.ts';
+import { CREATION, MAX_REPLACED } from '../statements.ts';
+import type { Add, Forget, NewSecret, ProfileStatement, Removal, SignedStatement } from '../statements.ts';
+import { MAX_CLAIMS, MAX_GRANTS, V3State } from './evaluation.ts';
+import { keepsToForget } from './garbage-collection.ts';
+import { GrantTree } from './grant-tree.ts';
+import type { GrantNode } from './grant-tree.ts';
+import { evaluateFrom, recordedReign } from './reigns.ts';
+import { kindOf, QUOTAS } from './evaluation-turn.ts';
+
+/** Open grants in a group (our choice, as in v2). */
+const MAX_OPEN = 256;
+/** A device confirms goodbyes only while it has more removals left than this: its user needs the rest. */
+const RESERVED_REMOVALS: number = MAX_OPEN;
+/** Higher counts of other devices are ignored, or a thief could leave no number for the removal of the stolen one. */
+const MAX_SIBLING_COUNT: number = 2 ** 40;
+/** Ids that fit a removal beside the positions of 256 devices. Only a device that floods the log has more. */
+const MAX_KEPT = 3_500;
+
+export class V3Roster extends BaseRoster<V3State> {
+  readonly #our: PeerId;
+  /** The succession that this device follows. It may not have arrived yet. `undefined` until a grant names us. */
+  reign: string | undefined;
+
+  constructor(our: PeerId, creator: PeerId) {
+    super(creator, new V3State(new GrantTree(creator, []), CREATION));
+    this.#our = our;
+  }
+
+  /** The evaluated statements. */
+  get result(): V3State {
+    return this.state;
+  }
+
+  /** @param lasting the stored statements that stay @returns whether anything changed */
+  merge(statements: readonly SignedStatement[], lasting: readonly SignedStatement[] = this.statements): boolean {
+    const tree = new GrantTree(this.creator, [...lasting, ...statements]);
+    // The creator's reign is no decision that a saved profile would have to yield to.
+    const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
+    const census = evaluateFrom(tree, wanted ?? CREATION, this.#our);
+    const { reign } = census.authority.terms;
+    const isAwaited = wanted !== CREATION && !census.pinned.has(wanted ?? '');
+    this.reign = isAwaited ? wanted : reign;
+    const hasMoved = reign !== this.state.authority.terms.reign;
+    return this.adopt(census) || hasMoved;
+  }
+
+  protected keyRules(): KeyRules {
+    const { state: census } = this;
+    const awaited = this.#awaitedForgets;
+    const isWithheld = ({ add }: EvaluatedGrant): boolean => {
+      const { isOwn = true, place = '', count = 0 } = census.tree.grants.get(add)!.add?.statement ?? {};
+      return !isOwn && count < (awaited.get(place) ?? 0);
+    };
+    const isRefused = (one: SignedStatement): boolean =>
+      one.statement.type === 'add' && !census.counted.has(one.id) && census.isOpen(census.tree.placeOf(one));
+    const refused = this.statements.filter(isRefused).map(({ id }) => id);
+    const hasAuthority = (one: SignedStatement): boolean => !census.voids.has(one.id) && census.authority.allows(one);
+    // A removal may count for the followers of another owner, who would undo each rotation of ours.
+    const isInOurReign = ({ by }: SignedStatement): boolean =>
+      this.profileBy(by)?.reign === census.authority.terms.reign;
+    return {
+      removalsOf: (grant) => census.removalsOf(grant).filter(hasAuthority),
+      isOverruled: (grant) => !census.removalsOf(grant).every(hasAuthority) && this.current.every(isInOurReign),
+      isWithheld,
+      refused,
+    };
+  }
+
+  /** The count of the newest stored `forget` at each place. */
+  get #forgets(): ReadonlyMap<string, number> {
+    const all = this.statements.filter(({ statement }) => statement.type === 'forget');
+    return new Map(all.map(({ statement: { place, count } }) => [place, count]));
+  }
+
+  /** The same for those that a current secret names, and that have not arrived. */
+  get #awaitedForgets(): ReadonlyMap<string, number> {
+    const known = this.#forgets;
+    const named = this.current.flatMap(({ statement }) => [...(statement.forgot ?? [])]);
+    return new Map(named.filter(([place, count]) => count > (known.get(place) ?? 0)).sort((a, b) => a[1] - b[1]));
+  }
+
+  /** The open grants of a device: the highest role first, and bare claims last. */
+  grantsOf(device: PeerId): readonly GrantNode[] {
+    const { state: census } = this;
+    const rankOf = (grant: GrantNode): number =>
+      RANKS.indexOf(census.roleOf(grant)) + (grant.isUnanswered ? RANKS.length : 0);
+    return census.grants
+      .filter((place) => place.device === device && place.ends.length === 0)
+      .map(({ add }) => census.tree.grants.get(add)!)
+      .sort((a, b) => rankOf(a) - rankOf(b));
+  }
+
+  protected override signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
+    const [best] = this.grantsOf(device);
+    return this.state.grants.find(({ add }) => add === best?.id);
+  }
+
+  /** The count is above those of the device and its person, since a `forget` and a quota compare them. */
+  override origin(by: PeerId, place: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
+    const { tree } = this.state;
+    const siblings = tree.people.get(tree.grants.get(place)!.person)!;
+    const counts = [...tree.grantsOf(by), ...siblings]
+      .flatMap(({ statements: said }) =>
+        said.filter((one) => one.by === by || one.statement.count < MAX_SIBLING_COUNT).slice(-1),
+      )
+      .map(({ statement }) => statement.count);
+    const { isOwn = false, count = 0 } = tree.grants.get(place)?.add?.statement ?? {};
+    return { place, count: Math.max(isOwn ? count : 0, ...counts) + 1 };
+  }
+
+  #left(by: PeerId, kind: 'add' | 'claim' | 'remove'): number {
+    const [grant] = this.grantsOf(by);
+    const { tree, counted } = this.state;
+    return grant === undefined
+      ? 0
+      : QUOTAS[kind] - grant.statements.filter((one) => counted.has(one.id) && kindOf(tree, one) === kind).length;
+  }
+
+  mayAdd(by: PeerId, isOwn: boolean = false): boolean {
+    const { grants: places } = this.state;
+    const hasRoom = places.length < MAX_GRANTS / 2 && places.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
+    // Backups hold claims that nobody has seen, and they need room, too.
+    const [grant] = this.grantsOf(by);
+    const claims = grant === undefined ? 0 : this.state.tree.claimedBy(grant.claimant).length;
+    const hasQuota = isOwn
+      ? this.#left(by, 'claim') > QUOTAS.claim / 2 && claims <= MAX_CLAIMS / 2
+      : this.#left(by, 'add') > 0;
+    return hasRoom && hasQuota && grant?.isUnanswered === false;
+  }
+
+  /** One more than the quota, since a goodbye has a quota of its own. */
+  removalsLeft(by: PeerId): number {
+    return this.isIn(by) ? this.#left(by, 'remove') + 1 : 0;
+  }
+
+  /** The grant from which a device can end another one. */
+  #authorityOver(by: PeerId, grant: GrantNode): GrantNode | undefined {
+    return this.grantsOf(by).find(({ person }) => this.state.authority.mayEnd(person, grant));
+  }
+
+  mayRemove(by: PeerId, device: PeerId): boolean {
+    return this.isIn(by) && this.grantsOf(device).every((grant) => this.#authorityOver(by, grant) !== undefined);
+  }
+
+  add(by: PeerId, device: PeerId, isOwn: boolean, name: string): Add {
+    return { type: 'add', ...this.origin(by), device, isOwn, name, reign: this.reign ?? CREATION };
+  }
+
+  profile(by: PeerId, name: string, key: Uint8Array): ProfileStatement {
+    return { type: 'profile', ...this.origin(by), name, key, reign: this.reign ?? CREATION };
+  }
+
+  /**
+   * The next statement on the way to removing these devices. If they are all that a person has, the person goes.
+   * @param devices with the last message of each that counts. The author's own comes last
+   * @param unseen grants for backups that go on working
+   */
+  nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
+    const { state: census } = this;
+    const open = [...devices.keys()].flatMap((device) => this.grantsOf(device));
+    // The author gives up the grant that has authority over others last.
+    const grant = open.find(({ device }) => device !== by) ?? open.at(-1);
+    if (grant === undefined) return undefined;
+    const all = census.tree.claimedBy(grant.claimant).filter((one) => census.isOpen(one));
+    const isOwnPerson = all.some(({ device }) => device === by);
+    const isLast = !isOwnPerson || open.every((one) => all.includes(one));
+    const isWhole = unseen.length === 0 && isLast && all.every(({ device }) => devices.has(device));
+    const from = isWhole ? this.#authorityOver(by, grant.claimant) : undefined;
+    if (from !== undefined) return this.#removal(from, grant.claimant, true, devices, []);
+    const place = grant.device === by ? grant : this.#authorityOver(by, grant);
+    return place && this.#removal(place, grant, false, devices, unseen);
+  }
+
+  #removal(
+    from: GrantNode,
+    grant: GrantNode,
+    isWhole: boolean,
+    devices: ReadonlyMap<PeerId, number>,
+    unseen: readonly string[],
+  ): Removal {
+    const { tree, counted, grants: places } = this.state;
+    const targets = (isWhole ? tree.claimedBy(grant) : [grant]).filter((one) => this.state.exists(one));
+    const endsOf = ({ id }: GrantNode): readonly Removal[] =>
+      places.find(({ add }) => add === id)!.ends.map(({ statement }) => statement);
+    const lastAt = (one: GrantNode): number =>
+      this.state.isOpen(one)
+        ? (devices.get(one.device) ?? 0)
+        : Math.min(...endsOf(one).map((end) => lastOf(end, one.device)));
+    const isUnusedKey = ({ id }: SignedStatement): boolean => {
+      const key = tree.grants.get(id);
+      return key?.isKey === true && this.state.isOpen(key) && !key.statements.some((one) => counted.has(one.id));
+    };
+    const withKeys = tree.targetsOf({ ends: [grant.id], ...(isWhole && { last: new Map() }) });
+    const seen = withKeys.flatMap(({ statements: said }) =>
+      said.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
+    );
+    // A confirmation keeps what the goodbye keeps and has not arrived: backups, and statements that a letter overtook.
+    const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
+    const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
+    const others = places.filter(({ add, device }) => device === from.device && add !== from.id);
+    const isGoodbye = targets.includes(from);
+    return {
+      type: 'remove',
+      ...this.origin(from.device, from.id),
+      ends: [grant.id],
+      keeps: [...new Set([...kept, ...seen.map(({ id }) => id)])].slice(0, MAX_KEPT),
+      ...(isWhole ? { upTo: 0, last } : { upTo: lastAt(grant) }),
+      ...(isGoodbye && {
+        knew: others.filter(({ add, ends }) => ends.length > 0 || targets.some(({ id }) => id === add)).length,
+      }),
+    };
+  }
+
+  /** Ends a grant that nobody has seen. */
+  revocation(by: PeerId, grant: string): Removal {
+    return { type: 'remove', ...this.origin(by), ends: [grant], keeps: [], upTo: 0, isRevocation: true };
+  }
+
+  /** The next removal by which this device makes a goodbye final, which its author could otherwise replace. */
+  nextConfirmation(by: PeerId): Removal | undefined {
+    const { tree, grants: places, authority } = this.state;
+    const [our] = this.grantsOf(by);
+    const isSenior = (one: GrantNode, grant: GrantNode): boolean =>
+      grant !== grant.person && (one === one.person || one.add!.statement.count < grant.add!.statement.count);
+    for (const { add, ends } of places) {
+      const grant = tree.grants.get(add)!;
+      const isFinal = (end: SignedStatement): boolean =>
+        tree.placeOf(end).person !== grant.person || isSenior(tree.placeOf(end), grant);
+      if (our === undefined || ends.length === 0 || ends.some(isFinal)) continue;
+      const inviter = grant.person.parent?.line.find(({ isKey }) => !isKey)?.person;
+      const confirmer = inviter !== undefined && authority.mayEnd(inviter, grant) ? inviter : authority.terms.owner;
+      const isOurs = our.person === grant.person ? isSenior(our, grant) : our.person === confirmer;
+      if (!isOurs || this.#left(by, 'remove') <= RESERVED_REMOVALS) continue;
+      const isWhole = ends.some(({ statement }) => statement.last !== undefined);
+      const removal = this.#removal(our, isWhole ? grant.claimant : grant, isWhole, new Map(), []);
+      if (authority.mayEnd(our.person, tree.grants.get(removal.ends[0]!)!)) return removal;
+    }
+    return undefined;
+  }
+
+  /** The next removal that was undone, and that this device can sign again. */
+  nextRepetition(by: PeerId): Removal | undefined {
+    const { tree } = this.state;
+    for (const [{ add, device }, { statement }] of this.access.undone) {
+      const targets = tree.targetsOf(statement);
+      const { ends, keeps, upTo, last } = statement;
+      const again = targets.some(({ id }) => id === add)
+        ? { ends, upTo, ...(last && { last }) }
+        : { ends: [add], upTo: lastOf(statement, device) };
+      const from = this.#authorityOver(by, tree.grants.get(again.ends[0]!)!);
+      if (from === undefined || [device, ...targets.map((one) => one.device)].includes(by)) continue;
+      return { type: 'remove', ...this.origin(by, from.id), keeps, ...again };
+    }
+    return undefined;
+  }
+
+  /** The `forget` that is due, if it leaves the key as it is and the key excludes everybody who is out. */
+  forget(by: PeerId): Forget | undefined {
+    const [grant] = this.grantsOf(by);
+    const keeps = grant && keepsToForget(this.state, grant);
+    if (keeps === undefined || this.access.isStale) return undefined;
+    const statement: Forget = { type: 'forget', ...this.origin(by), keeps };
+    const trial = new V3Roster(by, this.creator);
+    trial.reign = this.reign;
+    trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
+    return trial.secrets.join() === this.secrets.join() ? statement : undefined;
+  }
+
+  /** Replaces all secrets, also those that we lack. So nobody can stop a group by keeping one. */
+  newSecret(by: PeerId, hash: string): NewSecret {
+    const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
+    const place = this.signingGrantOf(by);
+    const out = this.access.outFor(place);
+    // As with `out`, a false announcement ends with the first secret of one of its victims.
+    const above = new Set(lineOf(place).map(({ add }) => add));
+    const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
+    const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
+    return { type: 'secret', ...this.origin(by), hash, replaces, out, ...(forgot.size > 0 && { forgot }) };
+  }
+
+  /** The statements that show who the officers are, each after those that it needs. */
+  get termsProof(): readonly SignedStatement[] {
+    const { pinned, authority } = this.state;
+    const successions = this.counted('succession').filter(({ id }) => pinned.has(id));
+    const owners = successions.flatMap(
+      ({ statement }) => ('owner' in statement && this.state.counted.get(statement.owner)) || [],
+    );
+    const charters = this.counted('charter').filter((one) => authority.allows(one));
+    return this.withDependencies([...owners, ...successions, ...charters]);
+  }
+
+  /** The same for each `forget`, which tells a forgotten device that it is out. */
+  get forgetProof(): readonly SignedStatement[] {
+    return this.withDependencies(this.counted('forget'));
+  }
+}

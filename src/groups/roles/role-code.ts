@@ -1,6 +1,0 @@
-/** The code of group protocol v3 and its roles, which `protocol.ts` hands to the groups of that version. */
-export { RankedMembership } from '../membership/v3/ranked-membership.ts';
-export { CoreRoles } from './core-roles.ts';
-export { proposalsOf } from './proposals.ts';
-export { REFUSALS } from './role-refusals.ts';
-export { voidsOf } from './voids.ts';

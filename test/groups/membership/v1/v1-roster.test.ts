@@ -1,0 +1,219 @@
+import { describe, expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { MAX_ADMITTED, V1Roster } from '../../../../src/groups/membership/v1/v1-roster.ts';
+import type { SignedV1Statement, V1Statement } from '../../../../src/groups/membership/v1/v1-roster.ts';
+import type { PeerId } from '../../../../src/base/ids.ts';
+
+const idOf = (digit: string): PeerId => digit.repeat(64) as PeerId;
+const [ANN, BOB, CAT, DAN, EVE, PHONE] = ['a', 'b', 'c', 'd', 'e', 'f'].map(idOf) as [
+  PeerId,
+  PeerId,
+  PeerId,
+  PeerId,
+  PeerId,
+  PeerId,
+];
+let clock = 0;
+
+function said(by: PeerId, statement: V1Statement): SignedV1Statement {
+  return { id: `${by.slice(0, 4)} ${JSON.stringify(statement)}`, by, statement, signed: new Uint8Array(0) };
+}
+
+function add(by: PeerId, device: PeerId, isOwn = false): SignedV1Statement {
+  clock += 1;
+  return said(by, { type: 'add', device, isOwn, name: device.slice(0, 1), at: clock });
+}
+
+const profile = (by: PeerId, person: PeerId, name: string, at = 1): SignedV1Statement =>
+  said(by, { type: 'profile', person, name, at });
+
+/** Ann made the group. */
+function rollOf(...statements: SignedV1Statement[]): V1Roster {
+  const roll = new V1Roster(ANN);
+  roll.learn(statements);
+  return roll;
+}
+
+/** Removes a device as that member sees the group now. */
+function remove(roll: V1Roster, by: PeerId, device: PeerId, upTo = 5, secret = ''): SignedV1Statement {
+  return said(by, roll.removal(device, upTo, secret));
+}
+
+const inside = (roll: V1Roster): string =>
+  [...roll.members.values()]
+    .filter(({ isIn }) => isIn)
+    .map(({ device }) => device[0])
+    .sort()
+    .join('');
+
+describe('members', () => {
+  test('the creator is in, and so is everyone whom a member let in', () => {
+    expect(inside(rollOf(add(ANN, BOB), add(BOB, CAT)))).toBe('abc');
+  });
+
+  test('a stranger lets nobody in, and such a statement is dropped', () => {
+    const roll = rollOf(add(EVE, DAN));
+    expect(inside(roll)).toBe('a');
+    expect(roll.statements).toEqual([]);
+  });
+
+  test('only those above can remove somebody, so no two can remove each other', () => {
+    const roll = rollOf(add(ANN, BOB), add(BOB, CAT), add(ANN, DAN));
+    expect([
+      roll.canRemove(ANN, CAT),
+      roll.canRemove(BOB, CAT),
+      roll.canRemove(CAT, BOB),
+      roll.canRemove(DAN, CAT),
+      roll.canRemove(BOB, ANN),
+    ]).toEqual([true, true, false, false, false]);
+    for (const [by, device] of [
+      [CAT, BOB],
+      [DAN, CAT],
+      [BOB, ANN],
+    ] as const) {
+      roll.learn([remove(roll, by, device)]);
+      expect(inside(roll)).toBe('abcd');
+    }
+    roll.learn([remove(roll, ANN, CAT, 7)]);
+    expect(inside(roll)).toBe('abd');
+    expect([CAT, BOB, EVE].map((one) => roll.members.get(one)?.upTo)).toEqual([7, Infinity, undefined]);
+  });
+
+  test('those whom a removed member let in stay, but not those whom it lets in later with an earlier date', () => {
+    const roll = rollOf(add(ANN, BOB), add(BOB, CAT));
+    roll.learn([remove(roll, ANN, BOB)]);
+    roll.learn([add(BOB, EVE)]);
+    expect(inside(roll)).toBe('ac');
+  });
+
+  test('what a member removed stays removed when that member leaves, and it has no power afterwards', () => {
+    const roll = rollOf(add(ANN, BOB), add(BOB, CAT), add(CAT, DAN));
+    roll.learn([remove(roll, BOB, DAN)]);
+    roll.learn([remove(roll, BOB, BOB)]);
+    expect(inside(roll)).toBe('ac');
+    roll.learn([remove(roll, BOB, CAT)]);
+    expect(inside(roll)).toBe('ac');
+  });
+
+  test('a removal that crosses an invitation: whom the removed member let in meanwhile is out', () => {
+    const [ann, bob] = [rollOf(add(ANN, BOB)), new V1Roster(ANN)];
+    bob.learn(ann.statements);
+    bob.learn([add(BOB, CAT)]);
+    ann.learn([remove(ann, ANN, BOB)]);
+    ann.learn(bob.statements);
+    bob.learn(ann.statements);
+    expect([inside(ann), inside(bob)]).toEqual(['a', 'a']);
+  });
+
+  test('somebody who left can be let in again, even by a friend of his own, and cannot remove that friend', () => {
+    const roll = rollOf(add(ANN, BOB), add(BOB, CAT));
+    roll.learn([remove(roll, BOB, BOB, 3)]);
+    expect(roll.members.get(BOB)?.upTo).toBe(3);
+    roll.learn([add(CAT, BOB)]);
+    expect([inside(roll), roll.members.get(BOB)?.upTo, roll.canRemove(BOB, CAT), roll.canRemove(CAT, BOB)]).toEqual([
+      'abc',
+      Infinity,
+      false,
+      true,
+    ]);
+    roll.learn([remove(roll, BOB, CAT)]);
+    expect(inside(roll)).toBe('abc');
+  });
+
+  test('one person fills 32 places at most, and removing the person frees them', () => {
+    const fakes = Array.from({ length: 3 * MAX_ADMITTED }, (_, i) =>
+      add(EVE, i.toString(16).padStart(64, '0') as PeerId),
+    );
+    const roll = rollOf(add(ANN, EVE), ...fakes);
+    expect(inside(roll)).toHaveLength(2 + MAX_ADMITTED);
+    expect([roll.canAdd(EVE), roll.canAdd(ANN), roll.canAdd(BOB)]).toEqual([false, true, false]);
+    const accomplices = roll.removal(EVE, 0, '');
+    roll.learn([said(ANN, { ...accomplices, keeps: [] })]);
+    expect(inside(roll)).toBe('a');
+  });
+});
+
+describe('people', () => {
+  test('a device belongs to the person who let it in only if both say so', () => {
+    const own = add(ANN, PHONE, true);
+    expect(rollOf(own).members.get(PHONE)?.person).toBe(PHONE);
+    expect(rollOf(own, profile(PHONE, ANN, 'Ann')).members.get(PHONE)?.person).toBe(ANN);
+    expect(rollOf(add(ANN, PHONE), profile(PHONE, ANN, 'Ann')).members.get(PHONE)?.person).toBe(PHONE);
+  });
+
+  test('a member cannot claim the device of another one', () => {
+    const roll = rollOf(add(ANN, BOB), add(ANN, EVE), add(EVE, BOB, true), profile(BOB, BOB, 'Bob'));
+    expect(roll.members.get(BOB)?.person).toBe(BOB);
+  });
+
+  test('each device of a person can remove those whom another one let in', () => {
+    const roll = rollOf(add(ANN, PHONE, true), profile(PHONE, ANN, 'Ann'), add(ANN, BOB));
+    expect([roll.canRemove(PHONE, BOB), roll.canRemove(PHONE, ANN), roll.canRemove(ANN, PHONE)]).toEqual([
+      true,
+      false,
+      true,
+    ]);
+    roll.learn([remove(roll, PHONE, BOB)]);
+    expect(inside(roll)).toBe('af');
+  });
+
+  test('a person has the newest name that one of the devices gave', () => {
+    const roll = rollOf(add(ANN, BOB));
+    expect([roll.nameOf(BOB), roll.nameOf(ANN), roll.nameOf(EVE)]).toEqual(['b', 'aaaaaaaa', 'eeeeeeee']);
+    roll.learn([profile(BOB, BOB, 'Robert', 2), profile(BOB, BOB, 'Bob', 3), profile(BOB, BOB, 'Bobby', 1)]);
+    expect(roll.nameOf(BOB)).toBe('Bob');
+    expect(roll.statements).toHaveLength(2);
+  });
+});
+
+test('each removal brings a secret that members need, the same ones for all', () => {
+  const roll = rollOf(add(ANN, BOB), add(ANN, CAT));
+  const [bob, cat] = [remove(roll, ANN, BOB, 0, '22'), remove(roll, ANN, CAT, 0, '11')];
+  roll.learn([bob]);
+  roll.learn([cat]);
+  expect(roll.secrets).toEqual(['11', '22']);
+});
+
+test('any order of statements, in any portions, gives the same members', () => {
+  const devices = [ANN, BOB, CAT, DAN, EVE, PHONE];
+  const device = fc.constantFrom(...devices);
+  const step = fc.record({ by: device, device, isOwn: fc.boolean(), isRemoval: fc.boolean() });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 25 }), fc.infiniteStream(fc.nat()), (steps, dice) => {
+      const history: SignedV1Statement[] = [];
+      const roll = new V1Roster(ANN);
+      for (const { by, device: whom, isOwn, isRemoval } of steps) {
+        const next = isRemoval ? remove(roll, by, whom) : add(by, whom, isOwn);
+        history.push(next);
+        // Some members say things before they have heard the latest.
+        if (dice.next().value % 3 > 0) roll.learn(history);
+      }
+      const shuffled = history
+        .map((one) => [dice.next().value, one] as const)
+        .sort(([a], [b]) => a - b)
+        .map(([, one]) => one);
+      const [one, two] = [new V1Roster(ANN), new V1Roster(ANN)];
+      one.learn(history);
+      const half = dice.next().value % (history.length + 1);
+      for (const part of [shuffled.slice(0, half), shuffled.slice(half)]) two.learn(part);
+      // As members do: whoever lacks something gets it from the other.
+      for (let i = 0; i < 10; i += 1) {
+        one.learn(two.statements);
+        two.learn(one.statements);
+      }
+      expect([...two.members]).toEqual([...one.members]);
+      expect(two.statements).toEqual(one.statements);
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('a statement that counted for nothing is wanted again once the members have changed', () => {
+  const [byBob, bob] = [add(BOB, CAT), add(ANN, BOB)];
+  const roll = rollOf();
+  expect(roll.learn([byBob])).toBe(false);
+  roll.noteReceived([byBob.id]);
+  expect(roll.knows(byBob.id)).toBe(true);
+  roll.learn([bob]);
+  expect(roll.knows(byBob.id)).toBe(false);
+});
