@@ -23,4 +23,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else test('no Chromium starts here, so there is nothing to break', () => undefined);
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

@@ -149,6 +149,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('pages of the examples', inBrowser);
-else
-  test('no Chromium starts here, so the pages were not tested', () =>
-    void process.stderr.write('\nSKIPPED: the pages of the examples, because no Chromium starts on this machine.\n'));
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

@@ -120,6 +120,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('files in a browser', inBrowser);
-else
-  test('no Chromium starts here, so files in a tab were not tested', () =>
-    void process.stderr.write('\nSKIPPED: files in a tab, because no Chromium starts on this machine.\n'));
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

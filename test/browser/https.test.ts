@@ -180,6 +180,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('on https', inBrowser);
-else
-  test('no Chromium starts here, so no page on https was tested', () =>
-    void process.stderr.write('\nSKIPPED: pages on https, because no Chromium starts on this machine.\n'));
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

@@ -42,6 +42,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('over libp2p', inBrowser);
-else
-  test('no Chromium starts here, so no tab used libp2p', () =>
-    void process.stderr.write('\nSKIPPED: a tab over libp2p, because no Chromium starts on this machine.\n'));
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

@@ -84,4 +84,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else test('no Chromium starts here, so there is nobody to ask', () => undefined);
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

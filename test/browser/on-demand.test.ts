@@ -200,4 +200,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else test.skip('no Chromium starts here, so loading on demand was not tested in a page', () => undefined);
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

@@ -74,4 +74,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else test.skip('no Chromium starts here, so the sizes were not checked in a page', () => undefined);
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

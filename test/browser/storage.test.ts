@@ -82,4 +82,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else test('no Chromium starts here, so the tests of its storage were skipped', () => undefined);
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

@@ -225,6 +225,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else
-  test('no Chromium starts here, so the browser tests were skipped', () =>
-    void process.stderr.write('\nSKIPPED: the browser tests, because no Chromium starts on this machine.\n'));
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

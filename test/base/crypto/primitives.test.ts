@@ -5,7 +5,7 @@ import { primitives } from '../../../src/base/crypto/index.ts';
 import { makePrimitives as noblePrimitives } from '../../../src/base/crypto/noble.ts';
 import { makePrimitives as nodePrimitives } from '../../../src/base/crypto/node.ts';
 import type { Primitives } from '../../../src/base/crypto/primitives.ts';
-import { fromHex, testVectors, toHex } from '../../vectors.ts';
+import { fromHex, testVectors, toHex } from '../../support/vectors.ts';
 
 const node = nodePrimitives();
 const noble = noblePrimitives();

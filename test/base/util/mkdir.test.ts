@@ -62,7 +62,5 @@ if (existsSync('/proc/self')) {
     },
   );
 } else {
-  test('SKIPPED, no /proc on this system: a directory that cannot be made', () => {
-    expect(existsSync('/proc/self')).toBe(false);
-  });
+  test.skip('needs /proc: a directory that cannot be made', () => undefined);
 }

@@ -69,4 +69,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else test('no Chromium starts here, so the test of backups in a tab was skipped', () => undefined);
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

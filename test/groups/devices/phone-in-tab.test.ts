@@ -86,4 +86,4 @@ const inBrowser = (): void => {
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else test('no Chromium starts here, so the test of a tab as a phone was skipped', () => undefined);
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

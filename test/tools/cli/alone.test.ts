@@ -44,7 +44,5 @@ if (existsSync('/usr/bin/script')) {
     expect(await hearsay.ended).toEqual({ code: 0, signal: null });
   });
 } else {
-  test('SKIPPED, no terminal without `script`: `hearsay` opens a page', () => {
-    expect(existsSync('/usr/bin/script')).toBe(false);
-  });
+  test.skip('needs `script` for a terminal: `hearsay` opens a page', () => undefined);
 }

@@ -100,6 +100,8 @@ if (existsSync('/usr/bin/script')) {
     desk.process.stdin!.write(`${words}\r`);
     expect(await desk.ended).toEqual({ code: 0, signal: null });
   });
+} else {
+  test.skip('needs `script` for a terminal: the command ends once somebody has typed the six words', () => undefined);
 }
 
 test.each(['runs', 'does not run'])('the backups of a node that %s are listed, and one is revoked', async (how) => {

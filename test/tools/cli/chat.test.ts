@@ -207,7 +207,5 @@ if (existsSync('/usr/bin/script')) {
     ]);
   });
 } else {
-  test('SKIPPED, no terminal without `script`: a message comes above the line that somebody is typing', () => {
-    expect(existsSync('/usr/bin/script')).toBe(false);
-  });
+  test.skip('needs `script` for a terminal: a message comes above the line that somebody is typing', () => undefined);
 }

@@ -33,9 +33,7 @@ if (existsSync(ANALYZE)) {
     expect([status, stderr.split('\n').filter((line) => line.includes('hearsay'))]).toEqual([0, []]);
   });
 } else {
-  test('SKIPPED, no systemd-analyze: it accepts the unit', () => {
-    expect(existsSync(ANALYZE)).toBe(false);
-  });
+  test.skip('needs systemd-analyze: it accepts the unit', () => undefined);
 }
 
 test('a daemon names a friend by its label, and goes on when both of its outputs break', async () => {

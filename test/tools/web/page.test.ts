@@ -647,6 +647,4 @@ console.log('Open ' + (await showPage(node)).url);`);
 };
 
 if (chromium !== undefined) describe('in a browser', inBrowser);
-else
-  test('no Chromium starts here, so the page was not tested', () =>
-    void process.stderr.write('\nSKIPPED: the page, because no Chromium starts on this machine.\n'));
+else test.skip('needs a Chromium that starts on this machine', () => undefined);

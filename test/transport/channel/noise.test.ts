@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import { CipherState, Handshake, MAX_NOISE_MESSAGE_BYTES, XX, XXpsk3 } from '../../../src/transport/channel/noise.ts';
 import type { NoisePattern, Token } from '../../../src/transport/channel/noise.ts';
-import { fromHex, testVectors, toHex } from '../../vectors.ts';
+import { fromHex, testVectors, toHex } from '../../support/vectors.ts';
 
 /**
  * The patterns of the spec, sections 7 and 18, except XX, which is in src. Pre-messages stand before the bar, and
