@@ -112,7 +112,7 @@ test('the port that a node announces answers only those who know its id', async 
 test('without the package, the error names it', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-nearby-'));
   try {
-    expect(await spawnFixture('nearby/fixtures/without-package', [dir]).next()).toEqual({
+    expect(await spawnFixture('network/nearby/fixtures/without-package', [dir]).next()).toEqual({
       code: 'HEARSAY_NOT_SUPPORTED',
       message: expect.stringContaining('`npm install multicast-dns`'),
     });

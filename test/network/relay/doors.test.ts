@@ -70,7 +70,7 @@ async function friend(
   dir = newDir(),
   listen = 'ws://127.0.0.1:0',
 ): Promise<Fixture & { readonly dir: string; readonly address: string; invite(): Promise<string> }> {
-  const fixture = spawnFixture('carry/fixtures/friend', [dir, listen]);
+  const fixture = spawnFixture('network/relay/fixtures/friend', [dir, listen]);
   const address = String(await fixture.next()).replace(/#.*/, '');
   const invite = (): Promise<string> => {
     fixture.tell('invite');

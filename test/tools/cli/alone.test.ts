@@ -25,7 +25,7 @@ if (existsSync('/usr/bin/script')) {
       `#!${process.execPath}\nfetch('http://127.0.0.1:${port}/' + encodeURIComponent(process.argv[2]));\n`,
       { mode: 0o700 },
     );
-    const hearsay = spawnModule('test/cli/fixtures/at-desk.js', [home]);
+    const hearsay = spawnModule('test/tools/cli/fixtures/at-desk.js', [home]);
     const [request, response] = (await once(browser, 'request')) as [IncomingMessage, ServerResponse];
     response.end();
     browser.close();

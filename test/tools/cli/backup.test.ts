@@ -95,7 +95,7 @@ if (existsSync('/usr/bin/script')) {
     const [dir, next, file] = [newDir(), newDir(), join(directory, 'typed.backup')];
     await (await start(dir, 'Ann')).close();
     const [words = ''] = (await run(['backup', file, '-d', dir])).output;
-    const desk = spawnModule('test/cli/fixtures/at-desk.js', [newDir(), 'restore', file, '-d', next]);
+    const desk = spawnModule('test/tools/cli/fixtures/at-desk.js', [newDir(), 'restore', file, '-d', next]);
     await desk.line((text) => text.includes('Type the six words'));
     desk.process.stdin!.write(`${words}\r`);
     expect(await desk.ended).toEqual({ code: 0, signal: null });

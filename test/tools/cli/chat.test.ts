@@ -176,7 +176,7 @@ test.each([
 
 if (existsSync('/usr/bin/script')) {
   test('in a terminal, a message comes above the line that somebody is typing', async () => {
-    const ann = spawnModule('test/cli/fixtures/at-desk.js', [newDir(), 'chat', 'trip', '--name', 'Ann']);
+    const ann = spawnModule('test/tools/cli/fixtures/at-desk.js', [newDir(), 'chat', 'trip', '--name', 'Ann']);
     const bob = await follow(ann, '--name', 'Bob', '--dir', newDir());
     await ann.line((line) => line.endsWith('Bob is here'));
     ann.process.stdin!.write('I have the');

@@ -458,7 +458,7 @@ const inBrowser = (): void => {
   });
 
   test('a group has its own messages, and the page tells who is there to get them', async () => {
-    const ann = await open((await follow(spawnFixture('web/fixtures/trip', [join(dir, 'trip')]))).url);
+    const ann = await open((await follow(spawnFixture('tools/web/fixtures/trip', [join(dir, 'trip')]))).url);
     // Not sooner, or the page would make its first invite after the one for the group, and take that away.
     await openInvites(ann);
     await choose(ann, '#place', 'trip');
@@ -547,7 +547,7 @@ const inBrowser = (): void => {
 
   test('one checkbox invites a guest who is no friend, and another ends a friendship with a removal', async () => {
     const home = join(dir, 'guests');
-    const ann = await open((await follow(spawnFixture('web/fixtures/trip', [home]))).url);
+    const ann = await open((await follow(spawnFixture('tools/web/fixtures/trip', [home]))).url);
     const relations = async (): Promise<string[]> => {
       const { output } = await run(['pals', 'list', '--json', '--dir', home]);
       return output.map((line) => (JSON.parse(line) as { relation: string }).relation);

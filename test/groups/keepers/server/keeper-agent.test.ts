@@ -95,7 +95,7 @@ function put(number: number, given: Partial<Put> = {}): Put {
 
 test('a keeper that was killed in a write has a whole chain, with everything that it accepted', async () => {
   const dir = await place();
-  const fixture = spawnFixture('keep/fixtures/put-loop', [dir]);
+  const fixture = spawnFixture('groups/keepers/server/fixtures/put-loop', [dir]);
   let accepted = 0;
   while (accepted < 300) expect(await fixture.next()).toBe((accepted += 1));
   await fixture.kill();
