@@ -7,7 +7,7 @@ import { HearsayError } from '../../src/base/errors.ts';
 import type { ErrorCode } from '../../src/base/errors.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { createIdentity, identityFromSeed, openIdentity, peerIdOf, verify } from '../../src/transport/identity.ts';
-import { fromHex, toHex } from '../vectors.ts';
+import { fromHex, toHex } from '../support/vectors.ts';
 
 /** RFC 8032, test 2. */
 const SEED = fromHex('4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb');

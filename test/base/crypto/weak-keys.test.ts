@@ -5,7 +5,7 @@ import * as ed25519 from '@noble/ed25519';
 import { makePrimitives as noblePrimitives } from '../../../src/base/crypto/noble.ts';
 import { makePrimitives as nodePrimitives } from '../../../src/base/crypto/node.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from '../../../src/base/crypto/weak-keys.ts';
-import { fromHex, toHex } from '../../vectors.ts';
+import { fromHex, toHex } from '../../support/vectors.ts';
 
 const node = nodePrimitives();
 const noble = noblePrimitives();

@@ -10,7 +10,7 @@ import {
 } from '../../../src/transport/channel/certificate.ts';
 import { createIdentity, identityFromSeed } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';
-import { toHex } from '../../vectors.ts';
+import { toHex } from '../../support/vectors.ts';
 
 const NOW_MS = Date.UTC(2026, 10, 21);
 const DAY_MS = 86_400_000;
