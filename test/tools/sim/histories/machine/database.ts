@@ -97,7 +97,7 @@ export function folderId(dir: string): Promise<string> {
   return Promise.resolve(`copy ${machine.disks.get(dir)!.generation}`);
 }
 
-export const renewerOf = (): undefined => undefined;
+export const recoveryOf = (): undefined => undefined;
 export const findTorn = (): Promise<undefined> => Promise.resolve(undefined);
 
 /** No simulated fault damages a database, so a node that wants to repair one has damaged it itself. */
