@@ -19,7 +19,7 @@ const { fact } = /** @type {typeof import('../../src/base/agent.ts')} */ (await 
 const { encodePayload } = /** @type {typeof import('../../src/marks/payload.ts')} */ (await built('marks/payload'));
 const { systemClock } = /** @type {typeof import('../../src/base/clock.ts')} */ (await built('base/clock'));
 const { DEFAULT_NODE_LIMITS } = /** @type {typeof import('../../src/base/limits.ts')} */ (await built('base/limits'));
-const { ACK, FrameReader, FrameWriter, ID_AT, recordOf } =
+const { ACK, RumorFrameReader, RumorFrameWriter, ID_AT, recordOf } =
   /** @type {typeof import('../../src/runtime/exchange/wire.ts')} */ (await built('runtime/exchange/wire'));
 const { HALF_ID_BYTES } = /** @type {typeof import('../../src/base/ids.ts')} */ (await built('base/ids'));
 const { Host } = /** @type {typeof import('../../src/runtime/host/host.ts')} */ (await built('runtime/host/host'));
@@ -35,7 +35,7 @@ const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/to
 const { seededRandom } = /** @type {typeof import('../../src/base/random.ts')} */ (await built('base/random'));
 const { openStore } = /** @type {typeof import('../../src/store/open-store.ts')} */ (await built('store/open-store'));
 const { encodeRumor, rumorId } = /** @type {typeof import('../../src/marks/rumor-format.ts')} */ (
-  await built('marks/rumor-bytes')
+  await built('marks/rumor-format')
 );
 
 const OUR = /** @type {PeerId} */ ('0'.repeat(64));
@@ -57,8 +57,8 @@ const store = await openStore({ dir }, DEFAULT_NODE_LIMITS, Date.now, {
   durability: durability === 'power' ? 'power' : 'process',
 });
 const marks = defineMarks({ [MARK]: z.instanceof(Uint8Array) });
-const reader = new FrameReader();
-const writer = new FrameWriter();
+const reader = new RumorFrameReader();
+const writer = new RumorFrameWriter();
 const record = Buffer.from(
   recordOf(new Uint8Array(HALF_ID_BYTES), encodeRumor(MARK, encodePayload(new Uint8Array(BODY_BYTES).fill(7))).bytes),
 );

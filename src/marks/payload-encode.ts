@@ -53,8 +53,8 @@ const published = new Slab();
  * is lent: whoever has copied the result may give it back (lent-bytes.ts).
  * @throws HearsayError as {@link encodePayload} does
  */
-export function encodeWithHeadroom(ahead: number, value: unknown, maxBytes: number): Uint8Array {
-  return encodeWith(value, maxBytes, MAX_DEPTH, ahead, lentCopyOf);
+export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: number): Uint8Array {
+  return encodeWith(value, maxBytes, MAX_DEPTH, headroom, lentCopyOf);
 }
 
 /** @param take gets the result, valid until it returns. If it is lent, `take` may keep it */
@@ -62,12 +62,12 @@ function encodeWith(
   value: unknown,
   maxBytes: number,
   maxDepth: number,
-  ahead: number,
+  headroom: number,
   take: (bytes: Uint8Array, isLent: boolean) => Uint8Array,
 ): Uint8Array {
   const writer = idleWriter ?? new Writer();
   idleWriter = undefined;
-  const bytes = writer.encode(value, maxBytes, maxDepth, ahead, take);
+  const bytes = writer.encode(value, maxBytes, maxDepth, headroom, take);
   // Not after an error, which leaves the writer in an undefined state.
   idleWriter = writer;
   return bytes;
@@ -157,13 +157,13 @@ class Writer {
     value: unknown,
     maxBytes: number,
     maxDepth: number,
-    ahead: number,
+    headroom: number,
     take: (bytes: Uint8Array, isLent: boolean) => Uint8Array,
   ): Uint8Array {
     this.#view = this.#reused;
     this.#bytes = this.#reusedBytes;
-    this.#length = this.#headroom = ahead;
-    this.#maxBytes = maxBytes + ahead;
+    this.#length = this.#headroom = headroom;
+    this.#maxBytes = maxBytes + headroom;
     this.#maxDepth = maxDepth;
     this.#item(value);
     return take(new Uint8Array(this.#bytes.buffer, 0, this.#length), this.#bytes !== this.#reusedBytes);

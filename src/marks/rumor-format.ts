@@ -43,11 +43,11 @@ export type RumorFault = 'not-bytes' | 'truncated' | 'bad-mark' | 'too-large' | 
 let last: { readonly mark: Mark; readonly name: Uint8Array } = { mark: '', name: new Uint8Array(0) };
 
 export function encodeRumor(mark: Mark, payload: Uint8Array): WireRumor {
-  return encodeRumorInPlace(mark, (ahead) => concat([new Uint8Array(ahead), payload]));
+  return encodeRumorInPlace(mark, (headroom) => concat([new Uint8Array(headroom), payload]));
 }
 
 /** @param encode returns the payload behind that many free bytes, so that it need not be copied */
-export function encodeRumorInPlace(mark: Mark, encode: (ahead: number) => Uint8Array): WireRumor {
+export function encodeRumorInPlace(mark: Mark, encode: (headroom: number) => Uint8Array): WireRumor {
   if (last.mark !== mark) last = { mark, name: encoder.encode(mark) };
   const { name } = last;
   const payloadAt = MARK_AT + name.length;

@@ -116,7 +116,7 @@ export class PreloadedStates {
 export async function readAgentState(
   db: Database,
   agent: string,
-  later: Iterable<Operation>,
+  pending: Iterable<Operation>,
 ): Promise<SavedAgent | undefined> {
   const state = newState();
   const read = (key: Uint8Array, value: Uint8Array | undefined): void => {
@@ -126,7 +126,7 @@ export async function readAgentState(
   for await (const batch of batchesOf(db, { gte: agentKey(agent, 0), lt: agentEnd(agent) }, READ_BYTES))
     for (const [key, value] of batch) read(key, value);
   const isOurs = isKeyOf(agent);
-  for (const operation of later)
+  for (const operation of pending)
     if (isOurs(operation.key)) read(operation.key, operation.type === 'put' ? operation.value : undefined);
   return savedAgent(state);
 }
@@ -141,12 +141,12 @@ export async function readAgentValues(
   db: Database,
   agent: string,
   names: readonly string[],
-  later: ReadonlyMap<string, Operation>,
+  pending: ReadonlyMap<string, Operation>,
 ): Promise<readonly (Uint8Array | undefined)[]> {
   const keys = names.map((name) => agentKey(agent, AgentPart.saved, name));
   const found = await db.getMany<Uint8Array, Uint8Array>(keys, VIEW);
   return keys.map((key, i) => {
-    const change = later.get(nameOf(key));
+    const change = pending.get(nameOf(key));
     const value = change === undefined ? found[i] : change.type === 'put' ? change.value : undefined;
     return value && checkedValue(key, value, 'an entry of an agent');
   });

@@ -97,14 +97,14 @@ export class LevelStore implements Store {
     limits: NodeLimits,
     now: () => number,
     isSynced: boolean,
-    notes: CompactionState | undefined,
+    compactionState: CompactionState | undefined,
   ) {
     const { db, sourcesSecret } = database;
     this.incarnation = database.incarnation;
     this.#database = database;
     this.#isSynced = isSynced;
     this.#sources = new SourceTags(sourcesSecret);
-    this.#seen = new SeenSet(limits.maxSeen, randomHashKey(), notes?.ids ?? 0);
+    this.#seen = new SeenSet(limits.maxSeen, randomHashKey(), compactionState?.ids ?? 0);
     this.#sequence = new Sequence(now);
     this.#space = new DiskSpace(db, logKey(LOG_START));
     this.#ids = new SeenLog(db, this.#space, () => this.#writeBehind.failed());
@@ -118,7 +118,7 @@ export class LevelStore implements Store {
         now,
         put: (key, value) => this.#openBatch.values.set(key, value),
       },
-      notes,
+      compactionState,
     );
     this.#now = now;
     this.#secret = new DataView(sourcesSecret.buffer, sourcesSecret.byteOffset).getUint32(0);

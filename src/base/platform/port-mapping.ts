@@ -67,12 +67,12 @@ export function openPort(
     last = last.then(ask);
   };
   const stopWaking = onWake(askAgain);
-  const stopHearing = listenForAnnouncements(askAgain);
+  const stopListening = listenForAnnouncements(askAgain);
   askAgain();
   return async () => {
     isClosed = true;
     stopWaking();
-    stopHearing();
+    stopListening();
     clearTimeout(timer);
     await last;
     const end = (router: Endpoint, kind: PortKind): Promise<unknown> =>
@@ -82,10 +82,10 @@ export function openPort(
 }
 
 /** Calls back when a router has news. @returns ends that */
-function listenForAnnouncements(onNews: () => void): () => void {
+function listenForAnnouncements(onAnnouncement: () => void): () => void {
   const socket = createSocket({ type: 'udp4', reuseAddr: true });
   socket.on('error', () => undefined);
-  socket.on('message', (message) => readAddress(message) !== undefined && onNews());
+  socket.on('message', (message) => readAddress(message) !== undefined && onAnnouncement());
   socket.bind(ANNOUNCE_PORT, () => {
     try {
       socket.addMembership(ANNOUNCE_GROUP);

@@ -19,9 +19,9 @@ export function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
  * Writes the checksum into the last {@link CHECKSUM_BYTES} of `roomy`, which must be free. So large batches are not
  * copied.
  */
-export function writeChecksum(key: Uint8Array, roomy: Uint8Array): void {
-  const length = roomy.length - CHECKSUM_BYTES;
-  writeUint32(roomy, length, checksum(key, roomy.subarray(0, length)));
+export function writeChecksum(key: Uint8Array, padded: Uint8Array): void {
+  const length = padded.length - CHECKSUM_BYTES;
+  writeUint32(padded, length, checksum(key, padded.subarray(0, length)));
 }
 
 /** The value without its checksum, not copied; `undefined` if the checksum is wrong. */

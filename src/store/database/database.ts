@@ -32,9 +32,9 @@ export function put(key: Uint8Array, value: Uint8Array): Operation {
 }
 
 /** The same for a value that has room for the checksum at its end. The value belongs to the database from then on. */
-export function putInPlace(key: Uint8Array, roomy: Uint8Array): Operation {
-  writeChecksum(key, roomy);
-  return { type: 'put', key, value: roomy };
+export function putInPlace(key: Uint8Array, padded: Uint8Array): Operation {
+  writeChecksum(key, padded);
+  return { type: 'put', key, value: padded };
 }
 
 /**

@@ -48,12 +48,12 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
     // It may be older, or of a copy. A file system without modes refuses, and then they do not matter.
     await chmod(folder, 0o700).catch(() => undefined);
     const { db, letGo } = await openFiles(folder, wait);
-    const renewal = new Reopener(db, folder);
+    const reopener = new Reopener(db, folder);
     return {
       db,
       dropped: await droppedIn(folder),
-      makeJournal: (keptBytes, isSynced, secret) => new JournalFile(folder, keptBytes, isSynced, secret, renewal),
-      recover: () => renewal.run(),
+      makeJournal: (keptBytes, isSynced, secret) => new JournalFile(folder, keptBytes, isSynced, secret, reopener),
+      recover: () => reopener.run(),
       release: () => db.close().finally(letGo),
     };
   });

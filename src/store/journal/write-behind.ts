@@ -81,7 +81,7 @@ export class WriteBehind {
   }
 
   /** Reads from the database while nothing is written. @param read gets the changes that are not in the database yet */
-  read<T>(read: (later: ReadonlyMap<string, Operation>) => Promise<T>): Promise<T> {
+  read<T>(read: (pending: ReadonlyMap<string, Operation>) => Promise<T>): Promise<T> {
     return this.#exclusively(() =>
       read(this.#operations).catch(async (error: unknown) => {
         if (this.#port.recover === undefined || isDamage(storeError(error))) throw error;

@@ -82,9 +82,9 @@ export class Compaction {
   #merging = false;
   #expiry: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(port: SeenLogCompactionPort, notes: CompactionState | undefined) {
+  constructor(port: SeenLogCompactionPort, state: CompactionState | undefined) {
     this.#port = port;
-    this.#expiryBucket = notes?.expiryBucket ?? bucketOf(port.now());
+    this.#expiryBucket = state?.expiryBucket ?? bucketOf(port.now());
     this.#truncationPoints = new TruncationPoints(Math.ceil(port.limits.maxSeen * SLACK));
   }
 
@@ -107,11 +107,11 @@ export class Compaction {
   }
 
   saveState(): void {
-    const notes = new Uint8Array(STATE_BYTES);
-    const view = new DataView(notes.buffer);
+    const state = new Uint8Array(STATE_BYTES);
+    const view = new DataView(state.buffer);
     view.setUint32(0, this.#expiryBucket);
     view.setUint32(4, this.#port.seen.size);
-    this.#port.put(STATE_KEY, notes);
+    this.#port.put(STATE_KEY, state);
   }
 
   /** Call it once a batch is on disk. @param records id records in the batch */
@@ -129,8 +129,8 @@ export class Compaction {
   /** Deletes from disk what is no longer in RAM. */
   #truncate(): void {
     const { log, seen } = this.#port;
-    const overtaken = this.#truncationPoints.takeReached(seen.dropped);
-    if (overtaken !== undefined && isBefore(this.#idsFrom, overtaken)) this.#idsFrom = overtaken;
+    const reached = this.#truncationPoints.takeReached(seen.dropped);
+    if (reached !== undefined && isBefore(this.#idsFrom, reached)) this.#idsFrom = reached;
     log.clearBefore(this.#idsFrom);
   }
 

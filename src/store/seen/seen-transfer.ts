@@ -38,7 +38,7 @@ export async function restoreSeen(
 ): Promise<number> {
   let count = 0;
   let remember: SeenEntry[] = [];
-  const underWay: Promise<void>[] = [];
+  const inFlight: Promise<void>[] = [];
   const commit = (): void => {
     const changes = { agent, remember };
     const written = new Promise<void>((resolve, reject) =>
@@ -46,7 +46,7 @@ export async function restoreSeen(
     );
     // The first one that fails ends it, and nobody waits for the others.
     written.catch(() => undefined);
-    underWay.push(written);
+    inFlight.push(written);
     remember = [];
   };
   try {
@@ -55,12 +55,12 @@ export async function restoreSeen(
       count += 1;
       if (remember.length < ENTRIES_PER_COMMIT) continue;
       commit();
-      if (underWay.length >= MAX_COMMITS_IN_FLIGHT) await underWay.shift();
+      if (inFlight.length >= MAX_COMMITS_IN_FLIGHT) await inFlight.shift();
     }
   } finally {
     // Also after an invalid entry, so that those before it are on disk.
     if (remember.length > 0) commit();
-    await Promise.all(underWay);
+    await Promise.all(inFlight);
   }
   return count;
 }
