@@ -10,9 +10,9 @@ export const LAYERS = [
   ['index.js'],
   [
     'node/node.js',
-    'network/relay/carrier.js',
+    'network/relay/relay-server.js',
     'groups/keepers/server/keeper-disk.js',
-    'network/peers/addresses/listening-code.js',
+    'network/peers/addresses/listening-chunk.js',
     'network/peers/overlays/topic-overlay.js',
     'runtime/broadcast/broadcast-chunk.js',
   ],

@@ -275,7 +275,7 @@ const ELSEWHERE = {
     ['Files of one message that the page shows', 'tools/web/followed-group.ts MAX_FILES'],
     [
       'A turn of one peer, when many keep the node busy. Strangers share one.',
-      'transport/links/reading-turns.ts TURN_MS',
+      'transport/links/read-scheduler.ts TURN_MS',
     ],
     ['Difference between the clocks of two nodes', 'transport/channel/certificate.ts CLOCK_TOLERANCE_MS'],
     ['Connections at one listening address', 'transport/ws/ws.ts DEFAULT_MAX_SOCKETS'],

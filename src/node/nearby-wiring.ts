@@ -1,7 +1,7 @@
 /** Connects the search in the local network to a node's links and pals. */
 import { makeNearby } from '#nearby';
 import type { Clock } from '../base/clock.ts';
-import type { Nearby } from '../network/nearby/port.ts';
+import type { Nearby } from '../network/nearby/nearby-types.ts';
 import type { NodeEvents } from '../network/peers/events.ts';
 import type { Peers } from '../network/peers/peers.ts';
 import { parseAddress, privateNetworkOf } from '../transport/address/address.ts';

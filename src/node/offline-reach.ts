@@ -1,5 +1,5 @@
 /** Completes `node.reach`: keepers store the messages of groups, and not those of apps that gossip by hops. */
-import type { Reach } from '../network/peers/addresses/reach.ts';
+import type { Reach } from '../network/peers/addresses/reachability.ts';
 
 /** Who can reach a node, and what its friends get while it is offline. */
 export interface NodeReach extends Reach {

@@ -1,7 +1,7 @@
 /** The options of `createNode`. They are checked once, and every error names its option. */
 import { Buffer, hasDurableStorage } from '#platform';
 import { expectMethods, expectObject, nameInUse } from '../base/argument-checks.ts';
-import type { Carry } from '../network/relay/carrier.ts';
+import type { Carry } from '../network/relay/relay-server.ts';
 import type { Clock } from '../base/clock.ts';
 import { primitives } from '../base/crypto/index.ts';
 import { systemClock } from '../base/clock.ts';

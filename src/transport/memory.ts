@@ -6,8 +6,8 @@ import { nextTurn } from '#platform';
 import { expectFunction, expectKey, optionsOf } from '../base/argument-checks.ts';
 import { assert, HearsayError } from '../base/errors.ts';
 import { parseAddress } from './address/address.ts';
-import { doorPathIn } from './address/door.ts';
-import type { Meeting } from './rtc/description.ts';
+import { pathSuffixIn } from './address/relay-address.ts';
+import type { HolePunchOptions } from './rtc/description.ts';
 import { MAX_MESSAGE_BYTES, unreachable } from './transport.ts';
 import type { Connection, ConnectionListener, Listening, Transport, Visitor } from './transport.ts';
 
@@ -41,8 +41,8 @@ export class MemoryNetwork {
   #lastHost = 0;
   #lastPort = 0;
   /** Where somebody waits for the answer to an offer. */
-  readonly #places = new Map<string, { readonly host: string; resolve(connection: Connection): void }>();
-  #lastPlace = 0;
+  readonly #offers = new Map<string, { readonly host: string; resolve(connection: Connection): void }>();
+  #lastOffer = 0;
 
   constructor(options?: MemoryNetworkOptions) {
     const { schedule = (run: () => void) => void nextTurn(run) } = optionsOf(options);
@@ -65,7 +65,7 @@ export class MemoryNetwork {
       schemes: ['memory'],
       listen: async (address, onConnection, onVisitor) => this.#listen(address, { host, onConnection, onVisitor }),
       dial: async (address, signal) => this.#dial(host, address, signal),
-      meet: async (meeting) => this.#meet(host, meeting),
+      meet: async (meeting) => this.#holePunch(host, meeting),
     };
   }
 
@@ -126,7 +126,7 @@ export class MemoryNetwork {
       signal.addEventListener('abort', abort, { once: true });
       this.#network.schedule(() => {
         if (signal.aborted) return;
-        const path = doorPathIn(url);
+        const path = pathSuffixIn(url);
         const listener = this.#listeners.get(url.slice(0, url.length - path.length));
         const refuse = (): void => {
           signal.removeEventListener('abort', abort);
@@ -149,19 +149,19 @@ export class MemoryNetwork {
   }
 
   /** As over WebRTC: the offer names a place, and whoever answers it connects there. */
-  #meet(host: string, { offer, tell, signal }: Meeting): Promise<Connection> {
-    const name = offer?.name ?? `place${(this.#lastPlace += 1)}`;
+  #holePunch(host: string, { offer, tell, signal }: HolePunchOptions): Promise<Connection> {
+    const name = offer?.name ?? `place${(this.#lastOffer += 1)}`;
     const own = { name, password: 'x'.repeat(22), fingerprint: '0'.repeat(64), candidates: [] };
     return new Promise((resolve, reject) => {
       if (offer === undefined) {
-        this.#places.set(name, { host, resolve });
-        signal.addEventListener('abort', () => this.#places.delete(name) && reject(unreachable(name, signal.reason)), {
+        this.#offers.set(name, { host, resolve });
+        signal.addEventListener('abort', () => this.#offers.delete(name) && reject(unreachable(name, signal.reason)), {
           once: true,
         });
         return void tell({ ...own, part: 'offer' });
       }
-      const place = this.#places.get(name);
-      this.#places.delete(name);
+      const place = this.#offers.get(name);
+      this.#offers.delete(name);
       if (place === undefined) return reject(unreachable(name));
       const [near, far] = this.#connect(host, place.host);
       place.resolve(far);

@@ -3,7 +3,7 @@
  * your own, and test it with `transportCompliance` from `hearsay/testing`.
  */
 import { HearsayError } from '../base/errors.ts';
-import type { Meeting } from './rtc/description.ts';
+import type { HolePunchOptions } from './rtc/description.ts';
 
 /** Longest message, in bytes: one Noise message, which travels as one message of the transport. */
 export const MAX_MESSAGE_BYTES = 65_535;
@@ -121,7 +121,7 @@ export interface Transport {
    * @throws HearsayError `HEARSAY_UNREACHABLE`
    * @internal
    */
-  meet?(meeting: Meeting): Promise<Connection>;
+  meet?(meeting: HolePunchOptions): Promise<Connection>;
 }
 
 /** The error of a dial that failed or was aborted. */

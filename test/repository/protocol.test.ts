@@ -6,7 +6,7 @@ import { describe, expect, test } from '@jest/globals';
 import { ACK, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from '../../src/network/peers/wire/messages.ts';
-import type { Message } from '../../src/network/peers/wire/messages.ts';
+import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -44,7 +44,7 @@ function isNamed(word: string): boolean {
   return protocol.includes(`\`${word}\``);
 }
 
-function hex(message: Message): string {
+function hex(message: NodeMessage): string {
   return Buffer.from(encodeMessage(message)).toString('hex');
 }
 

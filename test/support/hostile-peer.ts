@@ -4,7 +4,7 @@ import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
-import type { Message } from '../../src/network/peers/wire/messages.ts';
+import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import { nameOf } from '../../src/network/peers/wire/topic-names.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { Links } from '../../src/transport/links/links.ts';
@@ -18,7 +18,7 @@ const LAST = 4_000_000_000;
 export class HostilePeer {
   readonly id: PeerId;
   /** Received messages that no test has taken yet. */
-  readonly inbox: Message[] = [];
+  readonly inbox: NodeMessage[] = [];
   readonly #identity = createIdentity();
   readonly #links: Links;
   readonly #waiting = new Set<() => void>();
@@ -62,7 +62,7 @@ export class HostilePeer {
     if (!this.isUp) this.#victimId = await this.#links.connect(this.#victim);
   }
 
-  send(message: Message): void {
+  send(message: NodeMessage): void {
     this.raw(encodeMessage(message));
   }
 
@@ -85,10 +85,10 @@ export class HostilePeer {
   }
 
   /** Takes the first matching message from the inbox, or waits for one. */
-  async next<T extends Message['type']>(
+  async next<T extends NodeMessage['type']>(
     type: T,
-    fits: (message: Extract<Message, { type: T }>) => boolean = () => true,
-  ): Promise<Extract<Message, { type: T }>> {
+    fits: (message: Extract<NodeMessage, { type: T }>) => boolean = () => true,
+  ): Promise<Extract<NodeMessage, { type: T }>> {
     let taken = this.#take(type, fits);
     for (; taken === undefined; taken = this.#take(type, fits)) await this.#change();
     return taken;
@@ -109,14 +109,14 @@ export class HostilePeer {
     return this.#links.close();
   }
 
-  #take<T extends Message['type']>(
+  #take<T extends NodeMessage['type']>(
     type: T,
-    fits: (message: Extract<Message, { type: T }>) => boolean,
-  ): Extract<Message, { type: T }> | undefined {
+    fits: (message: Extract<NodeMessage, { type: T }>) => boolean,
+  ): Extract<NodeMessage, { type: T }> | undefined {
     const at = this.inbox.findIndex(
-      (message) => message.type === type && fits(message as Extract<Message, { type: T }>),
+      (message) => message.type === type && fits(message as Extract<NodeMessage, { type: T }>),
     );
-    return at < 0 ? undefined : (this.inbox.splice(at, 1)[0] as Extract<Message, { type: T }>);
+    return at < 0 ? undefined : (this.inbox.splice(at, 1)[0] as Extract<NodeMessage, { type: T }>);
   }
 
   #change(): Promise<void> {

@@ -8,10 +8,10 @@ import { Host } from '../../src/runtime/host/host.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
-import { LinkNews } from '../../src/network/peers/overlays/link-news.ts';
+import { LinkChangeSource } from '../../src/network/peers/overlays/link-changes.ts';
 import { decodeMessage } from '../../src/network/peers/wire/messages.ts';
-import type { Message } from '../../src/network/peers/wire/messages.ts';
-import { Router } from '../../src/network/peers/wire/router.ts';
+import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
+import { MessageRouter } from '../../src/network/peers/wire/router.ts';
 import { TopicNames } from '../../src/network/peers/wire/topic-names.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { openStore } from '../../src/store/open-store.ts';
@@ -24,11 +24,11 @@ export class LinkedHost {
   readonly reports: { readonly agent: string; readonly report: Report }[] = [];
   readonly faults: string[] = [];
   readonly host: Host;
-  readonly router: Router;
+  readonly router: MessageRouter;
   readonly #store: Store;
   readonly #world: LinkedHosts;
   readonly #current = new Map<PeerId, object>();
-  readonly #linkNews = new LinkNews(() => [...this.#current.keys()]);
+  readonly #linkNews = new LinkChangeSource(() => [...this.#current.keys()]);
 
   constructor(world: LinkedHosts, id: PeerId, store: Store) {
     const bounds = nodeLimits();
@@ -50,7 +50,7 @@ export class LinkedHost {
       pals: () => ({ isPal: () => true, isNear: () => false, known: new Map() }),
       report: (agent, report) => this.reports.push({ agent, report }),
     });
-    this.router = new Router({
+    this.router = new MessageRouter({
       clock,
       limits: bounds,
       names: new TopicNames(id, () => this.host.topics),
@@ -84,7 +84,7 @@ export class LinkedHost {
     if (up) this.#current.set(peer, link);
     else this.#current.delete(peer);
     if (!up) this.router.linkDown(peer);
-    this.#linkNews.tell({ type: up ? 'up' : 'down', peer });
+    this.#linkNews.publish({ type: up ? 'up' : 'down', peer });
     this.host.after('pals', () => {
       if (this.#current.get(peer) === link) this.router.linkUp(peer);
     });
@@ -114,7 +114,7 @@ export class LinkedHosts {
   readonly clock = new ManualClock();
   readonly hosts: LinkedHost[] = [];
   /** All messages so far, in order. */
-  readonly sent: { readonly from: PeerId; readonly to: PeerId; readonly message: Message }[] = [];
+  readonly sent: { readonly from: PeerId; readonly to: PeerId; readonly message: NodeMessage }[] = [];
   /** Two for each open link, one per direction. */
   readonly #wires = new Map<string, Wire>();
 

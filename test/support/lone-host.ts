@@ -9,7 +9,7 @@ import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
-import { Router } from '../../src/network/peers/wire/router.ts';
+import { MessageRouter } from '../../src/network/peers/wire/router.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import type { AnyLevel } from '../../src/store/database/database.ts';
 import { openStore } from '../../src/store/open-store.ts';
@@ -75,7 +75,7 @@ export async function loneHost(
     },
   });
   const nothing = (): undefined => undefined;
-  const router = new Router({
+  const router = new MessageRouter({
     clock,
     limits: bounds,
     names: { of: (_peer, topic) => topic, read: (_peer, name) => name, forget: nothing },

@@ -3,7 +3,7 @@ import type { Subscriber } from '../../src/runtime/host/subscriptions/subscriber
 import type { Watcher } from '../../src/runtime/broadcast/remote-agents.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
-import { Router } from '../../src/network/peers/wire/router.ts';
+import { MessageRouter } from '../../src/network/peers/wire/router.ts';
 import { ManualClock } from './clock.ts';
 
 export const ANN = 'a'.repeat(64) as PeerId;
@@ -20,11 +20,11 @@ export class RouterPair {
   answerPoke: (answer: (refused?: string) => void) => void = (answer) => answer();
   barriers: (() => void)[] = [];
   holdBarriers = false;
-  readonly ann: Router = this.#router('ann', BOB);
-  readonly bob: Router = this.#router('bob', ANN);
+  readonly ann: MessageRouter = this.#router('ann', BOB);
+  readonly bob: MessageRouter = this.#router('bob', ANN);
 
-  #router(name: 'ann' | 'bob', other: PeerId): Router {
-    return new Router({
+  #router(name: 'ann' | 'bob', other: PeerId): MessageRouter {
+    return new MessageRouter({
       clock: this.clock,
       limits: nodeLimits({ maxWatchesPerPeer: 2, maxPendingPokes: 2 }),
       links: {

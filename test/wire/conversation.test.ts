@@ -17,8 +17,8 @@ import { protocolOf } from '../../src/groups/protocol.ts';
 import { passingOf, syncMessagesOf } from '../../src/groups/messages/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { issueCertificate } from '../../src/transport/channel/certificate.ts';
-import { Direction, REKEY_AFTER } from '../../src/transport/channel/channel.ts';
-import { FrameReader, FrameWriter } from '../../src/transport/channel/frames.ts';
+import { FrameCipher, REKEY_AFTER } from '../../src/transport/channel/channel.ts';
+import { ChannelFrameReader, ChannelFrameWriter } from '../../src/transport/channel/frames.ts';
 import { AnsweringSide, DiallingSide } from '../../src/transport/channel/handshake.ts';
 import { VERSION } from '../../src/transport/channel/hello.ts';
 import type { HandshakeSide, HandshakeStep, Party } from '../../src/transport/channel/handshake.ts';
@@ -105,9 +105,9 @@ function readAll(recorded: Recorded): {
   const { sent, ends } = shakeHands(recorded);
   const [messages, again]: [(readonly [Name, Uint8Array])[], Sent[]] = [[], [...sent]];
   const way = (from: Done, to: Done) => ({
-    sealing: new Direction(from.send, REKEY_AFTER),
-    opening: new Direction(to.receive, REKEY_AFTER),
-    reader: new FrameReader(),
+    sealing: new FrameCipher(from.send, REKEY_AFTER),
+    opening: new FrameCipher(to.receive, REKEY_AFTER),
+    reader: new ChannelFrameReader(),
   });
   const ways = { ann: way(ends.ann, ends.bob), bob: way(ends.bob, ends.ann) };
   for (const [from, hex] of recorded.sent.slice(sent.length)) {
@@ -115,7 +115,7 @@ function readAll(recorded: Recorded): {
     const frame = opening.open(bytesOf(hex));
     const read = frame && reader.read(frame);
     if (!read?.ok) throw new Error(`Cannot read ${hex}: ${read?.reason}`);
-    const writer = new FrameWriter((made) => again.push([from, hexOf(sealing.seal(made))]));
+    const writer = new ChannelFrameWriter((made) => again.push([from, hexOf(sealing.seal(made))]));
     for (const one of read.inbound) {
       if (!(one instanceof Uint8Array)) writer.addControl(one);
       else {

@@ -6,14 +6,14 @@ import { RumorFrameReader, RumorFrameWriter, OFFER, recordOf, RUMOR, WANT } from
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
 import { GESTURE, HELLO, readGesture, readHello, readRedeem, REDEEM } from '../../src/pals/messages.ts';
 import { makeAddressRecord, readAddressRecord } from '../../src/network/peers/addresses/address-record.ts';
-import { decodeOverlay } from '../../src/network/peers/overlays/messages.ts';
+import { decodeOverlay } from '../../src/network/peers/overlays/overlay-codec.ts';
 import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
-import type { Message } from '../../src/network/peers/wire/messages.ts';
+import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { Identity } from '../../src/transport/identity.ts';
 import { encodeRumor, parseRumor } from '../../src/marks/rumor-format.ts';
 
 type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
-export type Said = { readonly type: Message['type'] } & Readonly<Record<string, Json>>;
+export type Said = { readonly type: NodeMessage['type'] } & Readonly<Record<string, Json>>;
 interface ExchangeRecord {
   readonly kind: number;
   readonly hops: number;
@@ -25,7 +25,7 @@ interface ExchangeRecord {
 }
 
 /** The field of each type that has a form of its own. */
-const FIELDS: Partial<Record<Message['type'], string>> = {
+const FIELDS: Partial<Record<NodeMessage['type'], string>> = {
   Fact: 'payload',
   Poke: 'payload',
   Overlay: 'payload',
@@ -50,7 +50,7 @@ export function readMessage(bytes: Uint8Array, nowMs: number): Said {
 }
 
 export function writeMessage(said: Said, sender: Identity): Uint8Array {
-  const message = fromJson(said) as Message & Record<string, unknown>;
+  const message = fromJson(said) as NodeMessage & Record<string, unknown>;
   const field = FIELDS[message.type];
   return encodeMessage(
     field === undefined ? message : { ...message, [field]: writeField(message.type, message[field], sender) },
@@ -80,7 +80,7 @@ export function valueOf(payload: Uint8Array): unknown {
   return decoded.value;
 }
 
-function readField(message: Message, nowMs: number): unknown {
+function readField(message: NodeMessage, nowMs: number): unknown {
   switch (message.type) {
     case 'Record': {
       const read = readAddressRecord(message.record, nowMs);
@@ -103,7 +103,7 @@ function readField(message: Message, nowMs: number): unknown {
   }
 }
 
-function writeField(type: Message['type'], value: unknown, sender: Identity): Uint8Array {
+function writeField(type: NodeMessage['type'], value: unknown, sender: Identity): Uint8Array {
   if (type === 'Record') return makeAddressRecord(sender, value as Parameters<typeof makeAddressRecord>[1]);
   return type === 'Rumors' || type === 'Receipts'
     ? writeRecords(value as readonly ExchangeRecord[])

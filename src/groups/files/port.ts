@@ -58,7 +58,7 @@ export interface GroupFile extends Attachment {
   delete(): Promise<void>;
 }
 
-/** Large answers. See src/network/peers/wire/parcels.ts. */
+/** Large answers. See src/network/peers/wire/bulk-transfers.ts. */
 export interface ParcelPort {
   expect(from: PeerId, take: (piece: Uint8Array, leftBytes: number, form: number) => void): number;
   forget(number: number): void;

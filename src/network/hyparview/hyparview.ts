@@ -6,64 +6,64 @@
  * The shell must:
  * - call `step` with one input at a time, and perform every effect, in order;
  * - answer each `SetTimer` with a `TimerFired`;
- * - check the address records in a message before the core sees it (see {@link Contact});
+ * - check the address records in a message before the core sees it (see {@link OverlayContact});
  * - report `LinkLost` when a neighbour's link closes or falls silent, and `ConnectFailed` when a `Connect` fails.
  */
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
 import type { OverlayConfig } from './config.ts';
-import { around } from './dice.ts';
-import type { Contact, OverlayEffect, OverlayInput, OverlayMessage, OverlayTimer } from './messages.ts';
-import { Joining } from './protocol/joining.ts';
-import { Linking } from './protocol/linking.ts';
-import { Seeking } from './protocol/seeking.ts';
-import { Shuffling } from './protocol/shuffling.ts';
-import { Step } from './step.ts';
-import { Membership } from './views/membership.ts';
+import { jittered } from './random-choice.ts';
+import type { OverlayContact, OverlayEffect, OverlayInput, OverlayMessage, OverlayTimer } from './messages.ts';
+import { JoinProtocol } from './protocol/join-protocol.ts';
+import { NeighborProtocol } from './protocol/neighbor-protocol.ts';
+import { NeighborSearch } from './protocol/neighbor-search.ts';
+import { ShuffleProtocol } from './protocol/shuffle-protocol.ts';
+import { StepContext } from './step-context.ts';
+import { PartialViews } from './views/partial-views.ts';
 
 const SHUFFLE_JITTER_PERCENT = 10;
 /** The pause between two Shuffles grows this many times while they bring nothing (our choice: to 8 minutes). */
-const CALM = 8;
+const IDLE_SHUFFLE_FACTOR = 8;
 
 export class HyParView {
   readonly #config: OverlayConfig;
   readonly #random: Random;
-  readonly #step = new Step();
-  readonly #members: Membership;
-  readonly #seeking: Seeking;
-  readonly #linking: Linking;
-  readonly #joining: Joining;
-  readonly #shuffling: Shuffling;
+  readonly #step = new StepContext();
+  readonly #views: PartialViews;
+  readonly #search: NeighborSearch;
+  readonly #neighborProtocol: NeighborProtocol;
+  readonly #joinProtocol: JoinProtocol;
+  readonly #shuffleProtocol: ShuffleProtocol;
   #state: 'new' | 'running' | 'left' = 'new';
 
   constructor(self: PeerId, config: OverlayConfig, random: Random) {
     this.#config = config;
     this.#random = random;
-    this.#members = new Membership(self, config, random, this.#step);
-    this.#seeking = new Seeking(config, random, this.#step, this.#members);
-    this.#linking = new Linking(config, this.#step, this.#members, this.#seeking);
-    this.#joining = new Joining(config, this.#step, this.#members, this.#seeking, this.#linking);
-    this.#shuffling = new Shuffling(config, random, this.#step, this.#members);
+    this.#views = new PartialViews(self, config, random, this.#step);
+    this.#search = new NeighborSearch(config, random, this.#step, this.#views);
+    this.#neighborProtocol = new NeighborProtocol(config, this.#step, this.#views, this.#search);
+    this.#joinProtocol = new JoinProtocol(config, this.#step, this.#views, this.#search, this.#neighborProtocol);
+    this.#shuffleProtocol = new ShuffleProtocol(config, random, this.#step, this.#views);
   }
 
   /** Neighbours, without the leaves. Oldest first. */
   get activeView(): readonly PeerId[] {
-    return this.#members.active.members.map(({ contact }) => contact.peer);
+    return this.#views.active.members.map(({ contact }) => contact.peer);
   }
 
   /** Oldest first. */
   get leaves(): readonly PeerId[] {
-    return this.#members.active.leaves.map(({ contact }) => contact.peer);
+    return this.#views.active.leaves.map(({ contact }) => contact.peer);
   }
 
   /** In no order. */
-  get passiveView(): readonly Contact[] {
-    return this.#members.passive.contacts;
+  get passiveView(): readonly OverlayContact[] {
+    return this.#views.passive.contacts;
   }
 
   isNeighbor(peer: PeerId): boolean {
-    return this.#members.isNeighbor(peer);
+    return this.#views.isNeighbor(peer);
   }
 
   /**
@@ -81,11 +81,11 @@ export class HyParView {
       case 'Started':
         return undefined;
       case 'RecordChanged':
-        this.#members.me = { peer: this.#members.self, record: input.record };
-        if (input.isDialable === true) this.#members.role = 'member';
+        this.#views.me = { peer: this.#views.self, record: input.record };
+        if (input.isDialable === true) this.#views.role = 'member';
         return undefined;
       case 'JoinRequested':
-        return this.#seeking.join(input.contacts);
+        return this.#search.join(input.contacts);
       case 'ProbeRequested':
         return this.#onProbeRequested(input.contact);
       case 'Dismissed':
@@ -108,24 +108,24 @@ export class HyParView {
   }
 
   #onMessage(from: PeerId, message: OverlayMessage): void {
-    if (from === this.#members.self) return this.#step.ignore(from, message.type, 'from-ourselves');
+    if (from === this.#views.self) return this.#step.ignore(from, message.type, 'from-ourselves');
     switch (message.type) {
       case 'Join':
-        return this.#joining.onJoin(from, message);
+        return this.#joinProtocol.onJoin(from, message);
       case 'JoinReply':
-        return this.#joining.onJoinReply(from, message);
+        return this.#joinProtocol.onJoinReply(from, message);
       case 'ForwardJoin':
-        return this.#joining.onForwardJoin(from, message);
+        return this.#joinProtocol.onForwardJoin(from, message);
       case 'Neighbor':
-        return this.#linking.onNeighbor(from, message);
+        return this.#neighborProtocol.onNeighbor(from, message);
       case 'NeighborReply':
-        return this.#linking.onNeighborReply(from, message);
+        return this.#neighborProtocol.onNeighborReply(from, message);
       case 'Disconnect':
-        return this.#linking.onDisconnect(from, message);
+        return this.#neighborProtocol.onDisconnect(from, message);
       case 'Shuffle':
-        return this.#shuffling.onShuffle(from, message);
+        return this.#shuffleProtocol.onShuffle(from, message);
       case 'ShuffleReply':
-        if (this.#shuffling.onShuffleReply(from, message)) this.#seeking.fill();
+        if (this.#shuffleProtocol.onShuffleReply(from, message)) this.#search.fill();
         return undefined;
       default:
         return assertNever(message);
@@ -134,15 +134,15 @@ export class HyParView {
 
   #onStarted({ role, record }: Extract<OverlayInput, { type: 'Started' }>): void {
     this.#state = 'running';
-    this.#members.role = role;
-    this.#members.me = { peer: this.#members.self, record };
+    this.#views.role = role;
+    this.#views.me = { peer: this.#views.self, record };
     // At a random moment, or nodes that start together would shuffle together.
     this.#setShuffleTimer(1 + this.#random.below(this.#config.shuffleIntervalMs));
-    this.#seeking.setRepair();
+    this.#search.setRepair();
   }
 
-  #onProbeRequested(contact: Contact): void {
-    if (this.#seeking.mayAsk(contact)) this.#seeking.ask(contact, 'probe', 'probe');
+  #onProbeRequested(contact: OverlayContact): void {
+    if (this.#search.mayAsk(contact)) this.#search.ask(contact, 'probe', 'probe');
   }
 
   #onTimerFired(timer: OverlayTimer): void {
@@ -150,9 +150,9 @@ export class HyParView {
       case 'shuffle':
         return this.#onShuffleTimer();
       case 'requests':
-        return this.#seeking.onRequestsTimer();
+        return this.#search.onRequestsTimer();
       case 'repair':
-        return this.#seeking.onRepairTimer();
+        return this.#search.onRepairTimer();
       default:
         return assertNever(timer);
     }
@@ -160,48 +160,48 @@ export class HyParView {
 
   #onShuffleTimer(): void {
     // Everybody in a small topic soon knows all others.
-    const calm = this.#members.takeNews() ? 1 : CALM;
-    this.#setShuffleTimer(around(calm * this.#config.shuffleIntervalMs, SHUFFLE_JITTER_PERCENT, this.#random));
-    this.#seeking.forgive();
-    this.#shuffling.start();
-    this.#seeking.fill();
+    const calm = this.#views.takeChurn() ? 1 : IDLE_SHUFFLE_FACTOR;
+    this.#setShuffleTimer(jittered(calm * this.#config.shuffleIntervalMs, SHUFFLE_JITTER_PERCENT, this.#random));
+    this.#search.clearAvoided();
+    this.#shuffleProtocol.start();
+    this.#search.fill();
   }
 
   #onDismissed(peer: PeerId): void {
-    const link = this.#members.active.get(peer);
+    const link = this.#views.active.get(peer);
     if (link === undefined) return;
-    this.#members.dismiss(link);
-    this.#seeking.fill();
+    this.#views.dismiss(link);
+    this.#search.fill();
   }
 
   /** A topic with free places needs nobody's. Nor does a leaf take one: it has nothing to pass on. */
   #onSilenceNoticed(peers: readonly PeerId[]): void {
-    const { isFull, members } = this.#members.active;
+    const { isFull, members } = this.#views.active;
     const silent = isFull ? members.find(({ contact }) => peers.includes(contact.peer)) : undefined;
     if (silent !== undefined) this.#onDismissed(silent.contact.peer);
   }
 
   #onLinkLost(peer: PeerId): void {
-    const link = this.#members.active.get(peer);
-    if (link !== undefined) this.#members.down(link, 'lost');
-    const request = this.#seeking.requests.take(peer);
+    const link = this.#views.active.get(peer);
+    if (link !== undefined) this.#views.down(link, 'lost');
+    const request = this.#search.requests.take(peer);
     // The peer is probably alive: it may have closed an idle link just as we asked.
-    if (request !== undefined) this.#seeking.failed(request, true);
-    else if (link !== undefined) this.#seeking.fill();
+    if (request !== undefined) this.#search.failed(request, true);
+    else if (link !== undefined) this.#search.fill();
   }
 
   #onConnectFailed(peer: PeerId): void {
-    const request = this.#seeking.requests.take(peer);
-    if (request !== undefined) this.#seeking.failed(request, false);
+    const request = this.#search.requests.take(peer);
+    if (request !== undefined) this.#search.failed(request, false);
   }
 
   #onLeaveRequested(): void {
-    const { active, passive } = this.#members;
-    for (const link of [...active.members, ...active.leaves]) this.#members.part(link, 'leaving', null);
+    const { active, passive } = this.#views;
+    for (const link of [...active.members, ...active.leaves]) this.#views.disconnect(link, 'leaving', null);
     this.#state = 'left';
     passive.clear();
-    this.#seeking.clear();
-    this.#shuffling.clear();
+    this.#search.clear();
+    this.#shuffleProtocol.clear();
   }
 
   #setShuffleTimer(delayMs: number): void {

@@ -8,7 +8,7 @@ import type { PeerId } from '../../base/ids.ts';
  * A member of the topic and its signed address record. The core never looks inside the record:
  * the shell checks it first, and leaves out contacts whose record is invalid or says "not dialable".
  */
-export interface Contact {
+export interface OverlayContact {
   readonly peer: PeerId;
   readonly record: Uint8Array | undefined;
 }
@@ -33,9 +33,9 @@ export type JoinReply = {
   readonly type: 'JoinReply';
   readonly generation: Generation;
   readonly accepted: boolean;
-  readonly contacts: readonly Contact[];
+  readonly contacts: readonly OverlayContact[];
 };
-export type ForwardJoin = { readonly type: 'ForwardJoin'; readonly joiner: Contact; readonly ttlHops: number };
+export type ForwardJoin = { readonly type: 'ForwardJoin'; readonly joiner: OverlayContact; readonly ttlHops: number };
 export type Neighbor = {
   readonly type: 'Neighbor';
   readonly generation: Generation;
@@ -48,14 +48,14 @@ export type NeighborReply = {
   readonly type: 'NeighborReply';
   readonly generation: Generation;
   readonly accepted: boolean;
-  readonly offer: Contact | null;
+  readonly offer: OverlayContact | null;
 };
 /** `alive`: the sender stays in the topic. `offer`: as in NeighborReply. */
 export type Disconnect = {
   readonly type: 'Disconnect';
   readonly generation: Generation;
   readonly alive: boolean;
-  readonly offer: Contact | null;
+  readonly offer: OverlayContact | null;
 };
 /**
  * `generation`: that of the link it comes over. `contacts`: at most 8. `nonce`: a u32 from 1, new for each Shuffle of
@@ -67,7 +67,7 @@ export type Shuffle = {
   readonly origin: PeerId;
   readonly nonce: number;
   readonly ttlHops: number;
-  readonly contacts: readonly Contact[];
+  readonly contacts: readonly OverlayContact[];
 };
 /**
  * Returns along the walk of its Shuffle. With nonce 0 it answers none, but comes before a Disconnect
@@ -77,7 +77,7 @@ export type ShuffleReply = {
   readonly type: 'ShuffleReply';
   readonly origin: PeerId;
   readonly nonce: number;
-  readonly contacts: readonly Contact[];
+  readonly contacts: readonly OverlayContact[];
 };
 
 export type OverlayMessage =
@@ -92,18 +92,18 @@ export const PARTING_NONCE = 0;
 export type OverlayTimer = 'shuffle' | 'requests' | 'repair';
 
 /** Leaves cannot be dialled, or only hear or only tell (test/rules.md#leaves). */
-export type Role = 'member' | 'leaf';
+export type OverlayRole = 'member' | 'leaf';
 
 /** Something that happened. */
 export type OverlayInput =
   /** The first input, with our own record. */
-  | { readonly type: 'Started'; readonly role: Role; readonly record: Uint8Array | undefined }
+  | { readonly type: 'Started'; readonly role: OverlayRole; readonly record: Uint8Array | undefined }
   /** Our own record is new. With `isDialable`, a leaf becomes a member. */
   | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined; readonly isDialable?: boolean }
   /** Join through one of these peers. The core asks the first 8, one after another. */
-  | { readonly type: 'JoinRequested'; readonly contacts: readonly Contact[] }
+  | { readonly type: 'JoinRequested'; readonly contacts: readonly OverlayContact[] }
   /** Make this peer from the address book a neighbour, in case it is in another part of the topic. */
-  | { readonly type: 'ProbeRequested'; readonly contact: Contact }
+  | { readonly type: 'ProbeRequested'; readonly contact: OverlayContact }
   /** Most of what a neighbour sends is of no use, so another one is to get its place. */
   | { readonly type: 'Dismissed'; readonly peer: PeerId }
   /** These neighbours pass nothing on, the oldest first. Another peer is to get the place of one, if it needs one. */
@@ -122,7 +122,7 @@ export type OverlayEffect =
   /** Send over the open link. If it is gone, do nothing: `LinkLost` has come or will. */
   | { readonly type: 'Send'; readonly to: PeerId; readonly message: OverlayMessage }
   /** Send over the open link, or dial first. */
-  | { readonly type: 'Connect'; readonly to: Contact; readonly message: Join | Neighbor }
+  | { readonly type: 'Connect'; readonly to: OverlayContact; readonly message: Join | Neighbor }
   /** This topic no longer needs the link. Send what is queued first, and keep the link if something else needs it. */
   | { readonly type: 'Close'; readonly peer: PeerId }
   | { readonly type: 'SetTimer'; readonly timer: OverlayTimer; readonly delayMs: number }
@@ -151,7 +151,7 @@ export type OverlayEvent =
    * Contacts for the address book. Not those in Shuffles that we only pass on: they are our neighbours' neighbours, and
    * links among them make cliques.
    */
-  | { readonly type: 'Learned'; readonly contacts: readonly Contact[] }
+  | { readonly type: 'Learned'; readonly contacts: readonly OverlayContact[] }
   | {
       readonly type: 'Ignored';
       readonly peer: PeerId;

@@ -9,24 +9,24 @@ import type { Subscriber } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
 import { assertNever, HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
-import { gateAt } from '../../transport/address/door.ts';
+import { nearbyAddress } from '../../transport/address/relay-address.ts';
 import type { Listening } from '../../transport/transport.ts';
 import { MAX_TAGS, readService, serviceOf } from './announcement.ts';
 import type { Announcement } from './announcement.ts';
-import { disguiseOf, memberMark } from './disguise.ts';
-import type { MemberMark } from './disguise.ts';
-import { loadMulticast, LocalNetwork } from './local-network.ts';
-import { Neighbourhood } from './neighbourhood.ts';
-import type { NearbyEffect, NearbyInput } from './neighbourhood.ts';
-import type { Nearby, NearbyPerson, NearbyPort } from './port.ts';
-import { Search } from './search.ts';
+import { blindedIdOf, topicTag } from './blinded-ids.ts';
+import type { TopicTag } from './blinded-ids.ts';
+import { loadMulticast, Mdns } from './mdns.ts';
+import { DiscoveryCore } from './discovery-core.ts';
+import type { NearbyEffect, NearbyInput } from './discovery-core.ts';
+import type { Nearby, NearbyPerson, NearbyPort } from './nearby-types.ts';
+import { PeopleSearch } from './people-search.ts';
 
 /** How long a search for people lasts. */
 const SEARCH_MS: number = 10 * 60_000;
 const LOOPBACK = '127.0.0.1';
 
 /** A name, a port and a salt, which we use for 15 minutes. */
-interface Appearance {
+interface OwnAnnouncement {
   readonly announcement: Announcement;
   /** Tags for members of our topics, by our address in each network. */
   readonly members: ReadonlyMap<string, readonly string[]>;
@@ -34,16 +34,16 @@ interface Appearance {
 }
 
 export function makeNearby(port: NearbyPort): Nearby {
-  return new NearbyInNetwork(port);
+  return new MdnsNearby(port);
 }
 
-class NearbyInNetwork implements Nearby {
+class MdnsNearby implements Nearby {
   readonly people$: Observable<readonly NearbyPerson[]>;
   readonly #port: NearbyPort;
-  readonly #core: Neighbourhood;
-  #network: LocalNetwork | undefined;
-  #own: Appearance | undefined;
-  #search: { readonly search: Search; readonly subscriber: Subscriber<readonly NearbyPerson[]> } | undefined;
+  readonly #core: DiscoveryCore;
+  #mdns: Mdns | undefined;
+  #own: OwnAnnouncement | undefined;
+  #search: { readonly search: PeopleSearch; readonly subscriber: Subscriber<readonly NearbyPerson[]> } | undefined;
   #cancelTimer: () => void = () => undefined;
   /** Whatever opens or closes something waits for the last that did. */
   #last: Promise<void> = Promise.resolve();
@@ -52,14 +52,14 @@ class NearbyInNetwork implements Nearby {
 
   constructor(port: NearbyPort) {
     this.#port = port;
-    this.#core = new Neighbourhood({
+    this.#core = new DiscoveryCore({
       missing: () => port.missing(),
-      isDisguise: (disguise, peer) => disguiseOf(peer, disguise).shown === disguise,
+      isDisguise: (disguise, peer) => blindedIdOf(peer, disguise).shown === disguise,
       lonely: () => port.topics().flatMap(({ topic, isAlone }) => (isAlone ? topic : [])),
-      isMember: (host, { id, members = [] }, topic) => members.includes(memberMark(topic, id, host).tag),
+      isMember: (host, { id, members = [] }, topic) => members.includes(topicTag(topic, id, host).tag),
     });
-    this.#stopWaking = onWake(() => this.#later(() => this.#reopen()));
-    this.people$ = new Observable<readonly NearbyPerson[]>((subscriber) => this.#look(subscriber)).pipe(
+    this.#stopWaking = onWake(() => this.#inBackground(() => this.#reopen()));
+    this.people$ = new Observable<readonly NearbyPerson[]>((subscriber) => this.#searchPeople(subscriber)).pipe(
       takeUntil(this.#isClosed.pipe(filter(Boolean))),
       share({ connector: () => new ReplaySubject(1) }),
     );
@@ -69,7 +69,7 @@ class NearbyInNetwork implements Nearby {
     if (!this.#port.showsPals) return;
     await this.#open();
     this.#step({ type: 'Missed' });
-    await this.#inTurn(() => this.#renew());
+    await this.#serialize(() => this.#rotate());
   }
 
   missed(): void {
@@ -83,14 +83,14 @@ class NearbyInNetwork implements Nearby {
   async close(): Promise<void> {
     this.#isClosed.next(true);
     this.#stopWaking();
-    await this.#inTurn(() => this.#disappear());
+    await this.#serialize(() => this.#stop());
   }
 
   // People.
 
-  #look(subscriber: Subscriber<readonly NearbyPerson[]>): () => void {
-    const search = new Search(this.#port);
-    const begun = this.#inTurn(async () => {
+  #searchPeople(subscriber: Subscriber<readonly NearbyPerson[]>): () => void {
+    const search = new PeopleSearch(this.#port);
+    const begun = this.#serialize(async () => {
       await this.#open();
       await search.begin();
       this.#search = { search, subscriber };
@@ -101,34 +101,34 @@ class NearbyInNetwork implements Nearby {
     const cancel = this.#port.clock.after(SEARCH_MS, () => subscriber.complete());
     return () => {
       cancel();
-      this.#later(async () => {
+      this.#inBackground(async () => {
         this.#search = undefined;
         await search.end();
-        if (this.#network === undefined) return;
+        if (this.#mdns === undefined) return;
         this.#step({ type: 'LookChanged', isLooking: false });
-        if (!this.#port.showsPals) await this.#disappear();
+        if (!this.#port.showsPals) await this.#stop();
       });
     };
   }
 
   // The network.
 
-  #inTurn(work: () => Promise<void> | void): Promise<void> {
+  #serialize(work: () => Promise<void> | void): Promise<void> {
     const done = this.#last.then(work);
     this.#last = done.catch(() => undefined);
     return done;
   }
 
-  #later(work: () => Promise<void>): void {
-    this.#inTurn(work).catch((error: unknown) => this.#failed(error));
+  #inBackground(work: () => Promise<void>): void {
+    this.#serialize(work).catch((error: unknown) => this.#failed(error));
   }
 
   async #open(): Promise<void> {
-    if (this.#network !== undefined) return;
+    if (this.#mdns !== undefined) return;
     const makeSocket = await loadMulticast();
-    this.#network = new LocalNetwork(makeSocket, this.#hosts(), {
-      onAsked: () => this.#step({ type: 'Asked' }),
-      onTold: (host, service, isGone) => {
+    this.#mdns = new Mdns(makeSocket, this.#hosts(), {
+      onQuery: () => this.#step({ type: 'Asked' }),
+      onAnnouncement: (host, service, isGone) => {
         const announcement = readService(service);
         if (announcement !== undefined) this.#step({ type: 'Told', host, announcement, isGone });
       },
@@ -138,10 +138,10 @@ class NearbyInNetwork implements Nearby {
 
   /** We may be in another network. */
   async #reopen(): Promise<void> {
-    if (this.#network === undefined || this.#isClosed.value) return;
-    await this.#disappear();
+    if (this.#mdns === undefined || this.#isClosed.value) return;
+    await this.#stop();
     await this.#open();
-    await this.#renew();
+    await this.#rotate();
     this.#step({ type: 'Missed' });
   }
 
@@ -160,12 +160,12 @@ class NearbyInNetwork implements Nearby {
     return hosts.length > 0 ? hosts : [LOOPBACK];
   }
 
-  async #renew(): Promise<void> {
-    if (this.#isClosed.value || this.#network === undefined) return;
+  async #rotate(): Promise<void> {
+    if (this.#isClosed.value || this.#mdns === undefined) return;
     const { id, name, showsPals, host } = this.#port;
-    const { shown, key } = disguiseOf(id, randomDigits());
+    const { shown, key } = blindedIdOf(id, randomDigits());
     const ownId = randomDigits();
-    const marks = this.#marks(ownId);
+    const marks = this.#topicTags(ownId);
     const keys = new Set([key, ...[...marks.values()].flat().map((mark) => mark.key)]);
     const gate = await this.#port.openGate(
       `ws://${host}:0`,
@@ -179,70 +179,70 @@ class NearbyInNetwork implements Nearby {
       ...(this.#search !== undefined && { name }),
     };
     const members = new Map(
-      showsPals ? Array.from(marks, ([at, each]) => [at, withNoise(each.map(({ tag }) => tag))]) : [],
+      showsPals ? Array.from(marks, ([at, each]) => [at, withDecoys(each.map(({ tag }) => tag))]) : [],
     );
     this.#own = { announcement, members, gate };
     this.#step({ type: 'Renewed', id: announcement.id });
   }
 
   /** How members of our topics recognise us at each of our addresses. */
-  #marks(id: string): ReadonlyMap<string, readonly MemberMark[]> {
+  #topicTags(id: string): ReadonlyMap<string, readonly TopicTag[]> {
     // With more topics, chance chooses: the hashes are new each time.
     const topics = this.#port
       .topics()
-      .map(({ topic }) => ({ topic, dice: memberMark(topic, id, '').key }))
+      .map(({ topic }) => ({ topic, dice: topicTag(topic, id, '').key }))
       .sort((a, b) => (a.dice < b.dice ? -1 : 1))
       .slice(0, MAX_TAGS);
-    return new Map(this.#hosts().map((host) => [host, topics.map(({ topic }) => memberMark(topic, id, host))]));
+    return new Map(this.#hosts().map((host) => [host, topics.map(({ topic }) => topicTag(topic, id, host))]));
   }
 
   async #withdraw(): Promise<void> {
     const own = this.#own;
     this.#own = undefined;
     if (own === undefined) return;
-    await Promise.all([own.gate.close(), this.#network?.untell(serviceOf(own.announcement))]);
+    await Promise.all([own.gate.close(), this.#mdns?.withdraw(serviceOf(own.announcement))]);
   }
 
-  async #disappear(): Promise<void> {
+  async #stop(): Promise<void> {
     this.#cancelTimer();
     await this.#withdraw();
-    await this.#network?.close();
-    this.#network = undefined;
+    await this.#mdns?.close();
+    this.#mdns = undefined;
   }
 
   #step(input: NearbyInput): void {
-    if (this.#network === undefined) return;
+    if (this.#mdns === undefined) return;
     for (const effect of this.#core.step(input, performance.now())) this.#perform(effect);
   }
 
-  #tell(): void {
+  #announce(): void {
     const own = this.#own;
     if (own === undefined) return;
-    this.#network?.tell((host) => serviceOf({ ...own.announcement, members: own.members.get(host) }));
+    this.#mdns?.announce((host) => serviceOf({ ...own.announcement, members: own.members.get(host) }));
   }
 
   #perform(effect: NearbyEffect): void {
     switch (effect.type) {
       case 'Ask':
-        return this.#network?.ask();
+        return this.#mdns?.query();
       case 'Tell':
-        return this.#tell();
+        return this.#announce();
       case 'Renew':
-        return this.#later(() => this.#renew());
+        return this.#inBackground(() => this.#rotate());
       case 'Meet':
         return this.#port.meet(
           effect.peer,
-          gateAt(
+          nearbyAddress(
             `ws://${effect.host}:${effect.announcement.port}`,
-            disguiseOf(effect.peer, effect.announcement.disguise ?? '').key,
+            blindedIdOf(effect.peer, effect.announcement.disguise ?? '').key,
           ),
         );
       case 'Visit':
         return this.#port.visit(
           effect.topic,
-          gateAt(
+          nearbyAddress(
             `ws://${effect.host}:${effect.announcement.port}`,
-            memberMark(effect.topic, effect.announcement.id, effect.host).key,
+            topicTag(effect.topic, effect.announcement.id, effect.host).key,
           ),
         );
       case 'Show':
@@ -258,7 +258,7 @@ class NearbyInNetwork implements Nearby {
 }
 
 /** Always as many tags, sorted, so that nobody can count our topics. */
-function withNoise(tags: readonly string[]): readonly string[] {
+function withDecoys(tags: readonly string[]): readonly string[] {
   const noise = Array.from({ length: MAX_TAGS - tags.length }, () => randomDigits().slice(0, 8));
   return [...tags, ...noise].sort();
 }

@@ -1,7 +1,7 @@
 /** A browser cannot look around in its network. */
 import { throwError } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
-import type { Nearby, NearbyPort } from './port.ts';
+import type { Nearby, NearbyPort } from './nearby-types.ts';
 
 export function makeNearby({ showsPals }: NearbyPort): Nearby {
   const error = (): HearsayError =>

@@ -1,15 +1,15 @@
 /** Everything between this node and the others: links, messages, addresses and overlays. Shell. */
 import { isCodeLocal } from '#platform';
 import { wsTransport } from '#ws';
-import { CARRIER, WISH_WIRE } from '../relay/carrier-agent.ts';
-import type { CarrierPort, DoorWish } from '../relay/carrier-agent.ts';
-import type { Carrier, Carry } from '../relay/carrier.ts';
-import { withDoors } from '../relay/with-doors.ts';
+import { RESERVATION_AGENT, RESERVE_WIRE } from '../relay/reservation-agent.ts';
+import type { ReservationPort, ReservationRequest } from '../relay/reservation-agent.ts';
+import type { RelayServer, Carry } from '../relay/relay-server.ts';
+import { withRelayClient } from '../relay/relay-client.ts';
 import type { Clock } from '../../base/clock.ts';
-import { DIRECT, WORD_WIRE } from '../hole-punch/direct-agent.ts';
-import type { DirectPort, Word } from '../hole-punch/direct-agent.ts';
-import { Meetings } from '../hole-punch/meetings.ts';
-import { answerAt, stunServers } from '../hole-punch/stun.ts';
+import { SIGNALLING_AGENT, SIGNAL_WIRE } from '../hole-punch/signalling-agent.ts';
+import type { SignallingPort, SignallingMessage } from '../hole-punch/signalling-agent.ts';
+import { HolePuncher } from '../hole-punch/hole-puncher.ts';
+import { serveStunAt, stunServers } from '../hole-punch/stun.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { LocalSource } from '../../runtime/host/host-port.ts';
 import { isPeerId } from '../../base/ids.ts';
@@ -22,7 +22,7 @@ import type { PalsEvent } from '../../pals/core/types.ts';
 import type { Random } from '../../base/random.ts';
 import type { Store } from '../../store/store.ts';
 import { formatAddress, isAddress, parseAddress } from '../../transport/address/address.ts';
-import { isGate } from '../../transport/address/door.ts';
+import { isNearbyAddress } from '../../transport/address/relay-address.ts';
 import { FIRST_VERSION } from '../../transport/channel/hello.ts';
 import type { Identity } from '../../transport/identity.ts';
 import { Links } from '../../transport/links/links.ts';
@@ -30,33 +30,33 @@ import type { AnyLinks } from '../../transport/links/links.ts';
 import type { LinkEvents, LinksOptions } from '../../transport/links/options.ts';
 import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
 import type { Listening, Transport } from '../../transport/transport.ts';
-import { Addresses } from './addresses/addresses.ts';
-import type { Reach } from './addresses/reach.ts';
-import { Whereabouts } from './addresses/whereabouts.ts';
-import type { WhereaboutsConfig } from './addresses/whereabouts.ts';
+import { AddressManager } from './addresses/address-manager.ts';
+import type { Reach } from './addresses/reachability.ts';
+import { DirectAddresses } from './addresses/direct-addresses.ts';
+import type { DirectAddressesConfig } from './addresses/direct-addresses.ts';
 import type { NodeEvents } from './events.ts';
 import { connectPeer } from './links/connect-peer.ts';
 import { DialGuard } from './links/dial-guard.ts';
-import { NextSteps } from './links/next-steps.ts';
-import { LinkNews, LINKS } from './overlays/link-news.ts';
-import type { LinkChange } from './overlays/link-news.ts';
+import { ConnectionDriver } from './links/connection-driver.ts';
+import { LinkChangeSource, LINKS } from './overlays/link-changes.ts';
+import type { LinkChange } from './overlays/link-changes.ts';
 import { OVERLAY, Overlays } from './overlays/overlays.ts';
-import type { Reason } from './people/known.ts';
-import { outlookOf } from './people/outlook.ts';
-import type { Outlook } from './people/outlook.ts';
-import { People } from './people/people.ts';
+import type { LinkReason } from './connections/peer-state.ts';
+import { palLinkStatus } from './connections/pal-status.ts';
+import type { PalLinkStatus } from './connections/pal-status.ts';
+import { ConnectionManager } from './connections/connection-manager.ts';
 import { UNKNOWN_TYPE } from './wire/messages.ts';
-import { Parcels } from './wire/parcels.ts';
-import { Router } from './wire/router.ts';
+import { BulkTransfers } from './wire/bulk-transfers.ts';
+import { MessageRouter } from './wire/router.ts';
 import { TopicNames } from './wire/topic-names.ts';
 
-const loadCarrier = /* @__PURE__ */ lazily(() => import('../relay/carrier.ts'));
+const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-server.ts'));
 
 /** Peers at addresses that others told us, at most (our choice: those of a hundred groups). */
-const MAX_TOLD = 1_000;
+const MAX_HINTED_PEERS = 1_000;
 
 /** How this node meets others. */
-export interface PeersConfig extends WhereaboutsConfig {
+export interface PeersConfig extends DirectAddressesConfig {
   readonly carry: Carry;
   /** Whether pals to whom the link is carried may see our addresses. */
   readonly direct: boolean;
@@ -90,30 +90,30 @@ export interface PeersOptions {
 export const MAX_MEMBERS = 64;
 
 export class Peers {
-  readonly router: Router;
+  readonly router: MessageRouter;
   readonly overlays: Overlays;
-  readonly parcels: Parcels;
-  readonly #linkNews = new LinkNews(() => this.peers);
+  readonly parcels: BulkTransfers;
+  readonly #linkChanges = new LinkChangeSource(() => this.peers);
   readonly #options: PeersOptions;
-  readonly #people: People;
+  readonly #connections: ConnectionManager;
   /** Does what the table of people decides. */
-  readonly #steps: NextSteps;
+  readonly #driver: ConnectionDriver;
   readonly #guard: DialGuard;
-  readonly #addresses: Addresses;
+  readonly #addresses: AddressManager;
   readonly #links: AnyLinks;
   readonly #names: TopicNames;
   /** The relay service. A page loads it only if it listens. */
-  #carrier: Carrier | undefined;
-  readonly #meetings: Meetings;
+  #relayServer: RelayServer | undefined;
+  readonly #holePuncher: HolePuncher;
   /** Undefined if our user chose transports that cannot do that, perhaps to hide where we are. */
   readonly #meet: Transport['meet'];
-  readonly #whereabouts: Whereabouts;
+  readonly #directAddresses: DirectAddresses;
   /** See {@link told}. */
-  readonly #told = new Map<PeerId, readonly string[]>();
+  readonly #addressHints = new Map<PeerId, readonly string[]>();
   #discovers: boolean | 'all';
   /** Releases each link that only `discover('all')` needs. The member that was named longest ago comes first. */
   readonly #members = new Map<PeerId, () => void>();
-  #endAnswers: () => void = () => undefined;
+  #stopStun: () => void = () => undefined;
 
   /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
   constructor(options: PeersOptions) {
@@ -133,7 +133,7 @@ export class Peers {
       hasWorked: (peer, address) => this.#addresses.hasWorked(peer, address),
     });
     this.#guard.named([...config.listen, ...config.announce, ...config.bootstrap]);
-    this.#addresses = new Addresses({
+    this.#addresses = new AddressManager({
       identity,
       store,
       clock,
@@ -143,9 +143,9 @@ export class Peers {
       allows: (address) => this.#guard.allows(address),
       renewed: (record) => this.#recordRenewed(record),
     });
-    this.#whereabouts = new Whereabouts(config, () => {
+    this.#directAddresses = new DirectAddresses(config, () => {
       this.#announce();
-      this.#steps.tell({ type: 'Moved' });
+      this.#driver.dispatch({ type: 'Moved' });
     });
     const transports = options.transports ?? [
       wsTransport({ onRefused: (reason, host) => events.count({ type: 'refused', reason, host }) }),
@@ -153,22 +153,22 @@ export class Peers {
     ];
     for (const transport of transports) transport.announced?.(config.announce);
     this.#meet = transports.find(({ meet }) => meet !== undefined)?.meet;
-    this.#people = new People(
+    this.#connections = new ConnectionManager(
       {
         self: identity.id,
         limits,
         canMeet: config.direct && this.#meet !== undefined,
         isUsed: (peer) => this.overlays.uses(peer) || this.router.serves(peer),
-        isUseful: (address) => !this.#whereabouts.covers(address),
+        isUseful: (address) => !this.#directAddresses.covers(address),
       },
       random.fork('people'),
     );
     this.#links = this.#makeLinks(transports);
-    this.parcels = new Parcels(this.#links);
+    this.parcels = new BulkTransfers(this.#links);
     this.#names = new TopicNames(identity.id, () => host.topics);
     this.router = this.#makeRouter();
-    this.#meetings = this.#makeMeetings();
-    this.#steps = this.#makeSteps();
+    this.#holePuncher = this.#makeHolePuncher();
+    this.#driver = this.#makeDriver();
     this.overlays = new Overlays({
       self: identity.id,
       clock,
@@ -181,8 +181,8 @@ export class Peers {
       overlay: config.overlay,
       addresses: this.#addresses,
       links: this.#links,
-      hosts: () => this.#people.named,
-      released: (peer) => this.#steps.tell({ type: 'Unused', peer }),
+      hosts: () => this.#connections.named,
+      released: (peer) => this.#driver.dispatch({ type: 'Unused', peer }),
       opened: options.opened ?? ((): void => undefined),
       names: this.#names,
       events,
@@ -197,7 +197,7 @@ export class Peers {
   }
 
   get reach(): Reach {
-    return this.#whereabouts.reachAt(this.addresses);
+    return this.#directAddresses.reachAt(this.addresses);
   }
 
   /**
@@ -206,33 +206,35 @@ export class Peers {
    */
   async reachableAt(): Promise<readonly string[]> {
     const hasFriends = (): boolean =>
-      this.#options.config.bootstrap.length > 0 || [...this.#people.all].some(({ isPal }) => isPal);
-    await this.#steps.until(() => !(this.#people.isDoorOpening ?? (this.addresses.length === 0 && hasFriends())));
+      this.#options.config.bootstrap.length > 0 || [...this.#connections.all].some(({ isPal }) => isPal);
+    await this.#driver.until(
+      () => !(this.#connections.isReservationPending ?? (this.addresses.length === 0 && hasFriends())),
+    );
     return this.addresses;
   }
 
   /** What agents of this node can watch besides each other. */
   get sources(): ReadonlyMap<string, LocalSource> {
     return new Map<string, LocalSource>([
-      [LINKS, this.#linkNews],
+      [LINKS, this.#linkChanges],
       [OVERLAY, this.overlays],
     ]);
   }
 
   /** Behind the agent by which nodes ask each other for a door. */
-  get carrierPort(): CarrierPort {
+  get reservationPort(): ReservationPort {
     return {
-      promise: (peer, call) =>
-        this.#carrier === undefined || this.#whereabouts.listening.length === 0
+      reserve: (peer, call) =>
+        this.#relayServer === undefined || this.#directAddresses.listening.length === 0
           ? 'forbidden'
-          : this.#carrier.promise(peer, call, this.isPal(peer)),
-      answered: (peer, refused) => this.#steps.answered(peer, refused),
+          : this.#relayServer.reserve(peer, call, this.isPal(peer)),
+      answered: (peer, refused) => this.#driver.answered(peer, refused),
     };
   }
 
   /** Behind the agent by which pals tell each other where they are. */
-  get directPort(): DirectPort {
-    return this.#meetings;
+  get signallingPort(): SignallingPort {
+    return this.#holePuncher;
   }
 
   /** The peers we have a link to. */
@@ -242,18 +244,18 @@ export class Peers {
 
   /** Our pals and the peers with a link, and whether each has one. */
   get known(): ReadonlyMap<PeerId, boolean> {
-    const known = [...this.#people.all].filter(({ peer, link }) => link !== undefined || this.isNear(peer));
+    const known = [...this.#connections.all].filter(({ peer, link }) => link !== undefined || this.isNear(peer));
     return new Map(known.map(({ peer, link }) => [peer, link !== undefined]));
   }
 
   /** What we do next to have a link to each pal, or a better one. */
-  get outlook(): readonly Outlook[] {
-    return [...this.#people.all]
+  get outlook(): readonly PalLinkStatus[] {
+    return [...this.#connections.all]
       .filter(({ isPal }) => isPal)
       .map((known) => {
         const { peer } = known;
         const hasAddress = this.#addresses.of(peer).length > 0;
-        return outlookOf(known, this.#steps.now(), hasAddress, this.#addresses.reachedMs(peer));
+        return palLinkStatus(known, this.#driver.now(), hasAddress, this.#addresses.reachedMs(peer));
       });
   }
 
@@ -267,12 +269,12 @@ export class Peers {
     await this.#addresses.load((error) => events.emit({ type: 'damaged', error }));
     if (isCodeLocal) await this.overlays.load();
     // Before we listen, because pals may dial at once and ask for a door.
-    if (isCodeLocal || config.listen.length > 0) await this.#openCarrier();
+    if (isCodeLocal || config.listen.length > 0) await this.#openRelayServer();
   }
 
-  async #openCarrier(): Promise<void> {
+  async #openRelayServer(): Promise<void> {
     const { config, clock } = this.#options;
-    this.#carrier ??= new (await loadCarrier()).Carrier(config.carry, clock, config.limits);
+    this.#relayServer ??= new (await loadRelayServer()).RelayServer(config.carry, clock, config.limits);
   }
 
   /**
@@ -284,13 +286,13 @@ export class Peers {
       config: { bootstrap, carry },
       store,
     } = this.#options;
-    await this.#whereabouts.listen(this.#links, store);
+    await this.#directAddresses.listen(this.#links, store);
     // A page can listen by default only with a transport of its app.
-    if (this.#carrier === undefined && this.#whereabouts.listening.length > 0) await this.#openCarrier();
-    if (this.#meet !== undefined && carry !== false) this.#endAnswers = answerAt(this.#whereabouts.listening);
+    if (this.#relayServer === undefined && this.#directAddresses.listening.length > 0) await this.#openRelayServer();
+    if (this.#meet !== undefined && carry !== false) this.#stopStun = serveStunAt(this.#directAddresses.listening);
     // A carrier whom we know may have opened a door by now.
-    this.#addresses.announce([...this.#whereabouts.direct, ...this.#people.doors]);
-    this.#whereabouts.settle();
+    this.#addresses.announce([...this.#directAddresses.direct, ...this.#connections.relayAddresses]);
+    this.#directAddresses.settle();
     for (const address of bootstrap) this.need(address, 'bootstrap');
   }
 
@@ -299,17 +301,17 @@ export class Peers {
    * a kick.
    */
   leave(): void {
-    this.#whereabouts.leave();
+    this.#directAddresses.leave();
     this.overlays.close();
-    this.#steps.close();
-    this.#endAnswers();
-    this.#meetings.close();
+    this.#driver.close();
+    this.#stopStun();
+    this.#holePuncher.close();
     this.router.close();
   }
 
   async close(): Promise<void> {
-    this.#carrier?.close();
-    await Promise.all([this.#links.close(), this.#whereabouts.close()]);
+    this.#relayServer?.close();
+    await Promise.all([this.#links.close(), this.#directAddresses.close()]);
     this.#addresses.close();
   }
 
@@ -322,7 +324,7 @@ export class Peers {
 
   /** The peers that our user added and that have no link. */
   missing(): readonly PeerId[] {
-    return [...this.#people.all].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
+    return [...this.#connections.all].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
   }
 
   /** See {@link Links.openGate}. */
@@ -349,10 +351,10 @@ export class Peers {
    * only to the peer with that id.
    */
   told(peer: PeerId, addresses: readonly string[]): void {
-    this.#told.delete(peer);
-    this.#told.set(peer, addresses.filter(isAddress));
-    keepNewest(this.#told, MAX_TOLD);
-    this.#steps.tell({ type: 'AddressesChanged', peer });
+    this.#addressHints.delete(peer);
+    this.#addressHints.set(peer, addresses.filter(isAddress));
+    keepNewest(this.#addressHints, MAX_HINTED_PEERS);
+    this.#driver.dispatch({ type: 'AddressesChanged', peer });
   }
 
   /** Joins a topic at a member that seems to be at this address. If nobody answers, an event says so. */
@@ -382,7 +384,7 @@ export class Peers {
 
   /** Where this node would dial a peer, best first. */
   addressesOf(peer: PeerId): readonly string[] {
-    return [...new Set([...this.#addresses.of(peer), ...(this.#told.get(peer) ?? [])])];
+    return [...new Set([...this.#addresses.of(peer), ...(this.#addressHints.get(peer) ?? [])])];
   }
 
   /** The signed address record of a peer. */
@@ -407,12 +409,12 @@ export class Peers {
 
   /** Whether our user added that peer. */
   isPal(peer: PeerId): boolean {
-    return this.#people.get(peer)?.isPal === true;
+    return this.#connections.get(peer)?.isPal === true;
   }
 
   /** Whether our user added that peer, or it added our user. */
   isNear(peer: PeerId): boolean {
-    const known = this.#people.get(peer);
+    const known = this.#connections.get(peer);
     return known !== undefined && (known.isPal || known.hasAddedUs);
   }
 
@@ -420,15 +422,15 @@ export class Peers {
   palChanged(change: PalsEvent): void {
     const { type, peer } = change;
     if (type === 'meet') this.#addresses.befriended();
-    if (type === 'part') this.#carrier?.forget(peer);
-    this.#steps.tell({ type: 'PalChanged', change });
+    if (type === 'part') this.#relayServer?.forget(peer);
+    this.#driver.dispatch({ type: 'PalChanged', change });
   }
 
   /** Keeps a link to a peer, or to the node at an address. @returns ends that */
-  need(target: string, why: Reason): () => void {
+  need(target: string, why: LinkReason): () => void {
     const peer = isPeerId(target) ? target : parseAddress(target).peer;
-    this.#steps.tell({ type: 'Needed', target, peer, why });
-    return () => this.#steps.tell({ type: 'Released', target, why });
+    this.#driver.dispatch({ type: 'Needed', target, peer, why });
+    return () => this.#driver.dispatch({ type: 'Released', target, why });
   }
 
   #makeLinks(transports: readonly Transport[]): AnyLinks {
@@ -443,35 +445,35 @@ export class Peers {
       identity,
       networkId: network,
       ...(networkKey !== undefined && { networkKey }),
-      transports: transports.map((transport) => withDoors(transport, clock)),
+      transports: transports.map((transport) => withRelayClient(transport, clock)),
       limits,
       now: () => clock.now(),
       addressesOf: (peer) => this.addressesOf(peer),
       vet: (peer, url) => this.#guard.vet(peer, url),
-      needOf: (peer) => this.#people.needOf(peer),
-      onVisitor: (visitor) => (this.#carrier === undefined ? visitor.refuse() : this.#carrier.visited(visitor)),
-      events: this.#lifeOfLinks(),
+      needOf: (peer) => this.#connections.needOf(peer),
+      onVisitor: (visitor) => (this.#relayServer === undefined ? visitor.refuse() : this.#relayServer.visited(visitor)),
+      events: this.#linkEvents(),
     });
   }
 
-  #makeMeetings(): Meetings {
+  #makeHolePuncher(): HolePuncher {
     const { host } = this.#options;
     const meet = this.#options.config.direct ? this.#meet : undefined;
-    return new Meetings({
+    return new HolePuncher({
       meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
       // Whoever offers knows that we added each other. We may not know yet that it added us.
       admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
-      stun: () => stunServers([...this.#people.all].flatMap(({ link }) => link?.address ?? [])),
-      knowsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
-      tell: (word: Word) => host.deliver(DIRECT, WORD_WIRE, 'word', word, () => undefined),
+      stun: () => stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
+      acceptsMdnsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
+      signal: (word: SignallingMessage) => host.deliver(SIGNALLING_AGENT, SIGNAL_WIRE, 'word', word, () => undefined),
       opened: (peer, connection, begins) => this.#links.add(peer, connection, begins),
     });
   }
 
-  #makeSteps(): NextSteps {
+  #makeDriver(): ConnectionDriver {
     const { clock, identity, host, events } = this.#options;
-    return new NextSteps({
-      people: this.#people,
+    return new ConnectionDriver({
+      people: this.#connections,
       clock,
       identity,
       links: this.#links,
@@ -480,59 +482,65 @@ export class Peers {
         this.overlays.hostUp(peer);
       },
       find: (at, sought) => this.router.find(at, sought),
-      askForDoor: (peer, call) =>
-        host.deliver(CARRIER, WISH_WIRE, 'wish', { peer, call } satisfies DoorWish, () => undefined),
-      doorsChanged: () => this.#announce(),
-      meet: (peer) => this.#meetings.offer(peer),
+      requestReservation: (peer, call) =>
+        host.deliver(
+          RESERVATION_AGENT,
+          RESERVE_WIRE,
+          'wish',
+          { peer, call } satisfies ReservationRequest,
+          () => undefined,
+        ),
+      relayAddressesChanged: () => this.#announce(),
+      holePunch: (peer) => this.#holePuncher.offer(peer),
     });
   }
 
   #announce(): void {
     const { identity, events } = this.#options;
-    this.#addresses.announce([...this.#whereabouts.direct, ...this.#people.doors]);
+    this.#addresses.announce([...this.#directAddresses.direct, ...this.#connections.relayAddresses]);
     events.emit({ type: 'addresses', addresses: this.addresses.map((url) => formatAddress(url, identity.id)) });
   }
 
   /** Everything that happens in the life of a link, in order. */
-  #lifeOfLinks(): LinkEvents {
+  #linkEvents(): LinkEvents {
     const { events } = this.#options;
     return {
       onRefused: (reason, host) => events.count({ type: 'refused', reason, host }),
       onDialFailed: (peer, address, error) => events.emit({ type: 'dial-failed', peer, address, error }),
       onUp: (peer, { dialled, host, isCarried }) => {
-        if (dialled === undefined && !isCarried) this.#whereabouts.cameIn(host);
+        if (dialled === undefined && !isCarried) this.#directAddresses.inboundFrom(host);
         const at = dialled === undefined ? undefined : parseAddress(dialled).url;
         // A gate is soon somewhere else.
-        const address = at === undefined || isGate(at) ? undefined : at;
+        const address = at === undefined || isNearbyAddress(at) ? undefined : at;
         if (address !== undefined) this.#addresses.worked(peer, address);
         if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
         events.emit({ type: 'link-up', peer, dialled: dialled !== undefined, via: isCarried ? 'carried' : 'direct' });
         this.router.record(peer, this.#addresses.record);
-        this.#steps.tell({ type: 'Linked', peer, address, isCarried });
-        const link = this.#people.get(peer)?.link;
+        this.#driver.dispatch({ type: 'Linked', peer, address, isCarried });
+        const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
           // Pals has sent its hello by now, and our watches must come after it. If the link was replaced, the next call
           // does this.
-          if (this.#people.get(peer)?.link !== link) return;
+          if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);
-          this.#steps.tell({ type: 'Greeted', peer });
+          this.#driver.dispatch({ type: 'Greeted', peer });
         });
       },
       onMoved: (peer, isCarried) => {
         events.emit({ type: 'link-moved', peer, via: isCarried ? 'carried' : 'direct' });
-        this.#steps.tell({ type: 'Linked', peer, address: undefined, isCarried });
+        this.#driver.dispatch({ type: 'Linked', peer, address: undefined, isCarried });
       },
       onWoken: () => {
         this.#addresses.woke();
-        this.#whereabouts.review();
-        this.#steps.tell({ type: 'Woken' });
+        this.#directAddresses.refresh();
+        this.#driver.dispatch({ type: 'Woken' });
       },
       onMessage: (peer, message) => this.router.received(peer, message),
       onParcel: (...piece) => this.parcels.received(...piece),
       onDrained: (peer) => this.router.drained(peer),
       onDown: (peer, reason, isBroken) => {
-        this.#steps.tell({ type: 'LinkLost', peer, reason, isBroken });
+        this.#driver.dispatch({ type: 'LinkLost', peer, reason, isBroken });
         events.emit({ type: 'link-down', peer, reason });
         this.router.linkDown(peer);
         this.#deliverLink({ type: 'down', peer });
@@ -543,7 +551,7 @@ export class Peers {
 
   /** Calls `done` once pals has dealt with the change. */
   #deliverLink(change: LinkChange, done: () => void = () => undefined): void {
-    this.#linkNews.tell(change);
+    this.#linkChanges.publish(change);
     this.#options.host.after('pals', done);
   }
 
@@ -552,20 +560,20 @@ export class Peers {
     this.#links.disconnect(peer, reason);
   }
 
-  #makeRouter(): Router {
+  #makeRouter(): MessageRouter {
     const { clock, config, events, host } = this.#options;
-    return new Router({
+    return new MessageRouter({
       clock,
       limits: config.limits,
       names: this.#names,
       links: this.#links,
       want: (peer, isWanted) => {
         if (isWanted) this.need(peer, 'request');
-        else this.#steps.tell({ type: 'Released', target: peer, why: 'request' });
+        else this.#driver.dispatch({ type: 'Released', target: peer, why: 'request' });
       },
       misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
       watched: (topic, subscriber, answer) => {
-        subscriber.onEnd(() => this.#steps.tell({ type: 'Unused', peer: subscriber.peer }));
+        subscriber.onEnd(() => this.#driver.dispatch({ type: 'Unused', peer: subscriber.peer }));
         // After the gestures that came before it on the link, because they may make the peer a mutual.
         host.after('pals', () => host.watched(topic(), subscriber, answer));
       },
@@ -576,7 +584,7 @@ export class Peers {
       record: (peer, record) => this.#learn(peer, record),
       overlay: (peer, name, payload) => this.overlays.received(peer, name, payload),
       find: (peer, sought) => {
-        if (this.overlays.admits(peer)) this.#asked(peer, sought);
+        if (this.overlays.admits(peer)) this.#onFind(peer, sought);
       },
       barrier: (done) => host.barrier(done),
     });
@@ -590,12 +598,12 @@ export class Peers {
   #learn(from: PeerId, record: Uint8Array): void {
     const learnt = this.#addresses.learn(record, from);
     if (!learnt.ok) this.#options.events.count({ type: 'misbehaved', peer: from, reason: `record: ${learnt.reason}` });
-    else if (learnt.changed) this.#steps.tell({ type: 'AddressesChanged', peer: learnt.id });
+    else if (learnt.changed) this.#driver.dispatch({ type: 'AddressesChanged', peer: learnt.id });
   }
 
   /** A peer asks where another one is. We answer only if both are pals of ours that added us. */
-  #asked(peer: PeerId, sought: PeerId): void {
-    const isFriend = this.#people.isMutual(peer) && this.#people.isMutual(sought);
+  #onFind(peer: PeerId, sought: PeerId): void {
+    const isFriend = this.#connections.isMutual(peer) && this.#connections.isMutual(sought);
     const { record } = this.#addresses.contact(sought);
     if (isFriend && record !== undefined) this.router.record(peer, record);
   }

@@ -3,7 +3,7 @@ import { firstValueFrom } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
-import type { Greeted, NearbyPerson } from '../../network/nearby/port.ts';
+import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts';
 
 export class PeopleSearch {
   readonly #node: HearsayNode;

@@ -2,7 +2,7 @@
 import type { App } from '../app.ts';
 import type { SavedGroup } from '../../groups/invites/directory-agent.ts';
 import type { Kept } from '../../groups/keepers/server/wire.ts';
-import type { Outlook } from '../../network/peers/people/outlook.ts';
+import type { PalLinkStatus } from '../../network/peers/connections/pal-status.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-config.ts';
 
@@ -22,7 +22,7 @@ export interface PageAddress {
   readonly urlOnce: string;
 }
 
-export interface PalOutlook extends Outlook {
+export interface PalOutlook extends PalLinkStatus {
   /** What others call the pal in one of our groups. */
   readonly name?: string;
 }

@@ -4,8 +4,8 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_CONTACTS } from '../../network/hyparview/config.ts';
-import { sample } from '../../network/hyparview/dice.ts';
-import type { Contact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
+import { sample } from '../../network/hyparview/random-choice.ts';
+import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
 import type { Random } from '../../base/random.ts';
 import type { Actor, SimulatedNode } from './nodes.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
@@ -15,9 +15,9 @@ export class Attacker implements Actor {
   readonly #node: SimulatedNode;
   readonly #random: Random;
   /** All attackers so far. */
-  readonly #gang: readonly Contact[];
+  readonly #gang: readonly OverlayContact[];
   /** Picks the next node to join. */
-  readonly #victim: () => Contact;
+  readonly #victim: () => OverlayContact;
   readonly #intervalMs: number;
   readonly #links = new Set<PeerId>();
   #generation = 0;
@@ -25,8 +25,8 @@ export class Attacker implements Actor {
   constructor(
     network: SimulatedNetwork,
     node: SimulatedNode,
-    gang: readonly Contact[],
-    victim: () => Contact,
+    gang: readonly OverlayContact[],
+    victim: () => OverlayContact,
     intervalMs: number,
   ) {
     this.#network = network;
@@ -91,7 +91,7 @@ export class Attacker implements Actor {
     }
   }
 
-  #ask({ peer }: Contact, type: 'Join' | 'Neighbor'): void {
+  #ask({ peer }: OverlayContact, type: 'Join' | 'Neighbor'): void {
     this.#generation += 1;
     const about = { generation: this.#generation, leaf: false, record: undefined };
     this.#network.connect(
@@ -101,7 +101,7 @@ export class Attacker implements Actor {
     );
   }
 
-  #accomplices(): Contact[] {
+  #accomplices(): OverlayContact[] {
     return sample(this.#gang, MAX_CONTACTS, this.#random);
   }
 

@@ -1,5 +1,5 @@
 /** Measures graphs: paths, floods, clustering, degrees and components. Pure. */
-import { sample } from '../../network/hyparview/dice.ts';
+import { sample } from '../../network/hyparview/random-choice.ts';
 import type { Random } from '../../base/random.ts';
 
 /**

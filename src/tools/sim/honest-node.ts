@@ -1,15 +1,15 @@
 /** A simulated node that runs the package's own overlay core and address book. Pure. */
 import type { PeerId } from '../../base/ids.ts';
-import { pickJoins, pickProbe, probeDelayMs } from '../../network/hyparview/contacts/address-picks.ts';
+import { pickJoins, pickProbe, probeDelayMs } from '../../network/hyparview/contacts/probe-selection.ts';
 import { ContactBook } from '../../network/hyparview/contacts/contact-book.ts';
 import { HyParView } from '../../network/hyparview/hyparview.ts';
-import type { OverlayEffect, OverlayEvent, OverlayInput, Role } from '../../network/hyparview/messages.ts';
+import type { OverlayEffect, OverlayEvent, OverlayInput, OverlayRole } from '../../network/hyparview/messages.ts';
 import type { Random } from '../../base/random.ts';
 import type { Actor, NodeIndex, SimulatedNode } from './nodes.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
 
 /** It does nothing until it gets a `JoinRequested`. */
-export function addHonest(network: SimulatedNetwork, role: Role = 'member'): NodeIndex {
+export function addHonest(network: SimulatedNetwork, role: OverlayRole = 'member'): NodeIndex {
   const added = network.addActor((node) => new HonestNode(network, node, network.random.fork(`node ${node.index}`)));
   network.input(added, { type: 'Started', role, record: undefined });
   return added;

@@ -1,6 +1,6 @@
 /** The nodes of a simulated network, and the codes of their inputs in the trace. Pure. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Contact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
+import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
 
 /** Nodes are numbered from 0, in the order they were added. */
 export type NodeIndex = number;
@@ -15,7 +15,7 @@ export interface Actor {
 
 export interface SimulatedNode {
   readonly index: NodeIndex;
-  readonly contact: Contact;
+  readonly contact: OverlayContact;
   actor: Actor;
   alive: boolean;
   /** Its part of a network that is cut. */

@@ -6,7 +6,7 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { OverlayConfig } from '../../network/hyparview/config.ts';
-import type { Contact, OverlayInput, OverlayMessage, OverlayTimer } from '../../network/hyparview/messages.ts';
+import type { OverlayContact, OverlayInput, OverlayMessage, OverlayTimer } from '../../network/hyparview/messages.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { Agenda } from './agenda.ts';
@@ -71,7 +71,7 @@ export class SimulatedNetwork {
     return node.index;
   }
 
-  contactOf(node: NodeIndex): Contact {
+  contactOf(node: NodeIndex): OverlayContact {
     return this.#node(node).contact;
   }
 

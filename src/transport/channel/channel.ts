@@ -10,7 +10,7 @@ import { atTurnEnd } from '../../base/util/turn-end.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 import type { ChannelFault } from './fault.ts';
-import { FrameReader, FrameWriter, MAX_CHANNEL_MESSAGE_BYTES } from './frames.ts';
+import { ChannelFrameReader, ChannelFrameWriter, MAX_CHANNEL_MESSAGE_BYTES } from './frames.ts';
 import type { Control, Inbound } from './frames.ts';
 import { AnsweringSide, DiallingSide } from './handshake.ts';
 import type { HandshakeSide, HandshakeStep, Party } from './handshake.ts';
@@ -89,13 +89,13 @@ export class SecureChannel {
    * from them.
    */
   #side: HandshakeSide | undefined;
-  readonly #writer: FrameWriter;
-  readonly #reader = new FrameReader();
+  readonly #writer: ChannelFrameWriter;
+  readonly #reader = new ChannelFrameReader();
   #state: State = 'handshake';
   #peer: PeerId | undefined;
   #version = FIRST_VERSION;
-  #sending: Direction | undefined;
-  #receiving: Direction | undefined;
+  #sending: FrameCipher | undefined;
+  #receiving: FrameCipher | undefined;
   #frames = 0;
   #sentBytes = 0;
   #receivedBytes = 0;
@@ -117,7 +117,7 @@ export class SecureChannel {
     this.#options = options;
     this.#connection = connection;
     const maxFrameBytes = (connection.safeMessageBytes ?? MAX_MESSAGE_BYTES) - TAG_BYTES;
-    this.#writer = new FrameWriter(
+    this.#writer = new ChannelFrameWriter(
       (frame) => this.#sendNow(this.#sending!.seal(frame, connection.scratch)),
       maxFrameBytes,
     );
@@ -290,8 +290,8 @@ export class SecureChannel {
     this.#peer = peer;
     this.#version = version;
     this.#side = undefined;
-    this.#sending = new Direction(send, rekeyAfter);
-    this.#receiving = new Direction(receive, rekeyAfter);
+    this.#sending = new FrameCipher(send, rekeyAfter);
+    this.#receiving = new FrameCipher(receive, rekeyAfter);
     if (message !== undefined) {
       this.#state = 'admission';
       return this.#ask(message);
@@ -401,7 +401,7 @@ export class SecureChannel {
  * Seals or opens the frames of one direction, in order. It takes a new key after a number of frames or bytes, which
  * both ends count alike.
  */
-export class Direction {
+export class FrameCipher {
   readonly #cipher: CipherState;
   readonly #rekeyAfter: RekeyAfter;
   #frames = 0;

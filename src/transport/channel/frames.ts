@@ -73,7 +73,7 @@ const MAX_HEADER_BYTES = 3;
 const MIN_CHUNK_BYTES = 1024;
 
 /** Packs messages into as few frames as possible, without cutting messages of up to 32 KiB. */
-export class FrameWriter {
+export class ChannelFrameWriter {
   readonly #emit: (frame: Uint8Array) => void;
   readonly #maxFrameBytes: number;
   readonly #chunkBytes: number;
@@ -163,7 +163,7 @@ function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): U
 }
 
 /** Takes frames apart and joins chunks. After a fault it is unusable. */
-export class FrameReader {
+export class ChannelFrameReader {
   /**
    * The chunks so far of an unfinished message. Copied, or a chunk of one byte would keep its whole frame in memory.
    */

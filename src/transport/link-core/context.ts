@@ -3,7 +3,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { Connections } from './connections.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkEffect, LinkLimits, LinkNeed } from './events.ts';
-import { checkIntervalMs, doubt } from './vitals.ts';
+import { checkIntervalMs, startProbe } from './liveness.ts';
 
 export class LinkContext {
   readonly self: PeerId;
@@ -39,7 +39,7 @@ export class LinkContext {
   }
 
   /** Lets this connection carry the link to the peer from now on. */
-  carry(peer: PeerId, connection: ConnectionState): void {
+  assignLink(peer: PeerId, connection: ConnectionState): void {
     this.connections.move(connection, 'linked', this.nowMs);
     connection.heardAtMs = this.nowMs;
     this.links.set(peer, connection);
@@ -53,8 +53,8 @@ export class LinkContext {
   }
 
   /** Ends a link soon, unless the peer answers a ping. */
-  doubt(connection: ConnectionState, patienceMs: number): void {
-    doubt(connection, patienceMs, this.nowMs);
+  probe(connection: ConnectionState, patienceMs: number): void {
+    startProbe(connection, patienceMs, this.nowMs);
     this.emit({ type: 'Ping', connection: connection.id });
     this.checkWithin(patienceMs);
   }

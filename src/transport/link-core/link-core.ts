@@ -16,20 +16,20 @@ import type { ConnectionState } from './connections.ts';
 import { LinkContext } from './context.ts';
 import { CROWDED, LOST } from './events.ts';
 import type { ConnectionId, LinkEffect, LinkInput, LinkLimits, LinkNeed, Reading } from './events.ts';
-import { linkToEnd, rangeOf } from './link-to-end.ts';
-import { DUPLICATE, Rivals } from './rivals.ts';
-import { checkBuffer, checkIntervalMs, checkSilence, DRAIN_POLL_MS, restartClocks } from './vitals.ts';
-import type { Finding } from './vitals.ts';
+import { linkToEvict, rangeOf } from './link-eviction.ts';
+import { DUPLICATE, DuplicateConnections } from './duplicate-connections.ts';
+import { checkBuffer, checkIntervalMs, checkSilence, DRAIN_POLL_MS, restartClocks } from './liveness.ts';
+import type { Finding } from './liveness.ts';
 
 /**
  * How long a link may be silent after this machine woke up or changed networks (our choice: five slow round trips, so
  * that a new link is there within 5 s).
  */
-const WAKE_PATIENCE_MS = 1_500;
+const WAKE_TIMEOUT_MS = 1_500;
 
 export class LinkCore {
   readonly #context: LinkContext;
-  readonly #rivals: Rivals;
+  readonly #duplicates: DuplicateConnections;
   #lastId = 0;
   /** When the shell's timer fires. */
   #timerMs = Infinity;
@@ -37,7 +37,7 @@ export class LinkCore {
   /** @param needOf how much the link to a peer is needed. Asked only when links run short. */
   constructor(self: PeerId, limits: LinkLimits, needOf: (peer: PeerId) => LinkNeed = () => 'needed') {
     this.#context = new LinkContext(self, limits, needOf);
-    this.#rivals = new Rivals(this.#context);
+    this.#duplicates = new DuplicateConnections(this.#context);
   }
 
   /** A new id, for a connection that begins in the shell. */
@@ -116,13 +116,13 @@ export class LinkCore {
     if (closing || !room)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });
     // An honest handshake takes two round trips, so the oldest is the least likely to be one.
-    const [oldest] = this.#crowdOfHalfOpen(carrier);
+    const [oldest] = this.#halfOpenToEvict(carrier);
     if (oldest !== undefined) this.#cut(oldest, 'half-open');
     connections.add(id, 'accepted', nowMs, hostPrefix, carrier);
   }
 
   /** The half-open connections of which one gives way to a new one. None while there is room. */
-  #crowdOfHalfOpen(carrier: string | undefined): readonly ConnectionState[] {
+  #halfOpenToEvict(carrier: string | undefined): readonly ConnectionState[] {
     const { connections, limits } = this.#context;
     const halfOpen = connections.in('accepted');
     // A friend who carries may lie about who calls, so all that it brings gets the places of one range.
@@ -139,20 +139,20 @@ export class LinkCore {
     connection.peer = peer;
     connection.isCarried = isCarried;
     if (peer === self) {
-      this.#turnAway(connection, 'self');
+      this.#refuse(connection, 'self');
     } else if (current !== undefined) {
-      this.#rivals.contest(peer, current, connection);
+      this.#duplicates.resolve(peer, current, connection);
     } else if (links.size >= limits.maxLinks && !this.#makeRoom(connection)) {
-      this.#turnAway(connection, 'full');
+      this.#refuse(connection, 'full');
     } else {
-      this.#context.carry(peer, connection);
+      this.#context.assignLink(peer, connection);
       this.#context.emit({ type: 'Up', peer, connection: connection.id });
-      if (connection.carrier !== undefined) this.#freeCalls(connection.carrier);
+      if (connection.carrier !== undefined) this.#freeRelayCircuits(connection.carrier);
     }
   }
 
   /** A friend carries few calls for us, and cannot tell which ones we need. Idle links get half of them. */
-  #freeCalls(carrier: string): void {
+  #freeRelayCircuits(carrier: string): void {
     const { links, limits, needOf } = this.#context;
     const idle = [...links].flatMap(([peer, link]) =>
       link.carrier === carrier && needOf(peer) === 'idle' ? [link] : [],
@@ -164,12 +164,12 @@ export class LinkCore {
 
   /** Ends a link for another one, if any gives way. */
   #makeRoom(newcomer: ConnectionState): boolean {
-    const peer = linkToEnd(this.#context.links, newcomer, this.#context.needOf)?.peer;
+    const peer = linkToEvict(this.#context.links, newcomer, this.#context.needOf)?.peer;
     if (peer !== undefined) this.#onDisconnectRequested(peer, CROWDED);
     return peer !== undefined;
   }
 
-  #turnAway(connection: ConnectionState, reason: string): void {
+  #refuse(connection: ConnectionState, reason: string): void {
     this.#context.emit({ type: 'Refuse', connection: connection.id, reason });
     this.#context.connections.move(connection, 'leaving', this.#context.nowMs);
   }
@@ -179,7 +179,8 @@ export class LinkCore {
   #onGoawayReceived(id: ConnectionId, reason: string): void {
     const connection = this.#context.connections.get(id);
     if (connection?.peer === undefined || (connection.stage !== 'losing' && connection.stage !== 'linked')) return;
-    if (connection.stage === 'losing' || reason === DUPLICATE) return this.#rivals.givenUp(connection.peer, connection);
+    if (connection.stage === 'losing' || reason === DUPLICATE)
+      return this.#duplicates.givenUp(connection.peer, connection);
     connection.heardGoaway = true;
     this.#linkDown(connection, reason);
     this.#context.leave(connection, reason);
@@ -192,7 +193,7 @@ export class LinkCore {
 
   #forget(connection: ConnectionState, reason: string): void {
     const { stage } = connection;
-    if (stage === 'linked' && !this.#rivals.fallBack(connection)) this.#linkDown(connection, reason);
+    if (stage === 'linked' && !this.#duplicates.fallBack(connection)) this.#linkDown(connection, reason);
     this.#context.connections.forget(connection);
   }
 
@@ -240,7 +241,7 @@ export class LinkCore {
       if (connection?.stage !== 'linked') continue;
       // Frames from before are no sign of life.
       connection.frames = frames;
-      this.#context.doubt(connection, WAKE_PATIENCE_MS);
+      this.#context.probe(connection, WAKE_TIMEOUT_MS);
     }
   }
 

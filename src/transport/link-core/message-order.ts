@@ -14,7 +14,7 @@ const HEAD_BYTES = 64;
  * What a message is. next: hand it over. early: others come before it, over a slower connection. again: the peer has
  * begun a new link.
  */
-export type Arrival = 'next' | 'early' | 'again';
+export type MessageArrival = 'next' | 'early' | 'again';
 
 export class MessageOrder {
   /** The message to hand over next. */
@@ -35,7 +35,7 @@ export class MessageOrder {
   }
 
   /** A message came. If it is early, it waits here for {@link take}. */
-  received(connection: ConnectionId, message: Uint8Array): Arrival {
+  received(connection: ConnectionId, message: Uint8Array): MessageArrival {
     const number = this.#numbers.get(connection) ?? 0;
     this.#numbers.set(connection, number + 1);
     if (number < this.#next) return 'again';

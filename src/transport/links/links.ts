@@ -9,8 +9,8 @@ import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { Link } from '../../base/metrics.ts';
 import { hostPrefix, parseAddress } from '../address/address.ts';
-import { withoutQuestion } from '../address/by-chance.ts';
-import { keyIn } from '../address/door.ts';
+import { withoutPermissionPrompt } from '../address/dial-order.ts';
+import { nearbyKeyIn } from '../address/relay-address.ts';
 import { handshakeError, isNotHearsay } from '../channel/fault.ts';
 import { MAX_CHANNEL_MESSAGE_BYTES } from '../channel/frames.ts';
 import { FIRST_VERSION } from '../channel/hello.ts';
@@ -19,15 +19,15 @@ import { LOST } from '../link-core/events.ts';
 import type { LinkInput } from '../link-core/events.ts';
 import { LinkCore } from '../link-core/link-core.ts';
 import type { MessageOrder } from '../link-core/message-order.ts';
-import { firstToAnswer } from '../first-to-answer.ts';
+import { firstToAnswer } from '../happy-eyeballs.ts';
 import type { Connection, Listening, Visitor } from '../transport.ts';
-import { LinkPerformer } from './link-performer.ts';
-import type { OpenLink } from './link-performer.ts';
+import { LinkEffectRunner } from './link-effects.ts';
+import type { OpenLink } from './link-effects.ts';
 import { listLinks } from './list-links.ts';
 import { closed, OpenConnections } from './open-connections.ts';
 import type { OpenConnection, Traffic } from './open-connections.ts';
 import type { LinksOptions } from './options.ts';
-import { Outbox } from './outbox.ts';
+import { LinkEventQueue } from './event-queue.ts';
 
 const loadDnsaddr = /* @__PURE__ */ lazily(() => import('../address/dnsaddr.ts'));
 
@@ -35,7 +35,7 @@ const loadDnsaddr = /* @__PURE__ */ lazily(() => import('../address/dnsaddr.ts')
 const NETWORK_KEY_BYTES = 32;
 
 /** The end of a search. `isForeign`: only something other than hearsay answered. */
-export interface Found {
+export interface SearchResult {
   readonly peer: PeerId | undefined;
   readonly isForeign: boolean;
 }
@@ -47,9 +47,9 @@ export type AnyLinks = Pick<Links, keyof Links>;
 export class Links {
   readonly #options: LinksOptions;
   readonly #core: LinkCore;
-  readonly #outbox = new Outbox();
+  readonly #eventQueue = new LinkEventQueue();
   readonly #connections: OpenConnections;
-  readonly #performer: LinkPerformer;
+  readonly #effects: LinkEffectRunner;
   readonly #openLinks: ReadonlyMap<PeerId, OpenLink>;
   readonly #listenings = new Set<Listening>();
   /** Dials under way, by what they are for. */
@@ -68,7 +68,7 @@ export class Links {
     expect(keyBytes === NETWORK_KEY_BYTES, 'networkKey', `to have ${NETWORK_KEY_BYTES} bytes`, keyBytes);
     this.#options = options;
     this.#core = new LinkCore(identity.id, limits, needOf);
-    this.#connections = new OpenConnections(options, this.#outbox, {
+    this.#connections = new OpenConnections(options, this.#eventQueue, {
       listenerFor: (connection) => ({
         onReady: (peer) => this.#onReady(connection, peer),
         onMessage: (message) => this.#onMessage(connection, message),
@@ -83,13 +83,13 @@ export class Links {
       isUp: (peer) => this.isUp(peer),
       isClosing: () => this.#closing !== undefined,
     });
-    this.#performer = new LinkPerformer(options, this.#connections, this.#outbox, {
+    this.#effects = new LinkEffectRunner(options, this.#connections, this.#eventQueue, {
       onTimer: (readings) => this.#happened({ type: 'TimerFired', readings }),
     });
-    this.#openLinks = this.#performer.openLinks;
+    this.#openLinks = this.#effects.openLinks;
     this.#stopWaking = onWake(() => {
-      this.#outbox.add(() => events.onWoken());
-      this.#happened({ type: 'Woken', readings: this.#performer.readings });
+      this.#eventQueue.add(() => events.onWoken());
+      this.#happened({ type: 'Woken', readings: this.#effects.readings });
     });
   }
 
@@ -116,7 +116,7 @@ export class Links {
    */
   async openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
     const onVisitor = (visitor: Visitor): void => {
-      const key = keyIn(visitor.path);
+      const key = nearbyKeyIn(visitor.path);
       if (key === undefined || !admits(key)) return visitor.refuse();
       const socket = visitor.admit();
       if (socket !== undefined) this.#accept(socket);
@@ -290,12 +290,12 @@ export class Links {
     this.#call({ type: 'CloseRequested' });
     if (this.#connections.size > 0) await empty;
     await Promise.all([...this.#listenings].map((listening) => listening.close()));
-    this.#performer.stop();
-    this.#outbox.deliver();
+    this.#effects.stop();
+    this.#eventQueue.deliver();
   }
 
   /** Dials all addresses of a peer, or those that an address stands for, until one answers. Never throws. */
-  async search(target: string): Promise<Found> {
+  async search(target: string): Promise<SearchResult> {
     const isAddress = !isPeerId(target);
     const dial = (address: string): Promise<PeerId> =>
       this.#dial(address, isAddress ? parseAddress(address).peer : target, !isAddress);
@@ -304,7 +304,7 @@ export class Links {
     try {
       const addresses = isAddress
         ? await this.#resolve(target)
-        : await withoutQuestion(this.#options.addressesOf(target));
+        : await withoutPermissionPrompt(this.#options.addressesOf(target));
       return { peer: await firstToAnswer(addresses, dial, mayHurry), isForeign: false };
     } catch (error) {
       return { peer: undefined, isForeign: error instanceof AggregateError && error.errors.every(isNotHearsay) };
@@ -316,8 +316,8 @@ export class Links {
       if (parseAddress(address).scheme !== 'dnsaddr') return [address];
       return await (await loadDnsaddr()).resolveAddress(address, this.#abort.signal);
     } catch (error) {
-      this.#outbox.add(() => this.#options.events.onDialFailed(undefined, address, error as HearsayError));
-      this.#outbox.deliverLater();
+      this.#eventQueue.add(() => this.#options.events.onDialFailed(undefined, address, error as HearsayError));
+      this.#eventQueue.deliverLater();
       throw error;
     }
   }
@@ -330,12 +330,12 @@ export class Links {
 
   #call(input: LinkInput): void {
     this.#step(input);
-    this.#outbox.deliverLater();
+    this.#eventQueue.deliverLater();
   }
 
   #happened(input: LinkInput): void {
     this.#step(input);
-    this.#outbox.deliver();
+    this.#eventQueue.deliver();
   }
 
   #step(input: LinkInput): void {
@@ -344,7 +344,7 @@ export class Links {
     this.#stepping = true;
     try {
       for (let head = this.#inputs.shift(); head !== undefined; head = this.#inputs.shift()) {
-        for (const effect of this.#core.step(head, performance.now())) this.#performer.perform(effect);
+        for (const effect of this.#core.step(head, performance.now())) this.#effects.perform(effect);
       }
     } finally {
       this.#stepping = false;
@@ -367,11 +367,11 @@ export class Links {
     this.#step({ type: 'Authenticated', connection: connection.id, peer, isCarried: connection.isCarried });
     if (!connection.reported) connection.request?.resolve(peer);
     connection.reported = true;
-    this.#outbox.deliver();
+    this.#eventQueue.deliver();
   }
 
   #onMessage({ id, channel }: OpenConnection, message: Uint8Array): void {
-    if (this.#outbox.events.length > 0) this.#outbox.deliver();
+    if (this.#eventQueue.events.length > 0) this.#eventQueue.deliver();
     const peer = channel?.peer;
     const link = peer === undefined ? undefined : this.#openLinks.get(peer);
     if (peer === undefined || link === undefined) return;
@@ -413,7 +413,7 @@ export class Links {
     this.#step({ type: 'Closed', connection: connection.id, reason });
     this.#reorder(connection, (order) => order.ended(connection.id));
     this.#connections.report(connection, reason, error);
-    this.#outbox.deliver();
+    this.#eventQueue.deliver();
     if (this.#connections.size === 0) this.#onEmpty?.();
   }
 }

@@ -2,8 +2,8 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { Link } from '../../base/metrics.ts';
 import { parseAddress } from '../address/address.ts';
-import { doorPathIn } from '../address/door.ts';
-import type { OpenLink } from './link-performer.ts';
+import { pathSuffixIn } from '../address/relay-address.ts';
+import type { OpenLink } from './link-effects.ts';
 import type { OpenConnections } from './open-connections.ts';
 
 /** Also pings each peer, so that the next call knows the round trip of now. */
@@ -20,7 +20,7 @@ export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections:
     return {
       peer,
       isCarried,
-      via: via ?? (isCarried && address !== undefined ? hosts.get(hostOf(address)) : undefined),
+      via: via ?? (isCarried && address !== undefined ? hosts.get(relayOf(address)) : undefined),
       address,
       sentBytes,
       receivedBytes,
@@ -31,7 +31,7 @@ export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections:
 }
 
 /** Where the friend listens who has a door at this address. */
-function hostOf(door: string): string {
+function relayOf(door: string): string {
   const { url } = parseAddress(door);
-  return url.slice(0, url.length - doorPathIn(url).length);
+  return url.slice(0, url.length - pathSuffixIn(url).length);
 }

@@ -5,7 +5,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
-import { isDoor } from '../address/door.ts';
+import { isRelayAddress } from '../address/relay-address.ts';
 import { SecureChannel } from '../channel/channel.ts';
 import type { ChannelListener } from '../channel/channel.ts';
 import { handshakeError } from '../channel/fault.ts';
@@ -13,10 +13,10 @@ import type { ChannelFault } from '../channel/fault.ts';
 import type { ConnectionId } from '../link-core/events.ts';
 import { unreachable } from '../transport.ts';
 import type { Connection, Listening } from '../transport.ts';
-import { Credentials, transportSecret } from './credentials.ts';
+import { StaticKey, transportSecret } from './static-key.ts';
 import type { LinksOptions, Vetted } from './options.ts';
-import type { Outbox } from './outbox.ts';
-import { ReadingTurns } from './reading-turns.ts';
+import type { LinkEventQueue } from './event-queue.ts';
+import { ReadScheduler } from './read-scheduler.ts';
 import { TransportsByScheme } from './transports-by-scheme.ts';
 
 /** A caller of `connect`. */
@@ -69,21 +69,21 @@ const ALLOWED: Vetted = { ok: true };
 
 export class OpenConnections {
   readonly #options: LinksOptions;
-  readonly #outbox: Outbox;
+  readonly #eventQueue: LinkEventQueue;
   readonly #port: OpenConnectionsPort;
-  readonly #credentials: Credentials;
+  readonly #staticKey: StaticKey;
   readonly #transports: TransportsByScheme;
   readonly #connections = new Map<ConnectionId, OpenConnection>();
-  readonly #turns = new ReadingTurns();
+  readonly #readScheduler = new ReadScheduler();
   /** Over connections that have ended. */
   #past: Traffic = { sentBytes: 0, receivedBytes: 0 };
 
-  constructor(options: LinksOptions, outbox: Outbox, port: OpenConnectionsPort) {
+  constructor(options: LinksOptions, outbox: LinkEventQueue, port: OpenConnectionsPort) {
     const { identity, networkId, networkKey, now, transports } = options;
     this.#options = options;
-    this.#outbox = outbox;
+    this.#eventQueue = outbox;
     this.#port = port;
-    this.#credentials = new Credentials(identity, { id: networkId, key: networkKey }, now());
+    this.#staticKey = new StaticKey(identity, { id: networkId, key: networkKey }, now());
     this.#transports = new TransportsByScheme(transports);
   }
 
@@ -155,15 +155,16 @@ export class OpenConnections {
     const isFriend = (): boolean =>
       connection.channel?.peer === undefined || needOf === undefined || needOf(connection.channel.peer) === 'needed';
     const { dialled, address, expected } = connection;
-    connection.isCarried = address === undefined ? socket.carrier !== undefined : isDoor(parseAddress(address).url);
+    connection.isCarried =
+      address === undefined ? socket.carrier !== undefined : isRelayAddress(parseAddress(address).url);
     connection.channel = new SecureChannel({
       connection: socket,
-      party: this.#credentials.party(now()),
+      party: this.#staticKey.party(now()),
       dialled,
       isCarried: connection.isCarried,
       expected,
       now,
-      inTurn: (listener) => this.#turns.share(socket, listener, isFriend),
+      inTurn: (listener) => this.#readScheduler.share(socket, listener, isFriend),
       listener: {
         ...this.#port.listenerFor(connection),
         onClose: (fault) =>
@@ -196,14 +197,14 @@ export class OpenConnections {
     const { events } = this.#options;
     const peer = channel?.peer ?? expected;
     if (address === undefined || error === undefined) {
-      this.#outbox.add(() => events.onRefused(reason, channel?.remoteHost ?? ''));
+      this.#eventQueue.add(() => events.onRefused(reason, channel?.remoteHost ?? ''));
     } else if (peer !== undefined && this.#port.isUp(peer)) {
       request?.resolve(peer);
     } else if (this.#port.isClosing()) {
       request?.reject(closed());
     } else {
       request?.reject(error);
-      this.#outbox.add(() => events.onDialFailed(expected, address, error));
+      this.#eventQueue.add(() => events.onDialFailed(expected, address, error));
     }
   }
 
@@ -227,7 +228,7 @@ function notDialled(address: string): HearsayError {
 function dialError(fault: ChannelFault, address: string): HearsayError {
   const error = handshakeError(fault, address);
   // A friend who carries may let us in before it knows that nobody will answer.
-  const isNobody = isDoor(parseAddress(address).url) && ['closed', 'lost'].includes(fault.reason);
+  const isNobody = isRelayAddress(parseAddress(address).url) && ['closed', 'lost'].includes(fault.reason);
   return isNobody ? unreachable(address, error) : error;
 }
 

@@ -47,7 +47,7 @@ export class TransportsByScheme {
   #serving(scheme: string, address: string): Transport {
     const transport = this.#transports.get(scheme);
     if (transport !== undefined) return transport;
-    // A scheme with a plus is for a friend's door (network/relay/with-doors.ts). No user writes it.
+    // A scheme with a plus is for a friend's door (network/relay/relay-client.ts). No user writes it.
     const schemes = [...this.#transports.keys()].filter((each) => !each.includes('+'));
     const rule = `to begin with one of ${schemes.map((each) => `${each}://`).join(', ')}`;
     throw new HearsayError('HEARSAY_BAD_ADDRESS', { field: 'address', rule, value: address });

@@ -1,7 +1,7 @@
 /** Addresses of the form `rtc://<IP address>:<port>/<fingerprint>`, perhaps with a door behind it. Pure. */
 import { HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../address/address.ts';
-import { doorPathIn } from '../address/door.ts';
+import { pathSuffixIn } from '../address/relay-address.ts';
 import { parseIp } from '../address/ip.ts';
 
 export interface RtcAddress {
@@ -24,7 +24,7 @@ export function rtcAddress(text: string, use: 'dial' | 'listen'): RtcAddress {
     url.startsWith('rtc://') &&
     parseIp(host) !== undefined &&
     port !== undefined &&
-    door === doorPathIn(url) &&
+    door === pathSuffixIn(url) &&
     (use === 'listen' || fingerprint !== '');
   if (isWhole) return { url, host, port, fingerprint, door };
   const rule =

@@ -4,10 +4,10 @@ import type { Transport } from '../transport.ts';
 import { cannotListen } from '../ws/browser-ws.ts';
 import { rtcAddress } from './address.ts';
 import { DataConnection } from './data-connection.ts';
-import { describeEnd, readOwnEnd } from './sdp.ts';
-import type { End } from './description.ts';
-import { dial, meet } from './end.ts';
-import type { EndOptions, RtcEnd } from './end.ts';
+import { writeSdp, readOwnSdp } from './sdp.ts';
+import type { EndpointDescription } from './description.ts';
+import { dial, holePunch } from './endpoint.ts';
+import type { EndpointOptions, RtcEndpoint } from './endpoint.ts';
 
 export function rtc(): Transport {
   return {
@@ -15,8 +15,8 @@ export function rtc(): Transport {
     listen: async (address) => {
       throw cannotListen(rtcAddress(address, 'listen').url);
     },
-    dial: async (address, signal) => dial(openEnd, rtcAddress(address, 'dial'), signal),
-    meet: async (meeting) => meet(openEnd, meeting),
+    dial: async (address, signal) => dial(openEndpoint, rtcAddress(address, 'dial'), signal),
+    meet: async (meeting) => holePunch(openEndpoint, meeting),
   };
 }
 
@@ -25,13 +25,13 @@ export function answerStun(_host: string, _port: number): Promise<undefined> {
   return Promise.resolve(undefined);
 }
 
-function openEnd({ remoteHost, stun, onOpen, onLost }: EndOptions): RtcEnd {
+function openEndpoint({ remoteHost, stun, onOpen, onLost }: EndpointOptions): RtcEndpoint {
   const peer = open(
     stun.map(({ host, port }) => ({ urls: `stun:${host.includes(':') ? `[${host}]` : host}:${port}` })),
   );
   const channel = peer.createDataChannel('', { negotiated: true, id: 0 });
   channel.binaryType = 'arraybuffer';
-  let part: End['part'] = 'offer';
+  let part: EndpointDescription['part'] = 'offer';
   const connection = new DataConnection(remoteHost, {
     send: (message) => {
       if (channel.readyState === 'open') channel.send(message as string);
@@ -59,13 +59,13 @@ function openEnd({ remoteHost, stun, onOpen, onLost }: EndOptions): RtcEnd {
     begin: async (offer) => {
       if (offer !== undefined) {
         part = 'answer';
-        await peer.setRemoteDescription({ type: 'offer', sdp: describeEnd(offer) });
+        await peer.setRemoteDescription({ type: 'offer', sdp: writeSdp(offer) });
       }
       await peer.setLocalDescription();
     },
     gathered,
-    own: () => readOwnEnd(peer.localDescription?.sdp ?? '', part),
-    answered: (answer) => peer.setRemoteDescription({ type: 'answer', sdp: describeEnd(answer) }),
+    own: () => readOwnSdp(peer.localDescription?.sdp ?? '', part),
+    answered: (answer) => peer.setRemoteDescription({ type: 'answer', sdp: writeSdp(answer) }),
   };
 }
 

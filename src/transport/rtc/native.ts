@@ -4,10 +4,10 @@ import type { PeerConnection, RtcConfig } from 'node-datachannel';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { DataConnection } from './data-connection.ts';
-import { withoutNames } from './description.ts';
-import type { End } from './description.ts';
-import { describeEnd, readOwnEnd } from './sdp.ts';
-import type { EndOptions, RtcEnd } from './end.ts';
+import { withoutMdnsCandidates } from './description.ts';
+import type { EndpointDescription } from './description.ts';
+import { writeSdp, readOwnSdp } from './sdp.ts';
+import type { EndpointOptions, RtcEndpoint } from './endpoint.ts';
 
 export type Library = typeof nodeDatachannel;
 
@@ -27,15 +27,15 @@ const CONFIG = { disableAutoNegotiation: true, maxMessageSize: 65_536 };
 /** @param own the name and password of this end, random by default */
 export function openNative(
   { PeerConnection }: Library,
-  { remoteHost, stun, onOpen, onLost }: EndOptions,
+  { remoteHost, stun, onOpen, onLost }: EndpointOptions,
   config: Partial<RtcConfig> = {},
-  own?: Pick<End, 'name' | 'password'>,
-): RtcEnd {
+  own?: Pick<EndpointDescription, 'name' | 'password'>,
+): RtcEndpoint {
   const iceServers = stun.map(({ host: hostname, port }) => ({ hostname, port }));
   const peer: PeerConnection = new PeerConnection('hearsay', { iceServers, ...CONFIG, ...config });
   const channel = peer.createDataChannel('', { negotiated: true, id: 0 });
   let isOver = false;
-  let part: End['part'] = 'offer';
+  let part: EndpointDescription['part'] = 'offer';
   const connection = new DataConnection(remoteHost, {
     send: (message) => {
       try {
@@ -70,12 +70,12 @@ export function openNative(
     begin: (offer) => {
       if (offer !== undefined) {
         part = 'answer';
-        peer.setRemoteDescription(describeEnd(withoutNames(offer)), 'offer');
+        peer.setRemoteDescription(writeSdp(withoutMdnsCandidates(offer)), 'offer');
       }
       peer.setLocalDescription(part, own === undefined ? {} : { iceUfrag: own.name, icePwd: own.password });
     },
     gathered,
-    own: () => readOwnEnd(peer.localDescription()?.sdp ?? '', part),
-    answered: (answer) => peer.setRemoteDescription(describeEnd(withoutNames(answer)), 'answer'),
+    own: () => readOwnSdp(peer.localDescription()?.sdp ?? '', part),
+    answered: (answer) => peer.setRemoteDescription(writeSdp(withoutMdnsCandidates(answer)), 'answer'),
   };
 }

@@ -6,12 +6,12 @@ import { bindFailed } from '../transport.ts';
 import type { Listening, Transport } from '../transport.ts';
 import { rtcAddress } from './address.ts';
 import type { RtcAddress } from './address.ts';
-import { dial, meet } from './end.ts';
+import { dial, holePunch } from './endpoint.ts';
 import { loadNative, openNative } from './native.ts';
 import { firstStunServer } from './stun-server.ts';
-import { StunAnswers } from './stun.ts';
+import { StunResponder } from './stun.ts';
 import { UdpPort } from './udp-port.ts';
-import type { Reception } from './udp-port.ts';
+import type { InboundHandlers } from './udp-port.ts';
 import { UdpSockets } from './udp-sockets.ts';
 
 // Few nodes listen here, and the curve is large.
@@ -32,7 +32,7 @@ export function rtc(): Transport {
     meet: async (meeting) => {
       const library = await loadNative();
       const stun = await firstStunServer(meeting.stun);
-      return meet((options) => openNative(library, options), { ...meeting, stun });
+      return holePunch((options) => openNative(library, options), { ...meeting, stun });
     },
   };
 }
@@ -41,7 +41,7 @@ export function rtc(): Transport {
 export async function answerStun(host: string, port: number): Promise<(() => void) | undefined> {
   const sockets = await UdpSockets.open(host, port).catch(() => undefined);
   if (sockets === undefined) return undefined;
-  const answers = new StunAnswers();
+  const answers = new StunResponder();
   sockets.onPacket = (packet, from) => {
     const answer = answers.to(packet, from);
     if (answer !== undefined) sockets.send(answer, from);
@@ -52,7 +52,7 @@ export async function answerStun(host: string, port: number): Promise<(() => voi
 async function listen(
   ports: Map<string, UdpPort>,
   { host, port: wanted, url }: RtcAddress,
-  reception: Reception,
+  reception: InboundHandlers,
   secret: Uint8Array,
 ): Promise<Listening> {
   const library = await loadNative();

@@ -4,17 +4,17 @@
  */
 import { assert } from '../../base/errors.ts';
 import { parseIp } from '../address/ip.ts';
-import { ICE_TEXT, isHomeName, MAX_OWN, MAX_SEEN } from './description.ts';
-import type { Candidate, End } from './description.ts';
+import { ICE_TEXT, isMdnsName, MAX_HOST_CANDIDATES, MAX_REFLEXIVE_CANDIDATES } from './description.ts';
+import type { Candidate, EndpointDescription } from './description.ts';
 
 const SETUP = { offer: 'actpass', answer: 'active' };
 
-export function describeEnd({ name, password, fingerprint, part, candidates }: End): string {
+export function writeSdp({ name, password, fingerprint, part, candidates }: EndpointDescription): string {
   const isClean =
     ICE_TEXT.test(name) &&
     ICE_TEXT.test(password) &&
     /^[0-9a-f]{64}$/.test(fingerprint) &&
-    candidates.every(({ host, port }) => isPlace(host) && Number.isInteger(port));
+    candidates.every(({ host, port }) => isCandidateHost(host) && Number.isInteger(port));
   assert(isClean, 'only checked values are written into a session description');
   return [
     'v=0',
@@ -37,24 +37,24 @@ export function describeEnd({ name, password, fingerprint, part, candidates }: E
 }
 
 /** Reads what our own library says about us. */
-export function readOwnEnd(sdp: string, part: End['part']): End {
+export function readOwnSdp(sdp: string, part: EndpointDescription['part']): EndpointDescription {
   const value = (name: string): string => new RegExp(`^a=${name}(\\S+)`, 'm').exec(sdp)?.[1] ?? '';
   const candidates = (kind: string, max: number): readonly Candidate[] =>
     Array.from(
       sdp.matchAll(new RegExp(`^a=candidate:\\S+ 1 UDP \\d+ (\\S+) (\\d+) typ ${kind}`, 'gim')),
       ([, host = '', port]) => ({ host, port: Number(port) }),
     )
-      .filter(({ host }) => isPlace(host))
+      .filter(({ host }) => isCandidateHost(host))
       .slice(0, max);
   return {
     name: value('ice-ufrag:'),
     password: value('ice-pwd:'),
     fingerprint: value('fingerprint:sha-256 ').replaceAll(':', '').toLowerCase(),
     part,
-    candidates: [...candidates('host', MAX_OWN), ...candidates('srflx', MAX_SEEN)],
+    candidates: [...candidates('host', MAX_HOST_CANDIDATES), ...candidates('srflx', MAX_REFLEXIVE_CANDIDATES)],
   };
 }
 
-function isPlace(host: string): boolean {
-  return parseIp(host) !== undefined || isHomeName(host);
+function isCandidateHost(host: string): boolean {
+  return parseIp(host) !== undefined || isMdnsName(host);
 }

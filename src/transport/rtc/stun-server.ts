@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Candidate } from './description.ts';
-import { ignore, reply } from './route.ts';
-import { readSuccess, TRANSACTION_BYTES, writeQuestion } from './stun.ts';
+import { ignore, reply } from './loopback-proxy.ts';
+import { readSuccess, TRANSACTION_BYTES, writeBindingRequest } from './stun.ts';
 
 /** Our choice: longer than a round trip around the world. */
-const PATIENCE_MS = 500;
+const TIMEOUT_MS = 500;
 
 /**
  * The first of these to answer, or all if none does. The library asks only one, which it picks by chance, and a router
@@ -22,8 +22,8 @@ export async function firstStunServer(servers: readonly Candidate[]): Promise<re
       const question = questions.find(({ transaction }) => answer?.equals(transaction) === true);
       if (question !== undefined) resolve([question.server]);
     });
-    setTimeout(() => resolve(servers), PATIENCE_MS).unref();
-    for (const { server, transaction } of questions) reply(socket, writeQuestion(transaction), server);
+    setTimeout(() => resolve(servers), TIMEOUT_MS).unref();
+    for (const { server, transaction } of questions) reply(socket, writeBindingRequest(transaction), server);
   });
   return answered.finally(() => socket.close());
 }

@@ -45,8 +45,8 @@ export function readSuccess(packet: Buffer): Buffer | undefined {
   return attributesOf(packet, SUCCESS) === undefined ? undefined : transactionOf(packet);
 }
 
-/** Asks somebody who runs {@link StunAnswers} how it sees us. */
-export function writeQuestion(transaction: Buffer): Buffer {
+/** Asks somebody who runs {@link StunResponder} how it sees us. */
+export function writeBindingRequest(transaction: Buffer): Buffer {
   return withLength(head(REQUEST, transaction), HEAD_BYTES);
 }
 
@@ -67,7 +67,7 @@ export function writeRequest({ transaction, username }: BindingRequest, password
  * Tells those who ask without a name how we see them, so that they can tell their friends where they are behind their
  * routers.
  */
-export class StunAnswers {
+export class StunResponder {
   #second = 0;
   #count = 0;
 
@@ -78,7 +78,8 @@ export class StunAnswers {
   to(packet: Buffer, { host, port }: { readonly host: string; readonly port: number }): Buffer | undefined {
     const attributes = attributesOf(packet, REQUEST);
     const ip = parseIp(host);
-    if (attributes === undefined || attributes.has(USERNAME) || ip === undefined || !this.#hasTime()) return undefined;
+    if (attributes === undefined || attributes.has(USERNAME) || ip === undefined || !this.#isWithinRate())
+      return undefined;
     const answer = Buffer.concat([
       head(SUCCESS, transactionOf(packet)),
       attribute(MAPPED, mappedAddress(ip, port, packet)),
@@ -86,7 +87,7 @@ export class StunAnswers {
     return withLength(answer, answer.length);
   }
 
-  #hasTime(): boolean {
+  #isWithinRate(): boolean {
     const second = Math.floor(performance.now() / 1000);
     if (second !== this.#second) this.#count = 0;
     this.#second = second;

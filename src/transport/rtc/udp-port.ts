@@ -3,17 +3,17 @@
  * its own, which listens on this computer only, and we pass the packets between it and its caller. Shell.
  */
 import type { Connection, Visitor } from '../transport.ts';
-import { Callers, keyOf, makeRoom } from './callers.ts';
-import type { Caller, Sender } from './callers.ts';
+import { AddressValidator, keyOf, makeRoom } from './address-validation.ts';
+import type { Caller, UdpSender } from './address-validation.ts';
 import type { Certificate } from './certificate.ts';
 import { openNative } from './native.ts';
 import type { Library } from './native.ts';
-import { ignore, LOOPBACK, Route } from './route.ts';
-import { StunAnswers } from './stun.ts';
+import { ignore, LOOPBACK, LoopbackProxy } from './loopback-proxy.ts';
+import { StunResponder } from './stun.ts';
 import type { UdpSockets } from './udp-sockets.ts';
 
 /** Takes those who call. */
-export interface Reception {
+export interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
 }
@@ -22,12 +22,12 @@ export class UdpPort {
   readonly certificate: Certificate;
   readonly #library: Library;
   readonly #sockets: UdpSockets;
-  readonly #callers: Callers;
-  readonly #stun = new StunAnswers();
+  readonly #validator: AddressValidator;
+  readonly #stun = new StunResponder();
   /** By the caller's address. */
-  readonly #routes = new Map<string, Route>();
+  readonly #proxies = new Map<string, LoopbackProxy>();
   /** Undefined while nobody listens here. Connections stay. */
-  reception: Reception | undefined;
+  reception: InboundHandlers | undefined;
   readonly #onEmpty: () => void;
 
   /** @param onEmpty called when nobody listens here any more, and the last connection is gone */
@@ -36,7 +36,7 @@ export class UdpPort {
     this.certificate = certificate;
     this.#sockets = sockets;
     this.#onEmpty = onEmpty;
-    this.#callers = new Callers(passwordOf(certificate), (packet, to) => sockets.send(packet, to));
+    this.#validator = new AddressValidator(passwordOf(certificate), (packet, to) => sockets.send(packet, to));
     sockets.onPacket = (packet, from) => this.#onPacket(packet, from);
   }
 
@@ -46,19 +46,19 @@ export class UdpPort {
 
   /** Frees the port, unless somebody listens or talks here. */
   closeIfEmpty(): void {
-    if (this.reception !== undefined || this.#routes.size > 0) return;
+    if (this.reception !== undefined || this.#proxies.size > 0) return;
     this.#sockets.close();
     this.#onEmpty();
   }
 
-  #onPacket(packet: Buffer, from: Sender): void {
-    const route = this.#routes.get(keyOf(from));
+  #onPacket(packet: Buffer, from: UdpSender): void {
+    const route = this.#proxies.get(keyOf(from));
     if (route !== undefined) return route.toNative(packet);
     const answer = this.#stun.to(packet, from);
     if (answer !== undefined) return this.#sockets.send(answer, from);
-    const caller = this.reception === undefined ? undefined : this.#callers.received(packet, from);
+    const caller = this.reception === undefined ? undefined : this.#validator.received(packet, from);
     if (caller === undefined) return;
-    const routes = [...this.#routes.values()];
+    const routes = [...this.#proxies.values()];
     // A caller with several addresses says the same from each. One is enough.
     if (
       routes.some((other) => other.caller.called === caller.called) ||
@@ -73,18 +73,18 @@ export class UdpPort {
 
   #open(caller: Caller): void {
     const key = keyOf(caller);
-    const route = new Route(caller, {
+    const route = new LoopbackProxy(caller, {
       toCaller: (packet) => this.#sockets.send(packet, caller),
       ready: () => this.#receive(route),
       over: () => {
-        this.#routes.delete(key);
+        this.#proxies.delete(key);
         this.closeIfEmpty();
       },
     });
-    this.#routes.set(key, route);
+    this.#proxies.set(key, route);
   }
 
-  #receive(route: Route): void {
+  #receive(route: LoopbackProxy): void {
     const { host, door } = route.caller;
     if (this.reception === undefined) return route.end();
     const { onConnection, onVisitor } = this.reception;
@@ -99,7 +99,7 @@ export class UdpPort {
   }
 
   /** Opens a native end for the caller. @returns `undefined` if the system has no room for one */
-  #connect(route: Route, onOpen: (connection: Connection) => void): Connection | undefined {
+  #connect(route: LoopbackProxy, onOpen: (connection: Connection) => void): Connection | undefined {
     const { certificate, key } = this.certificate;
     const { host, called, name, password } = route.caller;
     const config = {

@@ -8,15 +8,15 @@ import type { Socket } from 'node:dgram';
 import { isIPv4, isIPv6 } from 'node:net';
 import { localHosts } from '../../base/platform/network-interfaces.ts';
 import { onWake } from '../../base/platform/wake-detector.ts';
-import type { Sender } from './callers.ts';
-import { ignore, reply } from './route.ts';
+import type { UdpSender } from './address-validation.ts';
+import { ignore, reply } from './loopback-proxy.ts';
 
 /** Our choice. The likeliest addresses come first, and most of the others belong to containers. */
 const MAX_OWN = 16;
 
 export class UdpSockets {
   /** Set this in the same turn. */
-  onPacket: (packet: Buffer, from: Sender) => void = ignore;
+  onPacket: (packet: Buffer, from: UdpSender) => void = ignore;
   /** Takes what no other socket takes. */
   readonly #main: Socket;
   /** By address. */
@@ -47,7 +47,7 @@ export class UdpSockets {
   }
 
   /** Sends from the address that the receiver asked. */
-  send(packet: Buffer, to: Sender): void {
+  send(packet: Buffer, to: UdpSender): void {
     const own = this.#own.get(to.asked ?? '');
     if (own !== undefined) return reply(own, packet, to);
     const isMapped = isIPv4(to.host) && isIPv6(this.#main.address().address);

@@ -15,14 +15,14 @@ import { expect } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { parseAddress } from '../address/address.ts';
 import type { Address } from '../address/address.ts';
-import { doorPathIn } from '../address/door.ts';
+import { pathSuffixIn } from '../address/relay-address.ts';
 import { handshakeError, isNotHearsay } from '../channel/fault.ts';
-import { firstToAnswer } from '../first-to-answer.ts';
+import { firstToAnswer } from '../happy-eyeballs.ts';
 import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable } from '../transport.ts';
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
 import { SUBPROTOCOL, wsAddress } from './options.ts';
 import type { WsTransportOptions } from './options.ts';
-import { boundWaiting } from './waiting-sockets.ts';
+import { limitPendingUpgrades } from './pending-upgrades.ts';
 import { WsConnection } from './ws-connection.ts';
 
 const DEFAULT_MAX_SOCKETS = 1024;
@@ -30,7 +30,7 @@ const DEFAULT_MAX_SOCKETS = 1024;
  * The share of them that may be no WebSockets yet (our choice: the default leaves room for three times
  * `limits.maxLinks`).
  */
-const WAITING_SHARE = 1 / 4;
+const PENDING_UPGRADE_SHARE = 1 / 4;
 
 /** For both ends of a connection. */
 const SOCKET_OPTIONS = {
@@ -84,7 +84,7 @@ export function wsTransport(options: WsTransportOptions = {}): Transport {
 }
 
 /** Takes those who dial us. */
-interface Reception {
+interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
   /** Where a page may come from, if we serve one. */
@@ -94,7 +94,7 @@ interface Reception {
 async function listen(
   ws: typeof Ws,
   at: Address,
-  reception: Reception,
+  reception: InboundHandlers,
   options: WsTransportOptions,
 ): Promise<Listening> {
   const server = await openServer(at, options);
@@ -130,7 +130,9 @@ export async function openServer(
       ? (await import('node:http')).createServer(HTTP_OPTIONS, page ?? refuse)
       : await openTlsServer(at, tls, page ?? refuse);
   server.maxConnections = maxSockets;
-  boundWaiting(server, Math.ceil(maxSockets * WAITING_SHARE), (host) => onRefused?.('too-many-sockets', host));
+  limitPendingUpgrades(server, Math.ceil(maxSockets * PENDING_UPGRADE_SHARE), (host) =>
+    onRefused?.('too-many-sockets', host),
+  );
   server.on('drop', (data) => onRefused?.('too-many-sockets', data?.remoteAddress ?? ''));
   server.on('clientError', (_error, socket) => {
     onRefused?.('bad-http', hostOf(socket));
@@ -157,7 +159,7 @@ async function openTlsServer(at: Address, tls: WsTransportOptions['tls'], refuse
 function acceptUpgrades(
   { WebSocketServer }: typeof Ws,
   server: Server,
-  { onConnection, onVisitor, hosts }: Reception,
+  { onConnection, onVisitor, hosts }: InboundHandlers,
   options: WsTransportOptions,
 ): void {
   const { onRefused } = options;
@@ -187,7 +189,7 @@ function acceptUpgrades(
       upgrades.handleUpgrade(request, socket, head, (webSocket) =>
         done(new WsConnection(webSocket, socket, remoteHost, false)),
       );
-    const path = doorPathIn(request.url ?? '');
+    const path = pathSuffixIn(request.url ?? '');
     if (onVisitor === undefined || path === '' || isForeignPage(request, options, hosts)) upgrade(onConnection);
     else
       onVisitor({

@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS } from '../../../src/network/hyparview/config.ts';
 import { HyParView } from '../../../src/network/hyparview/hyparview.ts';
 import type {
-  Contact,
+  OverlayContact,
   OverlayEffect,
   OverlayEvent,
   OverlayInput,
@@ -158,7 +158,7 @@ function wrongMessage(to: string, sent: OverlayMessage, used: Map<string, number
 
 function wrongViews(core: HyParView, up: ReadonlySet<string>): string[] {
   const { activeView, leaves } = core;
-  const passive = core.passiveView.map(({ peer: id }: Contact) => id);
+  const passive = core.passiveView.map(({ peer: id }: OverlayContact) => id);
   const all = [...activeView, ...leaves, ...passive];
   const faults: string[] = [];
   if (activeView.length > CONFIG.activeViewSize) faults.push('the active view is too large');

@@ -5,12 +5,12 @@ import type { OverlayConfig } from '../../../src/network/hyparview/config.ts';
 import { HyParView } from '../../../src/network/hyparview/hyparview.ts';
 import { PARTING_NONCE } from '../../../src/network/hyparview/messages.ts';
 import type {
-  Contact,
+  OverlayContact,
   OverlayEffect,
   OverlayEvent,
   OverlayInput,
   OverlayMessage,
-  Role,
+  OverlayRole,
 } from '../../../src/network/hyparview/messages.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 
@@ -18,7 +18,7 @@ export function peerOf(number: number): PeerId {
   return number.toString(16).padStart(64, '0') as PeerId;
 }
 
-export function contactOf(number: number): Contact {
+export function contactOf(number: number): OverlayContact {
   return { peer: peerOf(number), record: Uint8Array.of(number) };
 }
 
@@ -31,7 +31,7 @@ export class Bench {
   readonly config: OverlayConfig;
   nowMs = 1_000_000;
 
-  constructor(given: Partial<OverlayConfig> = {}, role: Role = 'member', seed = 1) {
+  constructor(given: Partial<OverlayConfig> = {}, role: OverlayRole = 'member', seed = 1) {
     this.config = { ...DEFAULT_OVERLAY_CONFIG, ...given };
     this.core = new HyParView(ME, this.config, seededRandom(seed));
     this.step({ type: 'Started', role, record: MY_RECORD });

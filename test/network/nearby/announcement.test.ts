@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { readService, serviceOf } from '../../../src/network/nearby/announcement.ts';
 import type { Announcement, Service } from '../../../src/network/nearby/announcement.ts';
-import { disguiseOf, memberMark } from '../../../src/network/nearby/disguise.ts';
+import { blindedIdOf, topicTag } from '../../../src/network/nearby/blinded-ids.ts';
 
 const ANN = 'a'.repeat(64) as PeerId;
 const id = '0123456789abcdef';
@@ -10,7 +10,7 @@ const good: Service = { name: `${id}._hearsay._tcp.local`, port: 7_700, text: []
 
 test.each<Announcement>([
   { id, port: 1, disguise: undefined, name: undefined },
-  { id, port: 65_535, disguise: disguiseOf(ANN, id).shown, name: 'Ann & Bob 🎈' },
+  { id, port: 65_535, disguise: blindedIdOf(ANN, id).shown, name: 'Ann & Bob 🎈' },
   { id, port: 3, disguise: undefined, name: 'Ann \u{1F469}\u200d\u{1F4BB}' },
   { id, port: 2, disguise: undefined, name: undefined, members: Array<string>(16).fill('0123abcd') },
 ])('an announcement comes back as it was: $port', (announcement) => {
@@ -40,23 +40,23 @@ test.each([
 });
 
 test('a disguise shows another hash for each salt, and its key does not show', () => {
-  const one = disguiseOf(ANN, '0000000000000001');
-  const other = disguiseOf(ANN, '0000000000000002');
+  const one = blindedIdOf(ANN, '0000000000000001');
+  const other = blindedIdOf(ANN, '0000000000000002');
   expect(one.shown.slice(16)).not.toBe(other.shown.slice(16));
   expect(one.shown).not.toContain(one.key.slice(0, 8));
   // Whoever knows the id finds both again from what is shown.
-  expect(disguiseOf(ANN, one.shown)).toEqual(one);
+  expect(blindedIdOf(ANN, one.shown)).toEqual(one);
 });
 
 test('the tag of a topic is another one in each announcement, and its key does not show', () => {
-  const [one, other] = [memberMark('topic', id, '10.0.0.1'), memberMark('topic', '0'.repeat(16), '10.0.0.1')];
+  const [one, other] = [topicTag('topic', id, '10.0.0.1'), topicTag('topic', '0'.repeat(16), '10.0.0.1')];
   expect(one).toEqual({
     tag: expect.stringMatching(/^[0-9a-f]{8}$/),
     key: expect.stringMatching(/^[0-9a-f]{32}$/),
   });
   expect(one.tag).not.toBe(other.tag);
-  expect(memberMark('another', id, '10.0.0.1').tag).not.toBe(one.tag);
+  expect(topicTag('another', id, '10.0.0.1').tag).not.toBe(one.tag);
   // Others cannot repeat an announcement as their own, and so find out who calls.
-  expect(memberMark('topic', id, '10.0.0.2').tag).not.toBe(one.tag);
+  expect(topicTag('topic', id, '10.0.0.2').tag).not.toBe(one.tag);
   expect(one.key).not.toContain(one.tag);
 });

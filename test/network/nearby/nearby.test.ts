@@ -9,9 +9,9 @@ import { createIdentity, createNode, wsTransport } from '../../../src/index.ts';
 import type { Connection, HearsayNode, Identity, NearbyPerson, NodeOptions } from '../../../src/index.ts';
 import { readService } from '../../../src/network/nearby/announcement.ts';
 import type { Announcement } from '../../../src/network/nearby/announcement.ts';
-import { disguiseOf } from '../../../src/network/nearby/disguise.ts';
-import { loadMulticast, LocalNetwork } from '../../../src/network/nearby/local-network.ts';
-import { gateAt } from '../../../src/transport/address/door.ts';
+import { blindedIdOf } from '../../../src/network/nearby/blinded-ids.ts';
+import { loadMulticast, Mdns } from '../../../src/network/nearby/mdns.ts';
+import { nearbyAddress } from '../../../src/transport/address/relay-address.ts';
 import { spawnFixture } from '../../support/child.ts';
 
 const open: HearsayNode[] = [];
@@ -85,13 +85,13 @@ test('the port that a node announces answers only those who know its id', async 
   const ann = await start({ nearby: 'pals' });
   const announced = await new Promise<Announcement>((resolve) => {
     void loadMulticast().then((makeSocket) => {
-      const network = new LocalNetwork(makeSocket, ['127.0.0.1'], {
-        onAsked: () => undefined,
-        onTold: (_host, service) => {
+      const network = new Mdns(makeSocket, ['127.0.0.1'], {
+        onQuery: () => undefined,
+        onAnnouncement: (_host, service) => {
           const announcement = readService(service);
           if (
             announcement?.disguise === undefined ||
-            disguiseOf(ann.id, announcement.disguise).shown !== announcement.disguise
+            blindedIdOf(ann.id, announcement.disguise).shown !== announcement.disguise
           )
             return;
           void network.close();
@@ -99,14 +99,14 @@ test('the port that a node announces answers only those who know its id', async 
         },
         onError: () => undefined,
       });
-      network.ask();
+      network.query();
     });
   });
   expect(announced.name).toBeUndefined();
   const dial = (key: string): Promise<Connection> =>
-    wsTransport().dial(gateAt(`ws://127.0.0.1:${announced.port}`, key), new AbortController().signal);
+    wsTransport().dial(nearbyAddress(`ws://127.0.0.1:${announced.port}`, key), new AbortController().signal);
   await expect(dial('0'.repeat(32))).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
-  (await dial(disguiseOf(ann.id, announced.disguise!).key)).terminate();
+  (await dial(blindedIdOf(ann.id, announced.disguise!).key)).terminate();
 });
 
 test('without the package, the error names it', async () => {

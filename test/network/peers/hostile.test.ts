@@ -7,9 +7,9 @@ import { defineMarks, withGossip } from '../../../src/index.ts';
 import type { Agent, AgentEvent, GossipApp, HearsayNode, NodeEvent } from '../../../src/index.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
 import { encodePayload } from '../../../src/marks/payload.ts';
-import { decodeOverlay } from '../../../src/network/peers/overlays/messages.ts';
+import { decodeOverlay } from '../../../src/network/peers/overlays/overlay-codec.ts';
 import { encodeMessage } from '../../../src/network/peers/wire/messages.ts';
-import type { Message } from '../../../src/network/peers/wire/messages.ts';
+import type { NodeMessage } from '../../../src/network/peers/wire/messages.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { HostilePeer } from '../../support/hostile-peer.ts';
 import { TestNetwork, befriend, next } from '../../support/nodes.ts';
@@ -114,7 +114,7 @@ const payload = fc.oneof(
 );
 
 /** Well-formed messages with random contents. */
-function message(topics: readonly string[]): fc.Arbitrary<Message> {
+function message(topics: readonly string[]): fc.Arbitrary<NodeMessage> {
   const topic = fc.constantFrom(...topics);
   const shortText = text.filter((value) => Buffer.byteLength(value) < 200);
   return fc.oneof(
@@ -217,13 +217,13 @@ describe('random and forbidden messages', () => {
 describe('floods', () => {
   /** Twice the largest of these bounds, and some more. */
   const COUNT = 2_500;
-  const flood = (eve: HostilePeer, make: (n: number) => Message): void => {
+  const flood = (eve: HostilePeer, make: (n: number) => NodeMessage): void => {
     for (let n = 0; n < COUNT; n += 1) eve.send(make(n));
   };
 
   test.each<{
     name: string;
-    make: (n: number, topic: string) => Message;
+    make: (n: number, topic: string) => NodeMessage;
     check?: (eve: HostilePeer) => Promise<void> | void;
   }>([
     {

@@ -1,8 +1,8 @@
 /** A friend's door passes the tests for transports, over WebSockets and in memory. */
 import { describe, test } from '@jest/globals';
-import { callOf } from '../../../src/network/relay/call.ts';
-import { Carrier } from '../../../src/network/relay/carrier.ts';
-import { waitingAddress, withDoors } from '../../../src/network/relay/with-doors.ts';
+import { reservationIdOf } from '../../../src/network/relay/relay-protocol.ts';
+import { RelayServer } from '../../../src/network/relay/relay-server.ts';
+import { relayListenAddress, withRelayClient } from '../../../src/network/relay/relay-client.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
@@ -18,7 +18,7 @@ import { wsTransport } from '../../../src/transport/ws/ws.ts';
 const limits = nodeLimits({ maxCarriedBytesPerSecond: 1e12, maxCarriedBurstBytes: 1e12 });
 
 async function atADoor(ofCarrier: Transport, ours: Transport, address: string): Promise<TransportUnderTest> {
-  const carrier = new Carrier('pals', systemClock, limits);
+  const carrier = new RelayServer('pals', systemClock, limits);
   const listening = await ofCarrier.listen(
     address,
     (connection) => connection.terminate(),
@@ -26,12 +26,12 @@ async function atADoor(ofCarrier: Transport, ours: Transport, address: string): 
   );
   let friends = 0;
   return {
-    transport: withDoors(ours),
+    transport: withRelayClient(ours),
     listenAddress: () => {
       const secret = primitives().randomBytes(16);
       friends += 1;
-      carrier.promise(`${friends}`.repeat(64) as PeerId, callOf(secret), true);
-      return waitingAddress(listening.address, secret);
+      carrier.reserve(`${friends}`.repeat(64) as PeerId, reservationIdOf(secret), true);
+      return relayListenAddress(listening.address, secret);
     },
     dispose: async () => {
       carrier.close();

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { issueCertificate } from '../../../src/transport/channel/certificate.ts';
-import { Direction, REKEY_AFTER, SecureChannel } from '../../../src/transport/channel/channel.ts';
+import { FrameCipher, REKEY_AFTER, SecureChannel } from '../../../src/transport/channel/channel.ts';
 import type { ChannelOptions } from '../../../src/transport/channel/channel.ts';
 import { handshakeError } from '../../../src/transport/channel/fault.ts';
 import type { ChannelFault } from '../../../src/transport/channel/fault.ts';
@@ -136,7 +136,7 @@ async function byHand(): Promise<{ readonly bob: End; send(frame: Uint8Array): v
   const [near, far] = await pipe();
   const bob = new End(far, { identity: bobsIdentity }, false);
   const dialler = new DiallingSide(party({}), undefined);
-  let sending: Direction | undefined;
+  let sending: FrameCipher | undefined;
   near.send(dialler.hello());
   near.listen({
     onMessage: (message) => {
@@ -144,7 +144,7 @@ async function byHand(): Promise<{ readonly bob: End; send(frame: Uint8Array): v
       const step = dialler.receive(message, NOW_MS);
       if (step.type !== 'done') return;
       near.send(step.message ?? bytes());
-      sending = new Direction(step.send, REKEY_AFTER);
+      sending = new FrameCipher(step.send, REKEY_AFTER);
     },
     onClose: () => undefined,
   });
@@ -623,7 +623,7 @@ describe('rekey', () => {
     { name: 'after the given number of frames', rekeyAfter: { frames: 2, bytes: 1000 }, sizes: [1, 1, 1] },
     { name: 'after the given number of sealed bytes', rekeyAfter: { frames: 100, bytes: 64 }, sizes: [16, 16, 16] },
   ])('a key changes $name, and not before', ({ rekeyAfter, sizes }) => {
-    const direction = new Direction(new CipherState(key(3)), rekeyAfter);
+    const direction = new FrameCipher(new CipherState(key(3)), rekeyAfter);
     const plain = new CipherState(key(3));
     expect(sizes.map((size) => plain.open(direction.seal(new Uint8Array(size))) !== undefined)).toEqual([
       true,

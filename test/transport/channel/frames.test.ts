@@ -2,8 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import {
   CHUNK_BYTES,
-  FrameReader,
-  FrameWriter,
+  ChannelFrameReader,
+  ChannelFrameWriter,
   MAX_CHANNEL_MESSAGE_BYTES,
   MAX_FRAME_BYTES,
   MAX_REASON_LENGTH,
@@ -14,7 +14,7 @@ type Sent = Uint8Array | Control;
 
 function pack(sent: readonly Sent[], maxFrameBytes?: number): Uint8Array[] {
   const frames: Uint8Array[] = [];
-  const writer = new FrameWriter((frame) => frames.push(frame.slice()), maxFrameBytes);
+  const writer = new ChannelFrameWriter((frame) => frames.push(frame.slice()), maxFrameBytes);
   for (const one of sent) {
     if (one instanceof Uint8Array) writer.addMessage(one);
     else writer.addControl(one);
@@ -24,7 +24,7 @@ function pack(sent: readonly Sent[], maxFrameBytes?: number): Uint8Array[] {
 }
 
 function readAll(frames: readonly Uint8Array[]): Inbound[] {
-  const reader = new FrameReader();
+  const reader = new ChannelFrameReader();
   return frames.flatMap((frame) => {
     const read = reader.read(frame);
     if (!read.ok) throw new Error(read.reason);
@@ -69,7 +69,7 @@ describe('writing', () => {
     fc.assert(
       fc.property(fc.nat(40_000), fc.nat(40_000), (first, second) => {
         const frames: Uint8Array[] = [];
-        const writer = new FrameWriter((frame) => frames.push(Uint8Array.from(frame)));
+        const writer = new ChannelFrameWriter((frame) => frames.push(Uint8Array.from(frame)));
         writer.addMessage(message(first), message(second));
         writer.end();
         const whole = Uint8Array.from([...message(first), ...message(second)]);
@@ -98,7 +98,7 @@ describe('writing', () => {
 
   test('a writer uses its buffer again after a small frame, and the next frame has only its own bytes', () => {
     const [frames, buffers] = [[] as Uint8Array[], new Set<ArrayBufferLike>()];
-    const writer = new FrameWriter((frame) => {
+    const writer = new ChannelFrameWriter((frame) => {
       frames.push(frame.slice());
       buffers.add(frame.buffer);
     });
@@ -112,7 +112,7 @@ describe('writing', () => {
 
   test('a writer copies each message at once, and is empty after `end`', () => {
     const frames: Uint8Array[] = [];
-    const writer = new FrameWriter((frame) => frames.push(frame.slice()));
+    const writer = new ChannelFrameWriter((frame) => frames.push(frame.slice()));
     const sent = message(20);
     writer.addMessage(sent);
     sent.fill(0);
@@ -188,7 +188,7 @@ describe('reading', () => {
     },
   ];
   test.each(faults)('reading $name', ({ frames, result }) => {
-    const reader = new FrameReader();
+    const reader = new ChannelFrameReader();
     expect(frames.map((frame) => reader.read(frame)).at(-1)).toEqual(result);
   });
 
@@ -216,7 +216,7 @@ describe('reading', () => {
   });
 
   test('an unfinished message keeps its chunks in memory, but not their frames', () => {
-    const reader = new FrameReader();
+    const reader = new ChannelFrameReader();
     // A chunk of one byte, then a ping.
     const frames = Array.from({ length: 400 }, (_, i) => Uint8Array.of(5, i & 0xff, 6, 0));
     for (const frame of frames) {
@@ -296,7 +296,7 @@ describe('properties', () => {
   test('no bytes make a frame reader throw', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 5 }), (frames) => {
-        const reader = new FrameReader();
+        const reader = new ChannelFrameReader();
         for (const frame of frames) reader.read(frame);
       }),
       { numRuns: 2000 },

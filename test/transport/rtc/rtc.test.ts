@@ -7,7 +7,7 @@ import { afterAll, expect, test } from '@jest/globals';
 import { parseAddress } from '../../../src/transport/address/address.ts';
 import { rtcAddress } from '../../../src/transport/rtc/address.ts';
 import { certificateFrom } from '../../../src/transport/rtc/certificate.ts';
-import { describeEnd, readOwnEnd } from '../../../src/transport/rtc/sdp.ts';
+import { writeSdp, readOwnSdp } from '../../../src/transport/rtc/sdp.ts';
 import { rtcTransport } from '../../../src/transport/rtc/rtc-transport.ts';
 import { writeRequest } from '../../../src/transport/rtc/stun.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
@@ -63,7 +63,7 @@ test('a browser that hides its address tells the name by which its own network k
     part: 'offer',
     candidates,
   } as const;
-  expect(readOwnEnd(describeEnd(end), 'offer')).toEqual(end);
+  expect(readOwnSdp(writeSdp(end), 'offer')).toEqual(end);
 });
 
 test('no text of a peer gets into a session description', () => {
@@ -74,7 +74,7 @@ test('no text of a peer gets into a session description', () => {
     part: 'offer',
     candidates: [{ host: '192.0.2.1', port: 1 }],
   } as const;
-  expect(describeEnd(end)).toContain('a=candidate:1 1 UDP 16777216 192.0.2.1 1 typ host\r\n');
+  expect(writeSdp(end)).toContain('a=candidate:1 1 UDP 16777216 192.0.2.1 1 typ host\r\n');
   const tricks = [
     { name: 'them\r\na=x' },
     { password: 'p\n' },
@@ -83,7 +83,7 @@ test('no text of a peer gets into a session description', () => {
     { candidates: [{ host: '192.0.2.1', port: NaN }] },
   ];
   for (const trick of tricks)
-    expect(() => describeEnd({ ...end, ...trick })).toThrow(expect.objectContaining({ code: 'HEARSAY_INVARIANT' }));
+    expect(() => writeSdp({ ...end, ...trick })).toThrow(expect.objectContaining({ code: 'HEARSAY_INVARIANT' }));
 });
 
 test('after a flood of forged calls a real caller gets in', async () => {

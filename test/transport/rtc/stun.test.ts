@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { firstStunServer } from '../../../src/transport/rtc/stun-server.ts';
 import { answerStun } from '../../../src/transport/rtc/rtc.ts';
-import { reply } from '../../../src/transport/rtc/route.ts';
-import { readRequest, StunAnswers } from '../../../src/transport/rtc/stun.ts';
+import { reply } from '../../../src/transport/rtc/loopback-proxy.ts';
+import { readRequest, StunResponder } from '../../../src/transport/rtc/stun.ts';
 
 // RFC 5769, 2.1 to 2.3.
 const HEAD = '2112a442b7e7a701bc34d686fa87dfae';
@@ -22,12 +22,12 @@ test.each([
   ['::ffff:192.0.2.1', '002000080001a147e112a643'],
   ['2001:db8:1234:5678:11:2233:4455:6677', '002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9'],
 ])('whoever asks from %s learns how we see it, as in RFC 5769', (host, mapped) => {
-  const answer = new StunAnswers().to(Buffer.from(`00010000${HEAD}`, 'hex'), { host, port: 32853 });
+  const answer = new StunResponder().to(Buffer.from(`00010000${HEAD}`, 'hex'), { host, port: 32853 });
   expect(answer?.toString('hex')).toBe(`0101${(mapped.length / 2).toString(16).padStart(4, '0')}${HEAD}${mapped}`);
 });
 
 test('a flood of questions gets a hundred answers a second', () => {
-  const answers = new StunAnswers();
+  const answers = new StunResponder();
   const ask = (): unknown => answers.to(Buffer.from(`00010000${HEAD}`, 'hex'), { host: '192.0.2.1', port: 1 });
   const answered = Array.from({ length: 1_000 }, ask).filter((answer) => answer !== undefined);
   // The second may change meanwhile.

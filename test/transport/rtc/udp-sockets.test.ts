@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import os from 'node:os';
 import { afterAll, afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { answerStun } from '../../../src/transport/rtc/rtc.ts';
-import { writeQuestion } from '../../../src/transport/rtc/stun.ts';
+import { writeBindingRequest } from '../../../src/transport/rtc/stun.ts';
 
 const friend = createSocket('udp4');
 afterAll(() => void friend.close());
@@ -25,7 +25,7 @@ afterEach(() => {
 /** Asks until somebody answers, because sockets open a little later. @returns who answers */
 async function answerFrom(host: string, port: number): Promise<string> {
   const answer = once(friend, 'message') as Promise<[Buffer, { address: string }]>;
-  friend.send(writeQuestion(Buffer.alloc(12)), port, host);
+  friend.send(writeBindingRequest(Buffer.alloc(12)), port, host);
   return (await answer)[1].address;
 }
 

@@ -18,7 +18,7 @@ import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
 import { savedPals, toEffect } from '../../../pals/pals-effects.ts';
 import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
-import { BOOK_KEY } from '../../../network/peers/addresses/addresses.ts';
+import { BOOK_KEY } from '../../../network/peers/addresses/address-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { EventChanges, Store } from '../../../store/store.ts';
 import { SavedView } from '../../../runtime/broadcast/saved-view.ts';

@@ -5,21 +5,21 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
-import type { Contact } from '../messages.ts';
+import type { OverlayContact } from '../messages.ts';
 
 const MAX_ENTRIES = 64;
 
 export class ContactBook {
   readonly #max: number;
   /** First the peers that we had a link to, then the others. */
-  readonly #entries: Contact[] = [];
+  readonly #entries: OverlayContact[] = [];
   #worked = 0;
 
   constructor(max: number = MAX_ENTRIES) {
     this.#max = max;
   }
 
-  get entries(): readonly Contact[] {
+  get entries(): readonly OverlayContact[] {
     return this.#entries;
   }
 
@@ -29,28 +29,28 @@ export class ContactBook {
   }
 
   /** Another peer named this one. @returns whether the book changed */
-  heardOf(contact: Contact): boolean {
+  heardOf(contact: OverlayContact): boolean {
     if (this.#entries.length >= this.#max || this.#indexOf(contact.peer) >= 0) return false;
     this.#entries.push(contact);
     return true;
   }
 
   /** We had a link to this peer. @returns whether the book changed */
-  worked(contact: Contact, random: Random): boolean {
+  worked(contact: OverlayContact, random: Random): boolean {
     let at = this.#indexOf(contact.peer);
     if (at >= 0 && at < this.#worked) return false;
     if (at < 0 && this.#entries.length < this.#max) at = this.#entries.push(contact) - 1;
     else if (at < 0 && this.#worked < this.#max) at = this.#worked + random.below(this.#max - this.#worked);
     if (at < 0) return false;
     // It becomes the last of those that we had a link to. The entry there moves to the free place.
-    this.#entries[at] = this.#entries[this.#worked] as Contact;
+    this.#entries[at] = this.#entries[this.#worked] as OverlayContact;
     this.#entries[this.#worked] = contact;
     this.#worked += 1;
     return true;
   }
 
   /** Adds a saved entry. Call it in the order of {@link entries}. */
-  restore(contact: Contact, worked: boolean): void {
+  restore(contact: OverlayContact, worked: boolean): void {
     const before = this.#entries.length;
     if (this.heardOf(contact) && worked && this.#worked === before) this.#worked += 1;
   }

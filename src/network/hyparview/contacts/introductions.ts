@@ -8,7 +8,7 @@ import { MAX_CONTACTS } from '../config.ts';
 /** Between two introductions of one peer, up to 8 others each (our choice). */
 export const INTRODUCE_MS = 2_000;
 /** Between two strangers that a peer tries: as fast as one node introduces them. */
-export const MEET_MS = 250;
+export const PROBE_STRANGER_MS = 250;
 
 interface Seeker {
   /** Rises with everybody who seeks, or seeks again. */

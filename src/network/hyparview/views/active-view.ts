@@ -5,12 +5,12 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
 import type { OverlayConfig } from '../config.ts';
-import { pick } from '../dice.ts';
-import type { Contact, Generation } from '../messages.ts';
+import { pick } from '../random-choice.ts';
+import type { OverlayContact, Generation } from '../messages.ts';
 
 /** A neighbour. */
-export interface Link {
-  readonly contact: Contact;
+export interface NeighborLink {
+  readonly contact: OverlayContact;
   readonly leaf: boolean;
   readonly sinceMs: number;
   generation: Generation;
@@ -27,22 +27,22 @@ export class ActiveView {
   readonly #config: OverlayConfig;
   readonly #random: Random;
   /** Oldest first. At most `activeViewSize`. */
-  readonly #members: Link[] = [];
+  readonly #members: NeighborLink[] = [];
   /** The ids of `#members`, in the same order, for a quick search. */
   readonly #peers: PeerId[] = [];
   /** Oldest first. At most `maxLeaves`. */
-  readonly #leaves: Link[] = [];
+  readonly #leaves: NeighborLink[] = [];
 
   constructor(config: OverlayConfig, random: Random) {
     this.#config = config;
     this.#random = random;
   }
 
-  get members(): readonly Link[] {
+  get members(): readonly NeighborLink[] {
     return this.#members;
   }
 
-  get leaves(): readonly Link[] {
+  get leaves(): readonly NeighborLink[] {
     return this.#leaves;
   }
 
@@ -54,7 +54,7 @@ export class ActiveView {
     return this.#leaves.length < this.#config.maxLeaves;
   }
 
-  get(peer: PeerId): Link | undefined {
+  get(peer: PeerId): NeighborLink | undefined {
     // A plain loop, because this is the hottest code in a simulation.
     for (let at = 0; at < this.#peers.length; at += 1) if (this.#peers[at] === peer) return this.#members[at];
     for (const link of this.#leaves) if (link.contact.peer === peer) return link;
@@ -62,8 +62,8 @@ export class ActiveView {
   }
 
   /** The caller has made room for it. */
-  add(contact: Contact, leaf: boolean, generation: Generation, nowMs: number): void {
-    const link: Link = {
+  add(contact: OverlayContact, leaf: boolean, generation: Generation, nowMs: number): void {
+    const link: NeighborLink = {
       contact,
       leaf,
       sinceMs: nowMs,
@@ -77,7 +77,7 @@ export class ActiveView {
     if (!leaf) this.#peers.push(contact.peer);
   }
 
-  remove(link: Link): void {
+  remove(link: NeighborLink): void {
     const list = link.leaf ? this.#leaves : this.#members;
     const at = list.indexOf(link);
     if (at < 0) return;
@@ -91,7 +91,7 @@ export class ActiveView {
    * in the same place. In a flood of Joins the attacker holds the young links, and would catch honest newcomers
    * (measured: 91 to 98 % of them got in; with old links, all).
    */
-  nextHop(except: PeerId, orExcept: PeerId, nowMs: number): Link | undefined {
+  nextHop(except: PeerId, orExcept: PeerId, nowMs: number): NeighborLink | undefined {
     const others = this.#members.filter(({ contact: { peer } }) => peer !== except && peer !== orExcept);
     for (const ageMs of [this.#config.anchorAgeMs, this.#config.repairFirstMs]) {
       const old = others.filter(({ sinceMs }) => nowMs - sinceMs >= ageMs);
@@ -103,7 +103,7 @@ export class ActiveView {
   /**
    * The guest that makes room for another peer: a random one (in the paper, any member), or for a probe the youngest.
    */
-  guest(which: 'any' | 'youngest', nowMs: number): Link | undefined {
+  evictionCandidate(which: 'any' | 'youngest', nowMs: number): NeighborLink | undefined {
     const guests = this.#members.slice(this.#anchors(nowMs));
     return which === 'any' ? pick(guests, this.#random) : guests.at(-1);
   }

@@ -1,12 +1,12 @@
 /** The paper's passive view: members that can replace a neighbour. Pure. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
-import type { Contact } from '../messages.ts';
+import type { OverlayContact } from '../messages.ts';
 
 export class PassiveView {
   readonly #size: number;
   readonly #random: Random;
-  readonly #contacts: Contact[] = [];
+  readonly #contacts: OverlayContact[] = [];
   /**
    * By peer, its index in `#contacts`. Searching the list took a quarter of the time of a simulation of 100,000 nodes.
    */
@@ -17,7 +17,7 @@ export class PassiveView {
     this.#random = random;
   }
 
-  get contacts(): readonly Contact[] {
+  get contacts(): readonly OverlayContact[] {
     return this.#contacts;
   }
 
@@ -29,7 +29,7 @@ export class PassiveView {
    * The caller has checked that the contact is neither ourselves nor a neighbour.
    * @param dropFirst contacts that make room first when the view is full
    */
-  add(contact: Contact, dropFirst: readonly Contact[] = []): void {
+  add(contact: OverlayContact, dropFirst: readonly OverlayContact[] = []): void {
     if (this.#indexes.has(contact.peer)) return;
     if (this.#contacts.length < this.#size) this.#put(this.#contacts.length, contact);
     else this.#replace(this.#victim(dropFirst), contact);
@@ -40,7 +40,7 @@ export class PassiveView {
     if (at === undefined) return;
     this.#indexes.delete(peer);
     // The order does not matter, so the last contact fills the gap.
-    const last = this.#contacts.pop() as Contact;
+    const last = this.#contacts.pop() as OverlayContact;
     if (at < this.#contacts.length) this.#put(at, last);
   }
 
@@ -49,7 +49,7 @@ export class PassiveView {
     this.#indexes.clear();
   }
 
-  #victim(dropFirst: readonly Contact[]): number {
+  #victim(dropFirst: readonly OverlayContact[]): number {
     for (const { peer } of dropFirst) {
       const at = this.#indexes.get(peer);
       if (at !== undefined) return at;
@@ -57,12 +57,12 @@ export class PassiveView {
     return this.#random.below(this.#size);
   }
 
-  #replace(at: number, contact: Contact): void {
-    this.#indexes.delete((this.#contacts[at] as Contact).peer);
+  #replace(at: number, contact: OverlayContact): void {
+    this.#indexes.delete((this.#contacts[at] as OverlayContact).peer);
     this.#put(at, contact);
   }
 
-  #put(at: number, contact: Contact): void {
+  #put(at: number, contact: OverlayContact): void {
     this.#contacts[at] = contact;
     this.#indexes.set(contact.peer, at);
   }

@@ -14,7 +14,7 @@ import { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import { MAX_ADDRESS_LENGTH, parseAddress } from '../../../transport/address/address.ts';
 import { MAX_RECORD_LIFE_MS } from './address-record.ts';
 import type { AddressRecord, ReadRecord, RecordReason } from './address-record.ts';
-import { RecordReader } from './record-reader.ts';
+import { AddressRecordCache } from './record-cache.ts';
 
 /** Addresses remembered of one peer because they worked (our choice). */
 export const MAX_WORKED = 8;
@@ -22,7 +22,7 @@ export const MAX_WORKED = 8;
 const MAX_TOPICS = 256;
 
 /** `changed`: the record is newer than the one we had. */
-export type Learnt =
+export type LearnResult =
   | { readonly ok: true; readonly id: PeerId; readonly changed: boolean }
   | { readonly ok: false; readonly reason: RecordReason | 'ourselves' | 'full' };
 
@@ -81,7 +81,7 @@ const saved = z.object({
 
 export class AddressBook {
   readonly #options: AddressBookOptions;
-  readonly #reader = new RecordReader();
+  readonly #reader = new AddressRecordCache();
   readonly #entries = new Map<PeerId, KnownPeer>();
   /** Least recently used first. They hold ids only; the addresses are in the entries. */
   readonly #topics = new Map<string, ContactBook>();
@@ -144,7 +144,7 @@ export class AddressBook {
    * counts in any case: its clock may have been ahead when it made the last one. Never throws.
    * @param from the peer that sent it
    */
-  learn(bytes: Uint8Array, nowMs: number, from: PeerId | '' = ''): Learnt {
+  learn(bytes: Uint8Array, nowMs: number, from: PeerId | '' = ''): LearnResult {
     const result = this.read(bytes, nowMs);
     if (!result.ok) return result;
     const { record } = result;

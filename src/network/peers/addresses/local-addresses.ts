@@ -1,7 +1,7 @@
 /** Where others in the same networks can dial an address that we listen on. Shell. */
 import { localHosts } from '#platform';
 import { hostPrefix, isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
-import { isDoor } from '../../../transport/address/door.ts';
+import { isRelayAddress } from '../../../transport/address/relay-address.ts';
 
 /** Our choice: a record has room for eight addresses, two of which may be doors at carriers. */
 const MAX_IPV4_HOSTS = 4;
@@ -29,12 +29,12 @@ export function localAddresses(listening: string): readonly string[] {
  * do not say so.
  * @param named addresses that our user chose
  */
-export function isUnsure(address: string, named: readonly string[]): boolean {
-  return isIpv6(parseAddress(address).host) && !isDoor(address) && !named.includes(address);
+export function mayBeFirewalled(address: string, named: readonly string[]): boolean {
+  return isIpv6(parseAddress(address).host) && !isRelayAddress(address) && !named.includes(address);
 }
 
 /** Drops each `0.0.0.0` whose port is also to be opened at `[::]`, which serves both kinds. */
-export function withoutTwins(listen: readonly string[]): readonly string[] {
+export function withoutRedundantIpv4(listen: readonly string[]): readonly string[] {
   const places = listen.map((address) => parseAddress(address));
   return listen.filter((_, i) => {
     const { host, port, scheme } = places[i]!;

@@ -4,8 +4,8 @@ import { HearsayError } from '../../../base/errors.ts';
 import type { ErrorCode } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { formatAddress, parseAddress } from '../../../transport/address/address.ts';
-import { byChance } from '../../../transport/address/by-chance.ts';
-import { firstToAnswer } from '../../../transport/first-to-answer.ts';
+import { splitByLikelihood } from '../../../transport/address/dial-order.ts';
+import { firstToAnswer } from '../../../transport/happy-eyeballs.ts';
 import type { Links } from '../../../transport/links/links.ts';
 
 /** How long we remember this computer's addresses, in ms (our choice). They only say which address to try first. */
@@ -28,7 +28,7 @@ export async function connectPeer(
   const dial = (address: string): Promise<PeerId> =>
     links.connect(formatAddress(parseAddress(address).url, peer), options);
   const page = pageHost();
-  const [near, far] = byChance(addresses, page === undefined ? [...ownHosts(), '127.0.0.1'] : [page]);
+  const [near, far] = splitByLikelihood(addresses, page === undefined ? [...ownHosts(), '127.0.0.1'] : [page]);
   // A browser may ask the user before it dials far ones. It must not do so for nothing.
   const rounds = page === undefined ? [[...near, ...far]] : [near, far];
   const errors: unknown[] = [];

@@ -14,7 +14,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { PrivateNetwork } from '../../../transport/address/address.ts';
-import { doorPathIn } from '../../../transport/address/door.ts';
+import { pathSuffixIn } from '../../../transport/address/relay-address.ts';
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;
@@ -151,5 +151,5 @@ function isHarmless(address: string, host: string): boolean {
   // The path of such an address stays here: it is the fingerprint that we expect, or a multiaddr.
   if (scheme === 'rtc' || scheme === 'libp2p') return true;
   const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
-  return path === doorPathIn(url) || privateNetworkOf(host) === undefined;
+  return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;
 }

@@ -12,11 +12,11 @@ import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { lazily } from '../../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { OverlayChoice } from '../../hyparview/config.ts';
-import type { Contact, OverlayMessage, Role } from '../../hyparview/messages.ts';
+import type { OverlayContact, OverlayMessage, OverlayRole } from '../../hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
 import { FIRST_VERSION } from '../../../transport/channel/hello.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
-import type { Addresses } from '../addresses/addresses.ts';
+import type { AddressManager } from '../addresses/address-manager.ts';
 import type { NodeEvents } from '../events.ts';
 import { connectPeer } from '../links/connect-peer.ts';
 import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';
@@ -29,11 +29,11 @@ import {
   encodeOverlay,
   encodeStrangers,
   NO_TOPIC,
-} from './messages.ts';
-import type { StrangersMessage, WireOverlayMessage } from './messages.ts';
+} from './overlay-codec.ts';
+import type { StrangersMessage, WireOverlayMessage } from './overlay-codec.ts';
 import { SharedTimers } from './shared-timers.ts';
-import { Strangers } from './strangers.ts';
-import type { OverlayChange, TopicOverlay, TopicPort } from './topic-overlay.ts';
+import { Rendezvous } from './rendezvous.ts';
+import type { OverlayChange, TopicOverlay, TopicOverlayPort } from './topic-overlay.ts';
 
 /** HyParView. A page that only gossips among pals never waits for it. */
 const loadOverlay = /* @__PURE__ */ lazily(() => import('./topic-overlay.ts'));
@@ -48,7 +48,7 @@ export interface OverlaysPort {
   /** Whether to dial members that we only learn of. */
   readonly discover: boolean;
   readonly overlay?: OverlayChoice | undefined;
-  readonly addresses: Addresses;
+  readonly addresses: AddressManager;
   readonly links: AnyLinks;
   /** Peers with a link that are at addresses that our user named. */
   hosts(): readonly PeerId[];
@@ -69,9 +69,9 @@ const WINDOW_MS = 10_000;
 /** Names of topics that we declined on one link (our choice: more than anybody runs topics). */
 const MAX_DECLINED = 256;
 /** Topics for which `maxOverlayMessages` are enough (our choice). */
-const TOPICS = 100;
+const TOPICS_PER_BUDGET = 100;
 /** A peer that sends this many times as much as we take loses its link (our choice). */
-const PATIENCE = 10;
+const DISCONNECT_FACTOR = 10;
 
 /** The name under which agents watch the overlays. */
 export const OVERLAY = 'overlay';
@@ -82,14 +82,14 @@ interface RunningOverlay {
   readonly overlay: TopicOverlay;
   /** Whether strangers may join. */
   readonly isOpen: boolean;
-  readonly wish: Role;
+  readonly wish: OverlayRole;
 }
 
 export class Overlays implements LocalSource {
   readonly #port: OverlaysPort;
   /** By topic. */
   readonly #running = new Map<string, RunningOverlay>();
-  readonly #strangers: Strangers;
+  readonly #rendezvous: Rendezvous;
   readonly #timers: SharedTimers;
   /** What each peer with a link calls topics that it asked for and that did not run here. */
   readonly #declined = new Map<PeerId, Set<string>>();
@@ -105,7 +105,7 @@ export class Overlays implements LocalSource {
   constructor(port: OverlaysPort) {
     this.#port = port;
     this.#now = monotonicClock(port.clock);
-    this.#strangers = this.#makeStrangers();
+    this.#rendezvous = this.#makeRendezvous();
     this.#timers = new SharedTimers(port.clock, port.random);
   }
 
@@ -127,7 +127,7 @@ export class Overlays implements LocalSource {
    */
   join(
     name: string,
-    wish: Role,
+    wish: OverlayRole,
     changed: (type: 'up' | 'down', peer: PeerId) => void,
     isOpen: boolean = false,
   ): () => void {
@@ -141,7 +141,7 @@ export class Overlays implements LocalSource {
     this.#running.set(topic, { name, overlay, isOpen, wish });
     overlay.start(addresses.own.length === 0 ? 'leaf' : wish, addresses.record);
     for (const [peer, names] of this.#declined) if (names.has(this.#port.names.by(peer, topic))) overlay.hostUp(peer);
-    if (isOpen) this.#strangers.seekAnew();
+    if (isOpen) this.#rendezvous.seekAnew();
     this.#port.opened();
     return () => {
       if (this.#running.get(topic)?.overlay === overlay) this.#leave(topic);
@@ -158,7 +158,7 @@ export class Overlays implements LocalSource {
     const [, role, name] = /^\/(member|leaf)\/(.+)$/s.exec(path) ?? [];
     watcher.acked(name === undefined ? 'no-such-path' : undefined);
     if (name === undefined) return () => undefined;
-    return this.join(name, role as Role, (type, peer) => watcher.fact(EFFECT, { type, peer }), true);
+    return this.join(name, role as OverlayRole, (type, peer) => watcher.fact(EFFECT, { type, peer }), true);
   }
 
   #watchOnceLoaded(path: string, watcher: LocalWatcher): () => void {
@@ -201,7 +201,7 @@ export class Overlays implements LocalSource {
   /** Leaves all topics, and joins no more. */
   close(): void {
     this.#closed = true;
-    this.#strangers.close();
+    this.#rendezvous.close();
     for (const topic of [...this.#running.keys()]) this.#leave(topic);
   }
 
@@ -221,9 +221,9 @@ export class Overlays implements LocalSource {
     if (count === undefined || nowMs - count.sinceMs >= WINDOW_MS)
       this.#counts.set(peer, (count = { sinceMs: nowMs, count: 0 }));
     count.count += 1 + Math.floor(bytes / MAX_OVERLAY_BYTES);
-    const most = this.#port.limits.maxOverlayMessages * (1 + Math.floor(this.#running.size / TOPICS));
+    const most = this.#port.limits.maxOverlayMessages * (1 + Math.floor(this.#running.size / TOPICS_PER_BUDGET));
     if (count.count <= most) return true;
-    if (count.count > most * PATIENCE) this.#port.misbehaved(peer, 'too-many-messages');
+    if (count.count > most * DISCONNECT_FACTOR) this.#port.misbehaved(peer, 'too-many-messages');
     else this.#ignored(peer, 'too-many-messages');
     return false;
   }
@@ -248,7 +248,7 @@ export class Overlays implements LocalSource {
   /** There is a link to a peer, and it answers. */
   linkUp(peer: PeerId): void {
     for (const { overlay } of this.#running.values()) overlay.linkUp(peer);
-    this.#strangers.linkUp();
+    this.#rendezvous.linkUp();
   }
 
   /** There is a link to a bootstrap node. */
@@ -259,7 +259,7 @@ export class Overlays implements LocalSource {
   linkDown(peer: PeerId): void {
     this.#counts.delete(peer);
     this.#declined.delete(peer);
-    this.#strangers.linkDown(peer);
+    this.#rendezvous.linkDown(peer);
     for (const { overlay } of this.#running.values()) overlay.linkDown(peer);
   }
 
@@ -268,7 +268,7 @@ export class Overlays implements LocalSource {
     const isDialable = this.#port.addresses.own.length > 0;
     for (const { overlay, wish } of this.#running.values())
       overlay.recordChanged(record, isDialable && wish === 'member');
-    this.#strangers.seekAnew();
+    this.#rendezvous.seekAnew();
   }
 
   /**
@@ -289,19 +289,19 @@ export class Overlays implements LocalSource {
 
   #onStrangers(from: PeerId, message: StrangersMessage | undefined): void {
     if (message === undefined) return this.#ignored(from, UNKNOWN_TYPE);
-    if (message.type === 'Seek') return this.#strangers.sought(from);
+    if (message.type === 'Seek') return this.#rendezvous.sought(from);
     const strangers = checkedContacts(message.contacts, (record) => this.#check(from, record));
-    const ignored = this.#strangers.told(
+    const ignored = this.#rendezvous.told(
       from,
       strangers.filter(({ peer }) => peer !== this.#port.self),
     );
     if (ignored !== undefined) this.#ignored(from, ignored);
   }
 
-  #makeStrangers(): Strangers {
+  #makeRendezvous(): Rendezvous {
     const { addresses, clock, isTarget, links } = this.#port;
     const open = (): readonly RunningOverlay[] => [...this.#running.values()].filter(({ isOpen }) => isOpen);
-    return new Strangers({
+    return new Rendezvous({
       clock,
       isTarget,
       isSeeking: () => this.#port.discover && open().length > 0,
@@ -324,7 +324,7 @@ export class Overlays implements LocalSource {
     return [...new Set([...hosts(), ...links.peers().filter(isTarget)])];
   }
 
-  #check(from: PeerId, record: Uint8Array): Contact | undefined {
+  #check(from: PeerId, record: Uint8Array): OverlayContact | undefined {
     const checked = this.#port.addresses.checkContact(record);
     if (checked.ok) return checked.contact;
     this.#ignored(from, `record: ${checked.reason}`);
@@ -343,7 +343,7 @@ export class Overlays implements LocalSource {
   }
 
   /** Many topics may need the same peer at once. */
-  #dial(contact: Contact): Promise<void> {
+  #dial(contact: OverlayContact): Promise<void> {
     const { links, addresses, discover } = this.#port;
     const { peer } = contact;
     const known = this.#dials.get(peer);
@@ -372,7 +372,7 @@ export class Overlays implements LocalSource {
     topic: string,
     random: Random,
     changed: (type: 'up' | 'down', peer: PeerId) => void,
-  ): TopicPort {
+  ): TopicOverlayPort {
     const { addresses, self, names } = this.#port;
     return {
       self,
@@ -384,7 +384,7 @@ export class Overlays implements LocalSource {
       dial: (contact) => this.#dial(contact),
       released: (peer) => this.#port.released(peer),
       hosts: () => this.#hosts(),
-      remembers: (peer) => this.#strangers.introduces(peer),
+      remembers: (peer) => this.#rendezvous.introduces(peer),
       contactOf: (peer) => addresses.contact(peer),
       isDialable: (peer) => addresses.of(peer).length > 0,
       learned: (contacts) => contacts.forEach(({ record }) => record && addresses.learn(record)),

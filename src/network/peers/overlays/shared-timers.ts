@@ -7,9 +7,9 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
 
 /** How late a timer may be, in ms, and how long it is at least (our choice: topics shuffle once a minute). */
-const STEP_MS = 10_000;
+const BUCKET_MS = 10_000;
 
-interface Step {
+interface TimerBucket {
   readonly runs: Set<() => void>;
   readonly cancel: () => void;
 }
@@ -20,38 +20,38 @@ export class SharedTimers implements Pick<Clock, 'after'> {
   /** Nodes that started together must not wake up together. */
   readonly #phaseMs: number;
   /** By number. */
-  readonly #steps = new Map<number, Step>();
+  readonly #buckets = new Map<number, TimerBucket>();
 
   constructor(clock: Clock, random: Random) {
     this.#clock = clock;
     this.#now = monotonicClock(clock);
-    this.#phaseMs = random.below(STEP_MS);
+    this.#phaseMs = random.below(BUCKET_MS);
   }
 
   after(delayMs: number, run: () => void): () => void {
-    if (delayMs <= STEP_MS) return this.#clock.after(delayMs, run);
+    if (delayMs <= BUCKET_MS) return this.#clock.after(delayMs, run);
     const nowMs = this.#now() + this.#phaseMs;
-    const number = Math.ceil((nowMs + delayMs) / STEP_MS);
-    const step = this.#steps.get(number) ?? this.#add(number, number * STEP_MS - nowMs);
+    const number = Math.ceil((nowMs + delayMs) / BUCKET_MS);
+    const step = this.#buckets.get(number) ?? this.#add(number, number * BUCKET_MS - nowMs);
     step.runs.add(run);
     return () => {
       if (!step.runs.delete(run) || step.runs.size > 0) return;
       step.cancel();
-      this.#steps.delete(number);
+      this.#buckets.delete(number);
     };
   }
 
-  #add(number: number, delayMs: number): Step {
+  #add(number: number, delayMs: number): TimerBucket {
     const runs = new Set<() => void>();
     const cancel = this.#clock.after(delayMs, () => {
-      this.#steps.delete(number);
+      this.#buckets.delete(number);
       for (const run of runs) {
         runs.delete(run);
         run();
       }
     });
     const step = { runs, cancel };
-    this.#steps.set(number, step);
+    this.#buckets.set(number, step);
     return step;
   }
 }

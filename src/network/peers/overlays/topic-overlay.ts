@@ -8,19 +8,25 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS, overlayConfig } from '../../hyparview/config.ts';
 import type { OverlayChoice } from '../../hyparview/config.ts';
-import { pickJoins, pickProbe, probeDelayMs, RARELY, wantsStranger } from '../../hyparview/contacts/address-picks.ts';
+import {
+  pickJoins,
+  pickProbe,
+  probeDelayMs,
+  RARE_PROBE_ODDS,
+  shouldProbeStranger,
+} from '../../hyparview/contacts/probe-selection.ts';
 import type { ContactBook } from '../../hyparview/contacts/contact-book.ts';
-import { sample } from '../../hyparview/dice.ts';
+import { sample } from '../../hyparview/random-choice.ts';
 import { HyParView } from '../../hyparview/hyparview.ts';
 import { PARTING_NONCE } from '../../hyparview/messages.ts';
 import type {
-  Contact,
+  OverlayContact,
   DownReason,
   OverlayEffect,
   OverlayEvent,
   OverlayInput,
   OverlayMessage,
-  Role,
+  OverlayRole,
 } from '../../hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
 
@@ -28,7 +34,7 @@ export type OverlayChange =
   | { readonly type: 'up'; readonly peer: PeerId }
   | { readonly type: 'down'; readonly peer: PeerId; readonly reason: DownReason };
 
-export interface TopicPort {
+export interface TopicOverlayPort {
   readonly self: PeerId;
   readonly clock: Pick<Clock, 'after'>;
   readonly random: Random;
@@ -41,7 +47,7 @@ export interface TopicPort {
   /** @returns `false` without a link */
   send(peer: PeerId, message: OverlayMessage): boolean;
   /** Resolves when there is a link to the peer. Rejects if it cannot be reached. */
-  dial(contact: Contact): Promise<void>;
+  dial(contact: OverlayContact): Promise<void>;
   /** We no longer need the link to that peer. */
   released(peer: PeerId): void;
   /** Peers with a link that may be in the topic: bootstrap nodes and pals. */
@@ -49,11 +55,11 @@ export interface TopicPort {
   /** Whether the peer tells us by itself if it opens a topic that it declined on this link. */
   remembers(peer: PeerId): boolean;
   /** A peer with its newest record. */
-  contactOf(peer: PeerId): Contact;
+  contactOf(peer: PeerId): OverlayContact;
   /** Whether we know an address of that peer. */
   isDialable(peer: PeerId): boolean;
   /** Peers told us about members. */
-  learned(contacts: readonly Contact[]): void;
+  learned(contacts: readonly OverlayContact[]): void;
   /** We changed the book. */
   bookChanged(): void;
   changed(change: OverlayChange): void;
@@ -62,7 +68,7 @@ export interface TopicPort {
 }
 
 export class TopicOverlay {
-  readonly #port: TopicPort;
+  readonly #port: TopicOverlayPort;
   readonly #core: HyParView;
   /** Peers whose links we need: neighbours, and those we ask. The core bounds both. */
   readonly #used = new Set<PeerId>();
@@ -81,7 +87,7 @@ export class TopicOverlay {
   readonly #newcomers: PeerId[] = [];
   #stepping = false;
 
-  constructor(port: TopicPort, choice?: OverlayChoice) {
+  constructor(port: TopicOverlayPort, choice?: OverlayChoice) {
     this.#port = port;
     this.#core = new HyParView(port.self, overlayConfig(choice), port.random.fork('core'));
   }
@@ -96,7 +102,7 @@ export class TopicOverlay {
   }
 
   /** @param record our own */
-  start(role: Role, record: Uint8Array): void {
+  start(role: OverlayRole, record: Uint8Array): void {
     this.#step({ type: 'Started', role, record });
     this.#join();
     this.#probeLater();
@@ -144,8 +150,9 @@ export class TopicOverlay {
   }
 
   /** Tries somebody who looks for members of topics, perhaps of this one. */
-  meet(contact: Contact): void {
-    if (wantsStranger(this.#core.activeView.length, this.#port.random)) this.#step({ type: 'ProbeRequested', contact });
+  meet(contact: OverlayContact): void {
+    if (shouldProbeStranger(this.#core.activeView.length, this.#port.random))
+      this.#step({ type: 'ProbeRequested', contact });
   }
 
   linkDown(peer: PeerId): void {
@@ -194,7 +201,7 @@ export class TopicOverlay {
     }
   }
 
-  #connect(contact: Contact, message: OverlayMessage): void {
+  #connect(contact: OverlayContact, message: OverlayMessage): void {
     const { peer } = contact;
     this.#used.add(peer);
     if (this.#port.send(peer, message)) return;
@@ -260,7 +267,7 @@ export class TopicOverlay {
     this.#port.send(newcomer, { type: 'ShuffleReply', origin: self, nonce: PARTING_NONCE, contacts });
   }
 
-  #learn(contacts: readonly Contact[]): void {
+  #learn(contacts: readonly OverlayContact[]): void {
     this.#port.learned(contacts);
     const fresh = contacts.filter(({ peer }) => this.#port.book.heardOf({ peer, record: undefined }));
     if (fresh.length > 0) this.#port.bookChanged();
@@ -288,8 +295,8 @@ export class TopicOverlay {
     keepNewest(this.#lost, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
   }
 
-  #toProbe(): Contact[] {
-    const isAny = this.#port.random.below(RARELY) === 0;
+  #toProbe(): OverlayContact[] {
+    const isAny = this.#port.random.below(RARE_PROBE_ODDS) === 0;
     if (this.#lost.size === 0 && !isAny) return [];
     const known = this.#known();
     const lost = known.filter(({ peer }) => this.#lost.has(peer));
@@ -297,7 +304,7 @@ export class TopicOverlay {
   }
 
   /** The topic's book, without peers whose addresses we have lost. */
-  #known(): Contact[] {
+  #known(): OverlayContact[] {
     const { book } = this.#port;
     book.retain((peer) => this.#port.isDialable(peer));
     return book.entries.map(({ peer }) => this.#port.contactOf(peer));

@@ -6,17 +6,17 @@ import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import type { Message } from './messages.ts';
-import type { Session } from './session.ts';
+import type { NodeMessage } from './messages.ts';
+import type { PeerSession } from './session.ts';
 
 export interface BarriersPort {
   readonly clock: Clock;
   readonly limits: NodeLimits;
   /** A barrier within this node: calls back once all events that wait now are done. */
   barrier(done: () => void): void;
-  send(peer: PeerId, message: Message): void;
+  send(peer: PeerId, message: NodeMessage): void;
   /** A barrier that we asked for has ended. */
-  ended(peer: PeerId, session: Session): void;
+  ended(peer: PeerId, session: PeerSession): void;
 }
 
 export class Barriers {
@@ -27,7 +27,7 @@ export class Barriers {
   }
 
   /** Asks the peer. Calls `done` with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`. */
-  ask(peer: PeerId, session: Session, done: (error?: HearsayError) => void): void {
+  ask(peer: PeerId, session: PeerSession, done: (error?: HearsayError) => void): void {
     const number = session.number();
     const { pokeTimeoutMs } = this.#port.limits;
     const finish = (error?: HearsayError): void => {
@@ -50,36 +50,36 @@ export class Barriers {
   }
 
   /** The peer asks. If it asks again before we answer, one answer covers both. */
-  asked(peer: PeerId, session: Session, number: number): void {
+  asked(peer: PeerId, session: PeerSession, number: number): void {
     session.asked = number;
-    session.workedOff = false;
-    if (!session.workingOff) this.#workOff(peer, session);
+    session.isDrained = false;
+    if (!session.isDraining) this.#drain(peer, session);
   }
 
   /** Runs one barrier at a time, however often the peer asks. */
-  #workOff(peer: PeerId, session: Session): void {
+  #drain(peer: PeerId, session: PeerSession): void {
     const number = session.asked;
-    session.workingOff = true;
+    session.isDraining = true;
     this.#port.barrier(() => {
-      session.workingOff = false;
+      session.isDraining = false;
       if (session.asked === undefined) return;
-      if (session.asked !== number) return this.#workOff(peer, session);
-      session.workedOff = true;
+      if (session.asked !== number) return this.#drain(peer, session);
+      session.isDrained = true;
       this.check(peer, session);
     });
   }
 
   /** Answers the peer if nothing is left to wait for. */
-  check(peer: PeerId, session: Session): void {
+  check(peer: PeerId, session: PeerSession): void {
     const { asked } = session;
-    if (asked === undefined || !session.workedOff || [...session.watches.values()].some(({ answered }) => !answered))
+    if (asked === undefined || !session.isDrained || [...session.watches.values()].some(({ answered }) => !answered))
       return;
     session.asked = undefined;
     this.#port.send(peer, { type: 'BarrierAck', number: asked });
   }
 
   /** The peer answers that barrier, and so the ones before it. */
-  answered(session: Session, number: number): void {
+  answered(session: PeerSession, number: number): void {
     if (!session.barriers.has(number)) return;
     for (const [each, barrier] of [...session.barriers]) {
       if (!barrier.answered) this.#port.barrier(() => barrier.finish());

@@ -6,7 +6,7 @@ import type { FactSink, Unsent } from '../../../runtime/host/subscriptions/subsc
 import type { PeerId } from '../../../base/ids.ts';
 import { encodeMessage, factHead, rumorsHead } from './messages.ts';
 
-export interface LinkPort {
+export interface LinkSender {
   /** A message, in one part or two. `false`: there is no link. */
   send(peer: PeerId, bytes: Uint8Array, rest?: Uint8Array): boolean;
   /** Past its buffer bound: nothing that can wait is sent. */
@@ -18,7 +18,7 @@ const NONE = new Uint8Array(0);
 export class FactWriter implements FactSink {
   readonly #peer: PeerId;
   readonly #sub: number;
-  readonly #port: LinkPort;
+  readonly #port: LinkSender;
   readonly #isClosed: () => boolean;
   /** The head of its facts. It changes only with the mark, which is hardly ever. */
   #mark: string | undefined;
@@ -27,7 +27,7 @@ export class FactWriter implements FactSink {
   #rumorsHead: Uint8Array | undefined;
 
   /** @param isClosed whether we must stop sending */
-  constructor(peer: PeerId, sub: number, port: LinkPort, isClosed: () => boolean) {
+  constructor(peer: PeerId, sub: number, port: LinkSender, isClosed: () => boolean) {
     this.#peer = peer;
     this.#sub = sub;
     this.#port = port;

@@ -11,7 +11,7 @@ import { MAX_NAME_BYTES } from '../../../marks/names.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
 /** The side that asks chooses `sub` and `number`: from 0 to 2^32 - 1, and different from its others that are open. */
-export type Message =
+export type NodeMessage =
   /** Subscribe: `topic` names the agent, see `topicOf`. Answered by WatchAck. */
   | { readonly type: 'Watch'; readonly sub: number; readonly topic: string; readonly path: string }
   /** `refused` is "" when accepted. */
@@ -43,7 +43,7 @@ export type Message =
   | { readonly type: 'Receipts'; readonly sub: number; readonly records: Uint8Array };
 
 export type Decoded =
-  { readonly ok: true; readonly message: Message } | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly message: NodeMessage } | { readonly ok: false; readonly reason: string };
 
 /** The reason for a message of a type that we do not know. It is no fault: later versions have more types. */
 export const UNKNOWN_TYPE = 'unknown-type';
@@ -80,12 +80,12 @@ const TYPES = [
   'Rumors',
   'Receipts',
 ] as const;
-const TYPE_BYTE: Readonly<Record<Message['type'], number>> = Object.freeze(
-  Object.fromEntries(TYPES.map((type, index) => [type, index + 1])) as Record<Message['type'], number>,
+const TYPE_BYTE: Readonly<Record<NodeMessage['type'], number>> = Object.freeze(
+  Object.fromEntries(TYPES.map((type, index) => [type, index + 1])) as Record<NodeMessage['type'], number>,
 );
 
 /** Cuts reasons that are too long. Callers check all other lengths. */
-export function encodeMessage(message: Message): Uint8Array {
+export function encodeMessage(message: NodeMessage): Uint8Array {
   switch (message.type) {
     case 'Watch':
       return concat(head(message.type, message.sub), Buffer.from(message.topic, 'hex'), text(message.path, 2));
@@ -142,7 +142,7 @@ export function decodeMessage(bytes: Uint8Array): Decoded {
   return reader.wrong === undefined ? { ok: true, message } : { ok: false, reason: reader.wrong };
 }
 
-function readBody(type: Message['type'], reader: MessageReader): Message {
+function readBody(type: NodeMessage['type'], reader: MessageReader): NodeMessage {
   switch (type) {
     case 'Watch':
       return { type, sub: reader.u32(), topic: reader.topic(), path: reader.text(2, MAX_PATH_BYTES) };
@@ -249,7 +249,7 @@ function decodeText(bytes: Uint8Array): string | undefined {
   }
 }
 
-function head(type: Message['type'], number: number): Uint8Array {
+function head(type: NodeMessage['type'], number: number): Uint8Array {
   const bytes = Buffer.allocUnsafe(5);
   bytes[0] = TYPE_BYTE[type];
   bytes.writeUInt32BE(number, 1);

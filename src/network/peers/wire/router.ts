@@ -12,15 +12,15 @@ import { giveBack } from '../../../base/util/buffer-pool.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import { Barriers } from './barriers.ts';
 import { FactWriter } from './fact-writer.ts';
-import type { LinkPort } from './fact-writer.ts';
+import type { LinkSender } from './fact-writer.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from './messages.ts';
-import type { Message } from './messages.ts';
-import { Session } from './session.ts';
-import type { AskedPoke, WatchMessage } from './session.ts';
+import type { NodeMessage } from './messages.ts';
+import { PeerSession } from './session.ts';
+import type { OutgoingPoke, WatchMessage } from './session.ts';
 import type { TopicNames } from './topic-names.ts';
 
-export interface RouterPort {
-  readonly links: LinkPort;
+export interface MessageRouterPort {
+  readonly links: LinkSender;
   readonly clock: Clock;
   readonly limits: NodeLimits;
   readonly names: Pick<TopicNames, 'of' | 'read' | 'forget'>;
@@ -54,15 +54,15 @@ export interface RouterPort {
  */
 const MAX_RECORDS_PER_LINK = 1_000;
 
-export class Router {
-  readonly #port: RouterPort;
-  readonly #sessions = new Map<PeerId, Session>();
+export class MessageRouter {
+  readonly #port: MessageRouterPort;
+  readonly #sessions = new Map<PeerId, PeerSession>();
   readonly #barriers: Barriers;
   #closed = false;
 
-  constructor(port: RouterPort) {
+  constructor(port: MessageRouterPort) {
     this.#port = port;
-    const send = (peer: PeerId, message: Message): void => this.#send(peer, message);
+    const send = (peer: PeerId, message: NodeMessage): void => this.#send(peer, message);
     this.#barriers = new Barriers({
       clock: port.clock,
       limits: port.limits,
@@ -115,7 +115,7 @@ export class Router {
     const cancel = this.#port.clock.after(pokeTimeoutMs, () =>
       this.#pokeAnswered(peer, session, number, 'unreachable'),
     );
-    const poke: AskedPoke = {
+    const poke: OutgoingPoke = {
       message: encodeMessage({ type: 'Poke', number, topic: this.#port.names.of(peer, topic), mark, payload }),
       answer,
       cancel,
@@ -230,7 +230,7 @@ export class Router {
     this.#sessions.clear();
   }
 
-  #received(peer: PeerId, session: Session, message: Message): void {
+  #received(peer: PeerId, session: PeerSession, message: NodeMessage): void {
     switch (message.type) {
       case 'Watch':
         return this.#onWatch(peer, session, message);
@@ -274,7 +274,7 @@ export class Router {
     }
   }
 
-  #onWatch(peer: PeerId, session: Session, watch: WatchMessage): void {
+  #onWatch(peer: PeerId, session: PeerSession, watch: WatchMessage): void {
     const { sub } = watch;
     if (session.subscribers.has(sub) || session.refused.has(sub))
       return this.#port.misbehaved(peer, 'subscription-number-in-use');
@@ -283,7 +283,7 @@ export class Router {
     this.#serve(peer, session, watch);
   }
 
-  #serve(peer: PeerId, session: Session, watch: WatchMessage): void {
+  #serve(peer: PeerId, session: PeerSession, watch: WatchMessage): void {
     const { sub, topic, path } = watch;
     const wasRefused = session.refused.delete(sub);
     session.backlog ??= new FactBacklog(this.#port.limits.maxQueuedBytes);
@@ -318,7 +318,11 @@ export class Router {
   }
 
   /** Refuses a poke before it reaches an agent's queue, if the peer waits for too many answers. */
-  #onPoke(peer: PeerId, session: Session, { number, topic, mark, payload }: Extract<Message, { type: 'Poke' }>): void {
+  #onPoke(
+    peer: PeerId,
+    session: PeerSession,
+    { number, topic, mark, payload }: Extract<NodeMessage, { type: 'Poke' }>,
+  ): void {
     if (session.pokesServed >= this.#port.limits.maxPendingPokes)
       return this.#send(peer, { type: 'PokeAck', number, refused: 'overloaded' });
     session.pokesServed += 1;
@@ -329,13 +333,13 @@ export class Router {
     });
   }
 
-  #onRecord(peer: PeerId, session: Session, record: Uint8Array): void {
+  #onRecord(peer: PeerId, session: PeerSession, record: Uint8Array): void {
     session.records += 1;
     if (session.records > MAX_RECORDS_PER_LINK + session.finds) this.#port.misbehaved(peer, 'too-many-records');
     else this.#port.record(peer, record);
   }
 
-  #onWatchAck(peer: PeerId, session: Session, sub: number, refused: string): void {
+  #onWatchAck(peer: PeerId, session: PeerSession, sub: number, refused: string): void {
     const watch = session.watches.get(sub);
     if (watch === undefined) return;
     // After a no only a yes is news, on this link and on the next.
@@ -349,7 +353,7 @@ export class Router {
     this.#tidy(peer, session);
   }
 
-  #onKick(peer: PeerId, session: Session, sub: number, reason: string): void {
+  #onKick(peer: PeerId, session: PeerSession, sub: number, reason: string): void {
     const watch = session.watches.get(sub);
     if (watch === undefined) return;
     session.watches.delete(sub);
@@ -358,7 +362,7 @@ export class Router {
     this.#tidy(peer, session);
   }
 
-  #pokeAnswered(peer: PeerId, session: Session, number: number, refused: string | undefined): void {
+  #pokeAnswered(peer: PeerId, session: PeerSession, number: number, refused: string | undefined): void {
     const poke = session.pokes.get(number);
     if (poke === undefined) return;
     session.pokes.delete(number);
@@ -371,35 +375,35 @@ export class Router {
     this.#send(peer, { type: 'Watch', sub, topic: this.#port.names.of(peer, topic), path });
   }
 
-  #sendPoke(peer: PeerId, poke: AskedPoke): void {
+  #sendPoke(peer: PeerId, poke: OutgoingPoke): void {
     const { message } = poke;
     if (message === undefined) return;
     poke.message = undefined;
     if (!this.#port.links.send(peer, message)) poke.message = message;
   }
 
-  #send(peer: PeerId, message: Message): void {
+  #send(peer: PeerId, message: NodeMessage): void {
     if (!this.#closed) this.#port.links.send(peer, encodeMessage(message));
   }
 
-  #session(peer: PeerId): Session {
+  #session(peer: PeerId): PeerSession {
     let session = this.#sessions.get(peer);
     if (session === undefined) {
-      session = new Session();
+      session = new PeerSession();
       this.#sessions.set(peer, session);
     }
     return session;
   }
 
   /** Asks for a link, again for each new watch and poke, because the peer may have become warm. */
-  #wants(peer: PeerId, session: Session): void {
+  #wants(peer: PeerId, session: PeerSession): void {
     if (session.wanted && session.up) return;
     session.wanted = true;
     this.#port.want(peer, true);
   }
 
   /** Gives up the link if we ask nothing of the peer, and forgets the session if nothing is left of it. */
-  #tidy(peer: PeerId, session: Session): void {
+  #tidy(peer: PeerId, session: PeerSession): void {
     const wanted = session.pokes.size > 0 || [...session.watches.values()].some((watch) => !watch.refused);
     if (!wanted && session.wanted) {
       session.wanted = false;

@@ -3,12 +3,12 @@ import type { HearsayError } from '../../../base/errors.ts';
 import type { FactBacklog } from '../../../runtime/host/subscriptions/backlog.ts';
 import type { Subscriber } from '../../../runtime/host/subscriptions/subscriber.ts';
 import type { Watcher } from '../../../runtime/broadcast/remote-agents.ts';
-import type { Message } from './messages.ts';
+import type { NodeMessage } from './messages.ts';
 
-export type WatchMessage = Extract<Message, { type: 'Watch' }>;
+export type WatchMessage = Extract<NodeMessage, { type: 'Watch' }>;
 
 /** One of our watches. */
-export interface AskedWatch {
+export interface OutgoingWatch {
   readonly topic: string;
   readonly path: string;
   readonly watcher: Watcher;
@@ -19,7 +19,7 @@ export interface AskedWatch {
 }
 
 /** One of our pokes. */
-export interface AskedPoke {
+export interface OutgoingPoke {
   /** Waits for a link. `undefined` once sent. */
   message: Uint8Array | undefined;
   readonly answer: (refused: string | undefined) => void;
@@ -27,7 +27,7 @@ export interface AskedPoke {
 }
 
 /** A barrier that we asked for. */
-export interface AskedBarrier {
+export interface OutgoingBarrier {
   /** Only the first call counts. */
   finish(error?: HearsayError): void;
   /** By the peer. We still work off our own events from before the answer. */
@@ -35,13 +35,13 @@ export interface AskedBarrier {
 }
 
 /** Exists while there is a link or anything is open. */
-export class Session {
+export class PeerSession {
   up = false;
   wanted = false;
-  readonly watches: Map<number, AskedWatch> = new Map();
-  readonly pokes: Map<number, AskedPoke> = new Map();
+  readonly watches: Map<number, OutgoingWatch> = new Map();
+  readonly pokes: Map<number, OutgoingPoke> = new Map();
   /** The barriers that we asked for, oldest first. */
-  readonly barriers: Map<number, AskedBarrier> = new Map();
+  readonly barriers: Map<number, OutgoingBarrier> = new Map();
   readonly subscribers: Map<number, Subscriber> = new Map();
   /** Watches of the peer that we refused on this link. */
   readonly refused: Map<number, WatchMessage> = new Map();
@@ -61,9 +61,9 @@ export class Session {
   /** The last barrier that the peer asked for. */
   asked: number | undefined;
   /** The events before a barrier are being worked off. */
-  workingOff = false;
+  isDraining = false;
   /** The events before `asked` are done. Only watches may still be unanswered. */
-  workedOff = false;
+  isDrained = false;
   #last: number;
 
   /** @param last the number before the first one; tests come near the end */

@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { Greeted, NearbyPerson } from '../../../network/nearby/port.ts';
+import type { Greeted, NearbyPerson } from '../../../network/nearby/nearby-types.ts';
 import { homeDirOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask } from '../client.ts';

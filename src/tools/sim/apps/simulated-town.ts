@@ -5,7 +5,7 @@ import { expect } from '../../../base/errors.ts';
 import { loadAll } from '../../../base/util/lazy-import.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { startNode } from '../../../node/node.ts';
-import { sample } from '../../../network/hyparview/dice.ts';
+import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { Random } from '../../../base/random.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import { part } from '../checks.ts';

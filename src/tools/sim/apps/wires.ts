@@ -9,7 +9,7 @@ import type { Link } from '../../../base/metrics.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 import { VERSION } from '../../../transport/channel/hello.ts';
 import { LOST } from '../../../transport/link-core/events.ts';
-import type { AnyLinks, Found } from '../../../transport/links/links.ts';
+import type { AnyLinks, SearchResult } from '../../../transport/links/links.ts';
 import type { LinksOptions } from '../../../transport/links/options.ts';
 import { unreachable } from '../../../transport/transport.ts';
 import type { Connection, Listening } from '../../../transport/transport.ts';
@@ -99,7 +99,7 @@ export class WiredLinks implements AnyLinks {
   }
 
   /** Everybody knows all addresses. */
-  async search(target: string): Promise<Found> {
+  async search(target: string): Promise<SearchResult> {
     const other = this.#wires.find(target);
     const isUp = other !== undefined && other !== this && (await this.#dial(other));
     return { peer: isUp ? other.id : undefined, isForeign: false };

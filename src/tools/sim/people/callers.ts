@@ -1,8 +1,8 @@
 /** People of whom few can be dialled, and the doors that the others keep at their friends. Pure. */
 import type { PeerId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
-import type { PeopleEffect, PeopleInput } from '../../../network/peers/people/known.ts';
-import { People } from '../../../network/peers/people/people.ts';
+import type { ConnectionEffect, ConnectionInput } from '../../../network/peers/connections/peer-state.ts';
+import { ConnectionManager } from '../../../network/peers/connections/connection-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { Agenda } from '../agenda.ts';
 import type { NodeIndex } from '../nodes.ts';
@@ -14,7 +14,7 @@ const LATENCY_MS = 50;
 interface Caller {
   /** Whether others can dial it. */
   readonly isDialable: boolean;
-  readonly people: People;
+  readonly people: ConnectionManager;
   /** Friends who have a door here. */
   readonly carried: Set<NodeIndex>;
   hasLeft: boolean;
@@ -32,7 +32,7 @@ export class Callers {
     this.#friends = friends;
     this.#callers = friends.map((_, index) => ({
       isDialable: dialable.has(index),
-      people: new People(
+      people: new ConnectionManager(
         {
           self: peerOf(index),
           limits: DEFAULT_NODE_LIMITS,
@@ -100,16 +100,16 @@ export class Callers {
 
   #carrierOf(one: NodeIndex, other: NodeIndex): NodeIndex | undefined | null {
     if (this.#callers[one]!.isDialable || this.#callers[other]!.isDialable) return undefined;
-    const [door] = [one, other].flatMap((node) => this.#callers[node]!.people.doors);
+    const [door] = [one, other].flatMap((node) => this.#callers[node]!.people.relayAddresses);
     return door === undefined ? null : Number.parseInt(door, 10);
   }
 
-  #tell(index: NodeIndex, input: PeopleInput): void {
+  #tell(index: NodeIndex, input: ConnectionInput): void {
     for (const effect of this.#callers[index]!.people.step(input, this.#agenda.nowMs)) this.#perform(index, effect);
   }
 
   /** Links last here until somebody leaves for good. */
-  #perform(index: NodeIndex, effect: PeopleEffect): void {
+  #perform(index: NodeIndex, effect: ConnectionEffect): void {
     const caller = this.#callers[index]!;
     const later = (delayMs: number, run: () => void): void => this.#agenda.add(this.#agenda.nowMs + delayMs, run);
     if (effect.type === 'SetTimer') {

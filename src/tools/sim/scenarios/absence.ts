@@ -2,7 +2,7 @@
  * `absence`: nodes leave and come back while others publish. Measures what they still lack afterwards, and how many
  * copies it took. Pure.
  */
-import { sample } from '../../../network/hyparview/dice.ts';
+import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { flood, graphOf } from '../graph-stats.ts';
 import type { Outcome, ScenarioOptions } from './common.ts';

@@ -1,5 +1,5 @@
 /** `churn`: in every cycle some nodes go, half of them by crashing, and as many join. Pure. */
-import { sample } from '../../../network/hyparview/dice.ts';
+import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-stats.ts';
 import { cycleMs, grownNetwork, joinThrough } from './common.ts';

@@ -1,5 +1,5 @@
 /** `crash`: a share of the nodes dies at once, as in the paper's section 5.3 and figures 2 to 4. Pure. */
-import { sample } from '../../../network/hyparview/dice.ts';
+import { sample } from '../../../network/hyparview/random-choice.ts';
 import { flood, giantShare } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { TraceHash } from '../trace-hash.ts';

@@ -2,7 +2,7 @@
  * `doors`: few people can be dialled, and their friends carry links for the others. Measures who links with whom, and
  * what that costs. Pure.
  */
-import { sample } from '../../../network/hyparview/dice.ts';
+import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { Callers } from '../people/callers.ts';

@@ -1,5 +1,5 @@
 /** `eclipse`: attackers send Joins without end, while honest newcomers try to join. Pure. */
-import type { Contact } from '../../../network/hyparview/messages.ts';
+import type { OverlayContact } from '../../../network/hyparview/messages.ts';
 import { Attacker } from '../attacker.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { giantNodes } from '../graph-stats.ts';
@@ -32,9 +32,9 @@ export function runEclipse(options: ScenarioOptions): Outcome<EclipseFigures> {
   const { nodes, progress } = options;
   const network = grownNetwork(options, SETTLE_CYCLES);
   const random = network.random.fork('eclipse');
-  const gang: Contact[] = [];
+  const gang: OverlayContact[] = [];
   const targets = Math.min(options.targets ?? nodes, nodes);
-  const victim = (): Contact => network.contactOf(random.below(targets));
+  const victim = (): OverlayContact => network.contactOf(random.below(targets));
   for (let i = 0; i < Math.round(options.attackers * nodes); i += 1) {
     network.addActor((node) => {
       gang.push(node.contact);

@@ -3,7 +3,7 @@
  * Runs two worlds with the same people. One has spies, who look for the authors. The other has black holes, which drop
  * every rumor passed to them.
  */
-import { sample } from '../../../network/hyparview/dice.ts';
+import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';

@@ -1,8 +1,8 @@
 /** `strangers`: people who only know one node find the other members of their topics through it. Pure. */
 import type { PeerId } from '../../../base/ids.ts';
-import { wantsStranger } from '../../../network/hyparview/contacts/address-picks.ts';
-import { INTRODUCE_MS, Introductions, MEET_MS } from '../../../network/hyparview/contacts/introductions.ts';
-import { sample } from '../../../network/hyparview/dice.ts';
+import { shouldProbeStranger } from '../../../network/hyparview/contacts/probe-selection.ts';
+import { INTRODUCE_MS, Introductions, PROBE_STRANGER_MS } from '../../../network/hyparview/contacts/introductions.ts';
+import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { OverlayInput } from '../../../network/hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
 import type { Actor, NodeIndex, SimulatedNode } from '../nodes.ts';
@@ -71,14 +71,16 @@ export function runStrangers(options: ScenarioOptions): Outcome<StrangersFigures
   let tried = 0;
 
   const meet = (node: NodeIndex, stranger: PeerId): void => {
-    if (!wantsStranger(network.neighborsOf(node).length, random)) return;
+    if (!shouldProbeStranger(network.neighborsOf(node).length, random)) return;
     tried += 1;
     network.input(node, { type: 'ProbeRequested', contact: network.contactOf(network.indexOf(stranger)) });
   };
   const introduce = (): void => {
     const next = introductions.next();
     for (const { to, about } of next)
-      about.forEach((peer, at) => network.at(network.nowMs + at * MEET_MS, () => meet(network.indexOf(to), peer)));
+      about.forEach((peer, at) =>
+        network.at(network.nowMs + at * PROBE_STRANGER_MS, () => meet(network.indexOf(to), peer)),
+      );
     isIntroducing = next.length > 0;
     if (isIntroducing) network.at(network.nowMs + INTRODUCE_MS, introduce);
   };

@@ -1,10 +1,13 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { ContactBook } from '../../../../src/network/hyparview/contacts/contact-book.ts';
-import type { Contact } from '../../../../src/network/hyparview/messages.ts';
+import type { OverlayContact } from '../../../../src/network/hyparview/messages.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 
-const contact = (n: number): Contact => ({ peer: n.toString(16).padStart(64, '0') as PeerId, record: undefined });
+const contact = (n: number): OverlayContact => ({
+  peer: n.toString(16).padStart(64, '0') as PeerId,
+  record: undefined,
+});
 const numbers = (book: ContactBook): number[] => book.entries.map(({ peer }) => parseInt(peer, 16));
 
 test('in a full book, only a peer that we had a link to replaces another', () => {

@@ -1,6 +1,10 @@
 import os from 'node:os';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { isUnsure, localAddresses, withoutTwins } from '../../../../src/network/peers/addresses/local-addresses.ts';
+import {
+  mayBeFirewalled,
+  localAddresses,
+  withoutRedundantIpv4,
+} from '../../../../src/network/peers/addresses/local-addresses.ts';
 
 /** A network interface, as the system lists it. */
 function at(address: string): os.NetworkInterfaceInfo {
@@ -44,12 +48,14 @@ test('any other address stands for itself', () => {
 test('an IPv6 address that our user did not name may be closed to the world, and a door is not', () => {
   const door = `ws://[2001:db8::9]:7700/to/${'a'.repeat(32)}`;
   const all = ['ws://[2001:db8::7]:7700', 'ws://[2001:db8::8]:7700', 'ws://192.168.1.7:7700', door];
-  expect(all.filter((address) => isUnsure(address, ['ws://[2001:db8::8]:7700']))).toEqual(['ws://[2001:db8::7]:7700']);
+  expect(all.filter((address) => mayBeFirewalled(address, ['ws://[2001:db8::8]:7700']))).toEqual([
+    'ws://[2001:db8::7]:7700',
+  ]);
 });
 
 test('0.0.0.0 and [::] at one port are one place to listen, in either order', () => {
   const [ipv4, ipv6] = ['ws://0.0.0.0:7700', 'ws://[::]:7700'] as const;
-  expect([withoutTwins([ipv4, ipv6]), withoutTwins([ipv6, ipv4])]).toEqual([[ipv6], [ipv6]]);
+  expect([withoutRedundantIpv4([ipv4, ipv6]), withoutRedundantIpv4([ipv6, ipv4])]).toEqual([[ipv6], [ipv6]]);
   for (const others of [[ipv4, 'ws://[::]:7701'], [ipv4, 'rtc://[::]:7700'], ['ws://0.0.0.0:0', 'ws://[::]:0'], [ipv4]])
-    expect(withoutTwins(others)).toEqual(others);
+    expect(withoutRedundantIpv4(others)).toEqual(others);
 });

@@ -4,7 +4,7 @@ import type { PeerId } from '../../../../src/index.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
 import type { OverlayMessage } from '../../../../src/network/hyparview/messages.ts';
 import { readAddressRecord } from '../../../../src/network/peers/addresses/address-record.ts';
-import { checkedOverlay, decodeOverlay, encodeOverlay } from '../../../../src/network/peers/overlays/messages.ts';
+import { checkedOverlay, decodeOverlay, encodeOverlay } from '../../../../src/network/peers/overlays/overlay-codec.ts';
 import { HostilePeer } from '../../../support/hostile-peer.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { LINES, OpenTopic } from '../../../support/open-topic.ts';

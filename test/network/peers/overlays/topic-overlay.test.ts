@@ -3,7 +3,7 @@ import type { PeerId } from '../../../../src/base/ids.ts';
 import { ContactBook } from '../../../../src/network/hyparview/contacts/contact-book.ts';
 import type { OverlayMessage } from '../../../../src/network/hyparview/messages.ts';
 import { TopicOverlay } from '../../../../src/network/peers/overlays/topic-overlay.ts';
-import type { OverlayChange, TopicPort } from '../../../../src/network/peers/overlays/topic-overlay.ts';
+import type { OverlayChange, TopicOverlayPort } from '../../../../src/network/peers/overlays/topic-overlay.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { contactOf, ME, MY_RECORD, neighbor, peerOf } from '../../hyparview/peers.ts';
 import { ManualClock } from '../../../support/clock.ts';
@@ -15,7 +15,7 @@ interface Dial {
 }
 
 /** The overlay of a topic. The test decides when a link comes up. */
-class Stage implements TopicPort {
+class Stage implements TopicOverlayPort {
   readonly self = ME;
   readonly clock = new ManualClock();
   readonly random = seededRandom(1);

@@ -4,7 +4,7 @@ import type { PeerId } from '../../../../src/base/ids.ts';
 import { MAX_NAME_BYTES } from '../../../../src/marks/names.ts';
 import { MAX_PATH_BYTES } from '../../../../src/marks/reserved-paths.ts';
 import { decodeMessage, encodeMessage, factHead } from '../../../../src/network/peers/wire/messages.ts';
-import type { Message } from '../../../../src/network/peers/wire/messages.ts';
+import type { NodeMessage } from '../../../../src/network/peers/wire/messages.ts';
 
 const number = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const hex = (length: number) =>
@@ -14,7 +14,7 @@ const text = (maxBytes: number): fc.Arbitrary<string> =>
   fc.string({ unit: 'grapheme', maxLength: maxBytes }).filter((value) => Buffer.byteLength(value) <= maxBytes);
 const payload = fc.uint8Array({ maxLength: 300 }).map((bytes) => Uint8Array.from(bytes));
 
-const message: fc.Arbitrary<Message> = fc.oneof(
+const message: fc.Arbitrary<NodeMessage> = fc.oneof(
   fc.record({ type: fc.constant('Watch' as const), sub: number, topic, path: text(MAX_PATH_BYTES) }),
   fc.record({ type: fc.constant('WatchAck' as const), sub: number, refused: text(256) }),
   fc.record({ type: fc.constant('Fact' as const), sub: number, mark: text(MAX_NAME_BYTES), payload }),
@@ -32,7 +32,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 /** Views of different buffers compare equal by content. */
-function plain(value: Message): unknown {
+function plain(value: NodeMessage): unknown {
   return JSON.parse(
     JSON.stringify(value, (_, part: unknown) =>
       part instanceof Uint8Array

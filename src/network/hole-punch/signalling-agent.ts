@@ -1,0 +1,75 @@
+/**
+ * The agent `direct`, by which two pals tell each other where they can be reached. Every node runs it, and other nodes
+ * can only poke it.
+ */
+import * as z from 'zod/mini';
+import { poke, refuse } from '../../base/agent.ts';
+import type { Agent } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { parseIp } from '../../transport/address/ip.ts';
+import { isMdnsName, MAX_CANDIDATES } from '../../transport/rtc/description.ts';
+import type { EndpointDescription } from '../../transport/rtc/description.ts';
+
+/** The name under which every node runs it. */
+export const SIGNALLING_AGENT = 'direct';
+/** The node hands it each {@link SignallingMessage} on this wire. */
+export const SIGNAL_WIRE = '/word';
+
+const MARKS = { offer: 'direct-offer', answer: 'direct-answer' } as const;
+
+const iceText = (min: number): z.ZodMiniString => z.string().check(z.regex(new RegExp(`^[A-Za-z0-9+/]{${min},256}$`)));
+const candidate = z.object({
+  host: z.string().check(
+    z.maxLength(45),
+    z.refine((host) => parseIp(host) !== undefined || isMdnsName(host)),
+  ),
+  port: z.int().check(z.minimum(1), z.maximum(65_535)),
+});
+const signalSchema = z.object({
+  number: z.int().check(z.minimum(0)),
+  name: iceText(4),
+  password: iceText(22),
+  fingerprint: z.string().check(z.regex(/^[0-9a-f]{64}$/)),
+  candidates: z.array(candidate).check(z.maxLength(MAX_CANDIDATES)),
+});
+
+/** What we tell that peer about our end of a connection. Its answer has the number of the offer. */
+export interface SignallingMessage {
+  readonly peer: PeerId;
+  readonly number: number;
+  readonly end: EndpointDescription;
+}
+
+export interface SignallingPort {
+  /** A peer tells us about its end. @returns why not, if we refuse it */
+  received(word: SignallingMessage): string | undefined;
+  /** That peer refused our word. */
+  refused(peer: PeerId): void;
+}
+
+export function signallingAgent(port: SignallingPort): Agent {
+  return {
+    open: { pokes: Object.values(MARKS) },
+    onPoke: ({ mark, data }, { src }) => {
+      const said = signalSchema.safeParse(data);
+      if (!said.success) return refuse('bad-form');
+      const { number, ...end } = said.data;
+      const refused = port.received({
+        peer: src,
+        number,
+        end: { ...end, part: mark === MARKS.offer ? 'offer' : 'answer' },
+      });
+      return refused === undefined ? undefined : refuse(refused);
+    },
+    onAgent: (wire, sign, { src }) => {
+      if (sign.type === 'poke-ack' && sign.refused !== undefined) port.refused(src);
+      if (sign.type !== 'fact' || wire !== SIGNAL_WIRE) return undefined;
+      const {
+        peer,
+        number,
+        end: { part, ...end },
+      } = sign.data as SignallingMessage;
+      return poke('/tell', peer, SIGNALLING_AGENT, MARKS[part], { number, ...end });
+    },
+  };
+}

@@ -1,0 +1,125 @@
+/**
+ * The paper's joins: a newcomer sends a Join to one member, and ForwardJoins walk through the topic to find it more
+ * neighbours. Pure.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { MAX_CONTACTS } from '../config.ts';
+import type { OverlayConfig } from '../config.ts';
+import type { ForwardJoin, Join, JoinReply } from '../messages.ts';
+import type { StepContext } from '../step-context.ts';
+import type { NeighborLink } from '../views/active-view.ts';
+import type { PartialViews } from '../views/partial-views.ts';
+import type { NeighborProtocol } from './neighbor-protocol.ts';
+import type { NeighborSearch } from './neighbor-search.ts';
+
+const JOIN_WINDOW_MS = 1_000;
+
+export class JoinProtocol {
+  readonly #config: OverlayConfig;
+  readonly #step: StepContext;
+  readonly #views: PartialViews;
+  readonly #search: NeighborSearch;
+  readonly #neighborProtocol: NeighborProtocol;
+  /** Times of the latest Joins that displaced a neighbour. At most `joinsPerSecond`. */
+  #joinTimes: number[] = [];
+
+  constructor(
+    config: OverlayConfig,
+    step: StepContext,
+    members: PartialViews,
+    seeking: NeighborSearch,
+    linking: NeighborProtocol,
+  ) {
+    this.#config = config;
+    this.#step = step;
+    this.#views = members;
+    this.#search = seeking;
+    this.#neighborProtocol = linking;
+  }
+
+  /**
+   * The paper's Join: the newcomer always gets a place, and a ForwardJoin leaves for each of our other neighbours. New
+   * are the answer and the limit on joins (test/rules.md#h16), and that a neighbour may join again (test/rules.md#h12).
+   */
+  onJoin(from: PeerId, { generation, leaf, record }: Join): void {
+    const { active } = this.#views;
+    const contact = { peer: from, record };
+    // Both asked, so both agree (test/rules.md#h17), and both take the larger generation. If we sent a Join, its
+    // JoinReply still brings contacts.
+    const crossing = this.#search.requests.get(from);
+    const accepted = this.#views.mayAdmit(from, leaf) && (leaf || crossing !== undefined || this.#hasRoom(from));
+    if (accepted) {
+      if (crossing?.purpose !== 'join') this.#search.requests.take(from);
+      this.#search.link(contact, leaf, Math.max(generation, crossing?.generation ?? 0));
+    }
+    this.#step.send(from, {
+      type: 'JoinReply',
+      generation,
+      accepted,
+      contacts: accepted ? this.#views.replyFor(from, MAX_CONTACTS) : this.#views.hostsFor(from),
+    });
+    // A leaf must not be dialled, and in a small topic our reply names enough members. So the newcomer asks for itself.
+    if (!accepted || leaf || this.#views.isSmall) return;
+    // As many walks as in the paper, but through old links (test/rules.md#anchors).
+    for (const { contact: neighbor } of active.members) {
+      if (neighbor.peer === from) continue;
+      const next = active.nextHop(from, from, this.#step.nowMs) as NeighborLink;
+      this.#step.send(next.contact.peer, {
+        type: 'ForwardJoin',
+        joiner: contact,
+        ttlHops: this.#config.activeWalkHops,
+      });
+    }
+  }
+
+  /**
+   * Not in the paper: the answer to our Join, with other members of the topic (test/rules.md#h3, test/rules.md#h16).
+   */
+  onJoinReply(from: PeerId, { generation, accepted, contacts }: JoinReply): void {
+    const request = this.#search.requests.get(from);
+    if (request === undefined || request.generation !== generation)
+      return this.#neighborProtocol.onLateReply(from, generation, accepted, 'JoinReply');
+    this.#search.requests.take(from);
+    const candidates = this.#views.integrate(contacts);
+    if (!accepted) {
+      this.#views.release(from);
+      return this.#search.redirected(from, candidates);
+    }
+    // If its own request crossed our Join, we are neighbours already.
+    if (!this.#views.isNeighbor(from)) this.#search.link(request.contact, false, generation);
+    return this.#search.joined();
+  }
+
+  /**
+   * The paper's ForwardJoin: a random walk. With PRWL hops left, the newcomer enters our passive view; where the walk
+   * ends, it gets a neighbour. The paper adds that neighbour at once; we ask the newcomer first (test/rules.md#h3). For
+   * the end of the walk see test/rules.md#h1 and test/rules.md#h2.
+   */
+  onForwardJoin(from: PeerId, { joiner, ttlHops }: ForwardJoin): void {
+    const { active } = this.#views;
+    const link = active.get(from);
+    if (link === undefined || link.leaf) return this.#step.ignore(from, 'ForwardJoin', 'not-a-neighbor');
+    if (joiner.peer === this.#views.self) return;
+    const ttl = Math.min(ttlHops, this.#config.activeWalkHops);
+    const next = ttl === 0 ? undefined : active.nextHop(from, joiner.peer, this.#step.nowMs);
+    if (next === undefined) {
+      if (this.#search.mayAsk(joiner)) this.#search.ask(joiner, 'welcome', 'high');
+      else this.#views.integrate([joiner]);
+      return;
+    }
+    if (ttl === this.#config.passiveWalkHops) this.#views.integrate([joiner]);
+    this.#step.send(next.contact.peer, { type: 'ForwardJoin', joiner, ttlHops: ttl - 1 });
+  }
+
+  /**
+   * Whether a newcomer gets a place. Without the limit, many joins through one contact would split the topic into
+   * islands (test/rules.md#h16).
+   */
+  #hasRoom(peer: PeerId): boolean {
+    if (!this.#views.active.isFull || this.#views.isNeighbor(peer)) return true;
+    this.#joinTimes = this.#joinTimes.filter((atMs) => this.#step.nowMs - atMs < JOIN_WINDOW_MS);
+    if (this.#joinTimes.length >= this.#config.joinsPerSecond) return false;
+    this.#joinTimes.push(this.#step.nowMs);
+    return true;
+  }
+}

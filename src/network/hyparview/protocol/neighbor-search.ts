@@ -1,0 +1,237 @@
+/**
+ * The search for neighbours: sends our own Joins and Neighbors, and asks the next candidate while places are free.
+ * Pure. A request ends with a yes, a no, a failed dial, a closed link or silence. Each of them frees its place
+ * (test/rules.md#h4).
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { backoff } from '../../../base/util/backoff.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import type { Random } from '../../../base/random.ts';
+import { MAX_CONTACTS } from '../config.ts';
+import type { OverlayConfig } from '../config.ts';
+import { jittered, pick } from '../random-choice.ts';
+import type { OverlayContact, Generation, OverlayTimer, Priority } from '../messages.ts';
+import type { StepContext } from '../step-context.ts';
+import type { PartialViews } from '../views/partial-views.ts';
+import { PendingRequests } from './pending-requests.ts';
+import type { PendingRequest } from './pending-requests.ts';
+
+const U32 = 2 ** 32;
+const REPAIR_JITTER_PERCENT = 50;
+/** Our choice: with three neighbours each, a random topic is in one piece. */
+export const ENOUGH_NEIGHBORS = 3;
+
+export class NeighborSearch {
+  readonly requests: PendingRequests;
+  readonly #config: OverlayConfig;
+  readonly #random: Random;
+  readonly #step: StepContext;
+  readonly #views: PartialViews;
+  /**
+   * Peers that did not become neighbours when asked, or that dropped us, since the last `repair` or `shuffle` timer.
+   */
+  readonly #avoided = new Set<PeerId>();
+  /** Peers to send a Join to, one after another. At most 8. */
+  #joinQueue: OverlayContact[] = [];
+  #redirects = 0;
+  #generation: Generation;
+  #repairDelayMs: number;
+  #repairSet = false;
+  #requestsTimerSet = false;
+
+  constructor(config: OverlayConfig, random: Random, step: StepContext, members: PartialViews) {
+    this.#config = config;
+    this.#random = random;
+    this.#step = step;
+    this.#views = members;
+    this.requests = new PendingRequests(config.maxRequests);
+    // Not from 0: a Disconnect from before our restart must not match a link from after it.
+    this.#generation = random.below(U32);
+    this.#repairDelayMs = config.repairFirstMs;
+  }
+
+  mayAsk({ peer }: OverlayContact): boolean {
+    return (
+      peer !== this.#views.self &&
+      !this.#views.isNeighbor(peer) &&
+      !this.#views.isDismissed(peer) &&
+      !this.requests.has(peer) &&
+      !this.requests.isFull
+    );
+  }
+
+  /** The caller has checked {@link mayAsk}. */
+  ask(contact: OverlayContact, purpose: PendingRequest['purpose'], priority: Priority): void {
+    const { role, me } = this.#views;
+    this.#generation = (this.#generation + 1) % U32;
+    const generation = this.#generation;
+    this.requests.add({ contact, generation, purpose, priority, sinceMs: this.#step.nowMs });
+    const about = { generation, leaf: role === 'leaf', record: me.record };
+    this.#step.perform({
+      type: 'Connect',
+      to: contact,
+      message: purpose === 'join' ? { type: 'Join', ...about } : { type: 'Neighbor', priority, ...about },
+    });
+    this.#setRequestsTimer();
+  }
+
+  /** See {@link PartialViews.link}. */
+  link(
+    contact: OverlayContact,
+    leaf: boolean,
+    generation: Generation,
+    isProbed: boolean = false,
+    offer: OverlayContact | null = null,
+  ): OverlayContact | null {
+    this.#repairDelayMs = this.#config.repairFirstMs;
+    return this.#views.link(contact, leaf, generation, isProbed, offer);
+  }
+
+  /** Joins through one of these peers. */
+  join(contacts: readonly OverlayContact[]): void {
+    this.#joinQueue = contacts.slice(0, MAX_CONTACTS);
+    this.#redirects = 0;
+    this.#joinNext();
+  }
+
+  /** A peer refused our Join and named others. */
+  redirected(from: PeerId, candidates: readonly OverlayContact[]): void {
+    this.avoid(from);
+    this.#redirects += 1;
+    if (this.#redirects <= this.#config.maxRedirects)
+      this.#joinQueue = [...candidates, ...this.#joinQueue].slice(0, MAX_CONTACTS);
+    this.#joinNext();
+  }
+
+  /** A peer accepted our Join. */
+  joined(): void {
+    this.#joinQueue = [];
+    // Only in a large topic do walks find neighbours for us, unless we are a leaf.
+    if (this.#views.role === 'leaf' || this.#views.isSmall) this.fill();
+    else this.setRepair();
+  }
+
+  /** Asks one candidate for each free place. @param few with fewer neighbours, one request is urgent */
+  fill(few = 1): void {
+    for (let open = this.#freeSlots(); open > 0; open -= 1) {
+      const contact = this.#nextCandidate();
+      if (contact === undefined) return this.setRepair();
+      this.ask(contact, 'fill', this.#fillPriority(few));
+    }
+  }
+
+  /**
+   * Like {@link fill}, but asks the offered peer first, unless it has refused lately: two full nodes could name each
+   * other forever.
+   */
+  fillWith(offer: OverlayContact | null): void {
+    if (offer !== null && this.#freeSlots() > 0 && !this.#avoided.has(offer.peer) && this.mayAsk(offer))
+      this.ask(offer, 'fill', this.#fillPriority(1));
+    this.fill();
+  }
+
+  /** A peer had no room. In a small topic nearly all are full, so with enough neighbours the next one can wait. */
+  refused(offer: OverlayContact | null): void {
+    if (offer === null && this.#hasEnoughNeighbors) this.setRepair();
+    else this.fillWith(offer);
+  }
+
+  /** Does not ask this peer until the next `repair` or `shuffle` timer. */
+  avoid(peer: PeerId): void {
+    keepNewest(this.#avoided, this.#config.passiveViewSize + MAX_CONTACTS - 1);
+    this.#avoided.add(peer);
+  }
+
+  clearAvoided(): void {
+    this.#avoided.clear();
+  }
+
+  setRepair(): void {
+    if (this.#repairSet) return;
+    this.#repairSet = true;
+    // Three neighbours are enough, unless they pass nothing on. So the search goes on, but slowly.
+    const delayMs = this.#hasEnoughNeighbors ? this.#config.repairMaxMs : this.#repairDelayMs;
+    this.#setTimer('repair', jittered(delayMs, REPAIR_JITTER_PERCENT, this.#random));
+    this.#repairDelayMs = backoff(this.#repairDelayMs, 1, this.#config.repairMaxMs);
+  }
+
+  onRepairTimer(): void {
+    this.#repairSet = false;
+    this.clearAvoided();
+    this.fill(this.#views.isSmall ? ENOUGH_NEIGHBORS : 1);
+    if (this.#views.active.members.length === 0 && this.requests.size === 0) this.#step.emit({ type: 'Isolated' });
+    if (!this.#views.active.isFull) this.setRepair();
+  }
+
+  /** Nearly all members of a small topic are full. Who gets a free place asks us. */
+  get #hasEnoughNeighbors(): boolean {
+    const { isSmall, active } = this.#views;
+    return isSmall && active.members.length >= ENOUGH_NEIGHBORS;
+  }
+
+  onRequestsTimer(): void {
+    this.#requestsTimerSet = false;
+    for (const request of this.requests.takeExpired(this.#step.nowMs - this.#config.requestTimeoutMs)) {
+      this.#views.release(request.contact.peer);
+      this.failed(request, true);
+    }
+    this.#setRequestsTimer();
+  }
+
+  /** A request got no answer, so we ask the next peer. `mayLive`: keeps this one in the passive view. */
+  failed({ contact, purpose }: PendingRequest, mayLive: boolean): void {
+    if (mayLive) this.avoid(contact.peer);
+    else this.#views.passive.remove(contact.peer);
+    if (purpose === 'join') this.#joinNext();
+    else this.fill();
+  }
+
+  clear(): void {
+    this.requests.clear();
+    this.#avoided.clear();
+    this.#joinQueue = [];
+  }
+
+  #joinNext(): void {
+    while (this.#joinQueue.length > 0) {
+      const contact = this.#joinQueue.shift() as OverlayContact;
+      if (this.mayAsk(contact)) return this.ask(contact, 'join', 'high');
+    }
+    this.fill();
+  }
+
+  /** Free places for which no request is under way. */
+  #freeSlots(): number {
+    return this.#config.activeViewSize - this.#views.active.members.length - this.requests.filling().length;
+  }
+
+  /**
+   * `high` without any neighbour, as in the paper. One such request at a time is enough, since live members do not
+   * refuse it.
+   */
+  #fillPriority(few: number): Priority {
+    return this.#views.active.members.length < few &&
+      !this.requests.filling().some(({ priority }) => priority === 'high')
+      ? 'high'
+      : 'low';
+  }
+
+  #nextCandidate(): OverlayContact | undefined {
+    if (this.requests.isFull) return undefined;
+    // No full `mayAsk`: the passive view contains neither ourselves nor neighbours. The check took 17 % of a simulation
+    // of 100,000 nodes.
+    const isOpen = ({ peer }: OverlayContact): boolean => !this.#avoided.has(peer) && !this.requests.has(peer);
+    return pick(this.#views.passive.contacts.filter(isOpen), this.#random);
+  }
+
+  #setRequestsTimer(): void {
+    const oldestMs = this.requests.oldestMs();
+    if (oldestMs === undefined || this.#requestsTimerSet) return;
+    this.#requestsTimerSet = true;
+    this.#setTimer('requests', Math.max(1, oldestMs + this.#config.requestTimeoutMs - this.#step.nowMs));
+  }
+
+  #setTimer(timer: OverlayTimer, delayMs: number): void {
+    this.#step.perform({ type: 'SetTimer', timer, delayMs });
+  }
+}

@@ -1,0 +1,74 @@
+/** Our own Joins and Neighbors that await an answer. Pure. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { OverlayContact, Generation, Priority } from '../messages.ts';
+
+export interface PendingRequest {
+  readonly contact: OverlayContact;
+  readonly generation: Generation;
+  /**
+   * `join`: a Join. The others are Neighbors: `fill` for a free place, `welcome` at the end of a ForwardJoin, `probe`
+   * for the address book.
+   */
+  readonly purpose: 'join' | 'fill' | 'welcome' | 'probe';
+  readonly priority: Priority;
+  readonly sinceMs: number;
+}
+
+export class PendingRequests {
+  /** One per peer, oldest first. */
+  readonly #open = new Map<PeerId, PendingRequest>();
+  readonly #max: number;
+
+  constructor(max: number) {
+    this.#max = max;
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  get isFull(): boolean {
+    return this.#open.size >= this.#max;
+  }
+
+  has(peer: PeerId): boolean {
+    return this.#open.has(peer);
+  }
+
+  add(request: PendingRequest): void {
+    this.#open.set(request.contact.peer, request);
+  }
+
+  get(peer: PeerId): PendingRequest | undefined {
+    return this.#open.get(peer);
+  }
+
+  /** Removes and returns the request to that peer. */
+  take(peer: PeerId): PendingRequest | undefined {
+    const request = this.#open.get(peer);
+    if (request !== undefined) this.#open.delete(peer);
+    return request;
+  }
+
+  /** Requests that may fill a free place. */
+  filling(): PendingRequest[] {
+    return [...this.#open.values()].filter(({ purpose }) => purpose === 'fill' || purpose === 'join');
+  }
+
+  /** Removes and returns the requests sent at `untilMs` or before. */
+  takeExpired(untilMs: number): PendingRequest[] {
+    const expired = [...this.#open.values()].filter(({ sinceMs }) => sinceMs <= untilMs);
+    for (const { contact } of expired) this.#open.delete(contact.peer);
+    return expired;
+  }
+
+  /** When the oldest request was sent. */
+  oldestMs(): number | undefined {
+    for (const { sinceMs } of this.#open.values()) return sinceMs;
+    return undefined;
+  }
+
+  clear(): void {
+    this.#open.clear();
+  }
+}

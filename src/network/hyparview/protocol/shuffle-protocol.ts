@@ -1,0 +1,153 @@
+/**
+ * The paper's passive view management: nodes exchange contacts with a Shuffle, which walks like a ForwardJoin, and its
+ * ShuffleReply. Pure.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Random } from '../../../base/random.ts';
+import { MAX_CONTACTS } from '../config.ts';
+import type { OverlayConfig } from '../config.ts';
+import { pick, sample } from '../random-choice.ts';
+import { PARTING_NONCE } from '../messages.ts';
+import type { OverlayContact, Shuffle, ShuffleReply } from '../messages.ts';
+import type { StepContext } from '../step-context.ts';
+import type { NeighborLink } from '../views/active-view.ts';
+import type { PartialViews } from '../views/partial-views.ts';
+import { ShuffleRoutes } from './shuffle-routes.ts';
+
+const MAX_NONCE = 2 ** 32 - 1;
+
+export class ShuffleProtocol {
+  readonly #config: OverlayConfig;
+  readonly #random: Random;
+  readonly #step: StepContext;
+  readonly #views: PartialViews;
+  readonly #walks: ShuffleRoutes;
+  #nonce = PARTING_NONCE;
+  /** Our latest Shuffle, until its reply comes. */
+  #ours: { readonly nonce: number; readonly to: PeerId; readonly sent: readonly OverlayContact[] } | undefined;
+
+  constructor(config: OverlayConfig, random: Random, step: StepContext, members: PartialViews) {
+    this.#config = config;
+    this.#random = random;
+    this.#step = step;
+    this.#views = members;
+    this.#walks = new ShuffleRoutes(config.maxWalks, config.walkMemoryMs);
+  }
+
+  /**
+   * Sends the paper's exchange list to a random neighbour: ourselves (test/rules.md#h8), ka neighbours, and kp members
+   * of the passive view.
+   */
+  start(): void {
+    const { role, me, active } = this.#views;
+    const { members } = active;
+    const link = pick(members, this.#random);
+    if (link === undefined) return;
+    const others = members.filter((other) => other !== link).map(({ contact }) => contact);
+    const sent = [
+      ...sample(others, this.#config.shuffleActive, this.#random),
+      ...sample(this.#views.passive.contacts, this.#config.shufflePassive, this.#random),
+    ];
+    const to = link.contact.peer;
+    this.#nonce = this.#nonce === MAX_NONCE ? PARTING_NONCE + 1 : this.#nonce + 1;
+    this.#ours = { nonce: this.#nonce, to, sent };
+    // Others must not learn about a leaf.
+    const contacts = role === 'leaf' ? sent : [me, ...sent];
+    this.#step.send(to, {
+      type: 'Shuffle',
+      generation: link.generation,
+      origin: this.#views.self,
+      nonce: this.#nonce,
+      ttlHops: this.#views.shuffleHops,
+      contacts,
+    });
+  }
+
+  /**
+   * The paper's Shuffle: takes a hop off, then passes it on or, at the end of its walk, answers it. We cut its hops to
+   * our own maximum (test/rules.md#h2). New are the generation (test/rules.md#h13) and the limits per neighbour.
+   */
+  onShuffle(from: PeerId, shuffle: Shuffle): void {
+    const link = this.#views.active.get(from);
+    if (link === undefined || link.generation !== shuffle.generation) {
+      // The sender counts on a link that we do not have.
+      this.#views.denyLink(from, shuffle.generation);
+      return this.#step.ignore(from, 'Shuffle', link === undefined ? 'not-a-neighbor' : 'stale-generation');
+    }
+    if (shuffle.origin === this.#views.self) return this.#step.ignore(from, 'Shuffle', 'own-shuffle');
+    const ttlHops = Math.min(shuffle.ttlHops, this.#config.activeWalkHops) - 1;
+    const next = ttlHops > 0 ? this.#views.active.nextHop(from, shuffle.origin, this.#step.nowMs) : undefined;
+    if (next === undefined) return this.#answer(link, shuffle);
+    if (!this.#mayForward(link)) return this.#step.ignore(from, 'Shuffle', 'too-many-shuffles');
+    const { origin, nonce, contacts } = shuffle;
+    this.#walks.remember(origin, nonce, from, next.contact.peer, this.#step.nowMs);
+    return this.#step.send(next.contact.peer, {
+      type: 'Shuffle',
+      generation: next.generation,
+      origin,
+      nonce,
+      ttlHops,
+      contacts,
+    });
+  }
+
+  /**
+   * The paper's ShuffleReply, but returned along the walk (test/rules.md#h15). Returns whether it answered our own
+   * Shuffle.
+   */
+  onShuffleReply(from: PeerId, reply: ShuffleReply): boolean {
+    const { origin, nonce, contacts } = reply;
+    if (nonce === PARTING_NONCE) this.#onPartingContacts(from, contacts);
+    else if (origin !== this.#views.self) this.#forwardReply(from, reply);
+    else if (this.#ours === undefined || this.#ours.nonce !== nonce || this.#ours.to !== from)
+      this.#step.ignore(from, 'ShuffleReply', 'unknown-reply');
+    else {
+      this.#views.integrate(contacts, this.#ours.sent);
+      this.#ours = undefined;
+      return true;
+    }
+    return false;
+  }
+
+  clear(): void {
+    this.#walks.clear();
+    this.#ours = undefined;
+  }
+
+  /**
+   * Answers a Shuffle. Only one per neighbour and half interval: with more, it could fill our passive view with peers
+   * of its choice.
+   */
+  #answer(link: NeighborLink, { origin, nonce, contacts }: Shuffle): void {
+    const { peer } = link.contact;
+    if (this.#step.nowMs - link.shuffledMs < this.#config.shuffleIntervalMs / 2)
+      return this.#step.ignore(peer, 'Shuffle', 'too-many-shuffles');
+    link.shuffledMs = this.#step.nowMs;
+    const sent = this.#views.replyFor(origin, Math.min(contacts.length, MAX_CONTACTS));
+    this.#step.send(peer, { type: 'ShuffleReply', origin, nonce, contacts: sent });
+    this.#views.integrate(contacts, sent);
+  }
+
+  #forwardReply(from: PeerId, reply: ShuffleReply): void {
+    const previous = this.#walks.take(reply.origin, reply.nonce, from, this.#step.nowMs);
+    if (previous === undefined) return this.#step.ignore(from, 'ShuffleReply', 'unknown-reply');
+    if (this.#views.isNeighbor(previous)) this.#step.send(previous, reply);
+  }
+
+  /** Contacts from a neighbour that is about to send a Disconnect (test/rules.md#h7). */
+  #onPartingContacts(from: PeerId, contacts: readonly OverlayContact[]): void {
+    const link = this.#views.active.get(from);
+    if (link === undefined || link.sentParting) return this.#step.ignore(from, 'ShuffleReply', 'unknown-reply');
+    link.sentParting = true;
+    this.#views.integrate(contacts);
+  }
+
+  #mayForward(link: NeighborLink): boolean {
+    if (this.#step.nowMs - link.walksSinceMs >= this.#config.shuffleIntervalMs / 2) {
+      link.walksSinceMs = this.#step.nowMs;
+      link.walks = 0;
+    }
+    link.walks += 1;
+    return link.walks <= this.#config.maxWalksPerNeighbor;
+  }
+}

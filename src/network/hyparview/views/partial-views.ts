@@ -1,0 +1,198 @@
+/**
+ * Adds and removes members in both views, and chooses the contacts we send to others. Pure.
+ * The views stay bounded and disjoint, and never contain ourselves.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import type { Random } from '../../../base/random.ts';
+import { MAX_CONTACTS } from '../config.ts';
+import type { OverlayConfig } from '../config.ts';
+import { sample } from '../random-choice.ts';
+import { PARTING_NONCE } from '../messages.ts';
+import type { OverlayContact, DownReason, Generation, OverlayRole } from '../messages.ts';
+import type { StepContext } from '../step-context.ts';
+import { ActiveView } from './active-view.ts';
+import type { NeighborLink } from './active-view.ts';
+import { PassiveView } from './passive-view.ts';
+
+export class PartialViews {
+  readonly active: ActiveView;
+  readonly passive: PassiveView;
+  readonly self: PeerId;
+  role: OverlayRole = 'member';
+  /** Our own id and address record. */
+  me: OverlayContact;
+  readonly #config: OverlayConfig;
+  readonly #random: Random;
+  readonly #step: StepContext;
+  /** Until when peers get no place here. The latest, as many as the passive view may hold. */
+  readonly #dismissed = new Map<PeerId, number>();
+  #hasChurn = true;
+
+  constructor(self: PeerId, config: OverlayConfig, random: Random, step: StepContext) {
+    this.self = self;
+    this.me = { peer: self, record: undefined };
+    this.#config = config;
+    this.#random = random;
+    this.#step = step;
+    this.active = new ActiveView(config, random);
+    this.passive = new PassiveView(config.passiveViewSize, random);
+  }
+
+  /** Whether we may know all members. */
+  get isSmall(): boolean {
+    return this.passive.contacts.length < this.#config.passiveViewSize;
+  }
+
+  /** In a small topic, each neighbour knows about as much as anybody. */
+  get shuffleHops(): number {
+    return this.isSmall ? 1 : this.#config.activeWalkHops;
+  }
+
+  /** Whether members came or went since the last call. Moving between the views is no news. */
+  takeChurn(): boolean {
+    const hadNews = this.#hasChurn;
+    this.#hasChurn = false;
+    return hadNews;
+  }
+
+  isNeighbor(peer: PeerId): boolean {
+    return this.active.get(peer) !== undefined;
+  }
+
+  /**
+   * Whether a peer that asks may become a neighbour, apart from the size of the active view. A leaf admits no peers.
+   */
+  mayAdmit(peer: PeerId, leaf: boolean): boolean {
+    if (this.isDismissed(peer)) return false;
+    return this.role === 'member' && (!leaf || this.active.get(peer)?.leaf === true || this.active.hasRoomForLeaf());
+  }
+
+  /**
+   * Makes a peer our neighbour. Returns the neighbour that it displaced.
+   * @param isProbed after a `probe`, the youngest guest makes room, and not any
+   * @param offer the peer displaced at the other end, to introduce to the one displaced here
+   */
+  link(
+    contact: OverlayContact,
+    leaf: boolean,
+    generation: Generation,
+    isProbed: boolean,
+    offer: OverlayContact | null = null,
+  ): OverlayContact | null {
+    const known = this.active.get(contact.peer);
+    if (known !== undefined && known.leaf === leaf) {
+      // The peer may have come back before we noticed that its old link was dead (test/rules.md#h12).
+      known.generation = generation;
+      return null;
+    }
+    if (known !== undefined) this.down(known, 'displaced');
+    const displaced =
+      leaf || !this.active.isFull
+        ? undefined
+        : this.active.evictionCandidate(isProbed ? 'youngest' : 'any', this.#step.nowMs);
+    if (displaced !== undefined) this.disconnect(displaced, 'displaced', offer);
+    this.passive.remove(contact.peer);
+    this.active.add(contact, leaf, generation, this.#step.nowMs);
+    this.#step.emit({ type: 'NeighborUp', peer: contact.peer });
+    return displaced?.contact ?? null;
+  }
+
+  /** Drops a neighbour. It first gets other members to turn to (test/rules.md#h7), then the Disconnect. */
+  disconnect(link: NeighborLink, reason: DownReason, offer: OverlayContact | null): void {
+    const { peer } = link.contact;
+    this.#step.send(peer, {
+      type: 'ShuffleReply',
+      origin: peer,
+      nonce: PARTING_NONCE,
+      contacts: this.replyFor(peer, MAX_CONTACTS),
+    });
+    this.#step.send(peer, {
+      type: 'Disconnect',
+      generation: link.generation,
+      alive: reason !== 'leaving',
+      offer: offer?.peer === peer ? null : offer,
+    });
+    this.down(link, reason);
+    this.#step.perform({ type: 'Close', peer });
+    this.demote(link);
+  }
+
+  /** Another peer is to get the place of this neighbour. */
+  dismiss(link: NeighborLink): void {
+    const { peer } = link.contact;
+    this.disconnect(link, 'dismissed', null);
+    this.passive.remove(peer);
+    this.#dismissed.delete(peer);
+    this.#dismissed.set(peer, this.#step.nowMs + this.#config.dismissedMs);
+    keepNewest(this.#dismissed, this.#config.passiveViewSize);
+  }
+
+  isDismissed(peer: PeerId): boolean {
+    return this.#dismissed.size > 0 && (this.#dismissed.get(peer) ?? 0) > this.#step.nowMs;
+  }
+
+  /** Tells a peer that we have no link of that generation. */
+  denyLink(peer: PeerId, generation: Generation): void {
+    this.#step.send(peer, { type: 'Disconnect', generation, alive: true, offer: null });
+  }
+
+  /** Closes the link, unless the peer is a neighbour. */
+  release(peer: PeerId): void {
+    if (!this.isNeighbor(peer)) this.#step.perform({ type: 'Close', peer });
+  }
+
+  down(link: NeighborLink, reason: DownReason): void {
+    this.#hasChurn ||= reason === 'lost' || reason === 'left';
+    this.active.remove(link);
+    this.#step.emit({ type: 'NeighborDown', peer: link.contact.peer, reason });
+  }
+
+  /** Moves a former neighbour to the passive view (test/rules.md#h6), unless it is a leaf. */
+  demote({ contact, leaf }: NeighborLink): void {
+    if (!leaf) this.passive.add(contact);
+  }
+
+  /**
+   * Adds contacts to the passive view. Returns those that are neither ourselves nor neighbours.
+   * @param sent the contacts we sent in exchange, which make room first (test/rules.md#h9)
+   */
+  integrate(contacts: readonly OverlayContact[], sent: readonly OverlayContact[] = []): OverlayContact[] {
+    const strangers = contacts
+      .slice(0, MAX_CONTACTS)
+      .filter(({ peer }) => peer !== this.self && !this.isNeighbor(peer) && !this.isDismissed(peer));
+    for (const contact of strangers) {
+      this.#hasChurn ||= !this.passive.has(contact.peer);
+      this.passive.add(contact, sent);
+    }
+    if (strangers.length > 0) this.#step.emit({ type: 'Learned', contacts: strangers });
+    return strangers;
+  }
+
+  /**
+   * Contacts to send to a peer: from the passive view and, if that is too small, our neighbours.
+   * Links between neighbours make triangles, in which floods do not get as far.
+   */
+  replyFor(peer: PeerId, count: number): OverlayContact[] {
+    const known = this.#strangersFor(peer, count);
+    return known.length < count ? [...known, ...this.#neighborsFor(peer, count - known.length)] : known;
+  }
+
+  /**
+   * Contacts for a newcomer that has to join elsewhere: half from the passive view, to spread joins over the topic, and
+   * half neighbours, which are surely alive.
+   */
+  hostsFor(peer: PeerId): OverlayContact[] {
+    return [...this.#strangersFor(peer, MAX_CONTACTS / 2), ...this.#neighborsFor(peer, MAX_CONTACTS / 2)];
+  }
+
+  #strangersFor(peer: PeerId, count: number): OverlayContact[] {
+    const strangers = this.passive.contacts.filter((contact) => contact.peer !== peer);
+    return sample(strangers, count, this.#random);
+  }
+
+  #neighborsFor(peer: PeerId, count: number): OverlayContact[] {
+    const neighbors = this.active.members.map(({ contact }) => contact).filter((contact) => contact.peer !== peer);
+    return sample(neighbors, count, this.#random);
+  }
+}

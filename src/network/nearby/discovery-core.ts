@@ -1,0 +1,281 @@
+/**
+ * Decides when to announce this node in its network and when to ask who else is there, and recognises pals. Pure.
+ *
+ *   - Everything that we announce is random, and lasts 15 minutes.
+ *   - Anybody in the network can send us what they like. So each host may bring a few new announcements a minute, and
+ *     everything that we remember is bounded.
+ */
+import { ofLargestOwner } from '../../base/util/largest-owner.ts';
+import { assertNever } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import type { Announcement } from './announcement.ts';
+
+/** How long we use a name, a port and a salt. */
+export const ROTATE_MS: number = 15 * 60_000;
+/** Said twice, because Wi-Fi loses packets. */
+const SEND_COUNT = 2;
+const RESEND_MS = 1_000;
+/** Answers to any number of questions (our choice: with two of these and a dial, pals still meet within a second). */
+const ANNOUNCE_INTERVAL_MS = 250;
+/**
+ * Questions for missing pals, at most this often (our choice). Pals that come announce themselves, so we only ask when
+ * we miss another one.
+ */
+const QUERY_INTERVAL_MS = 1_000;
+/** How often we ask for people while our user looks for them, and after how long without an answer they are gone. */
+const LOOK_INTERVAL_MS = 10_000;
+const GONE_MS = 35_000;
+
+/**
+ * New announcements a minute from one host, and in all. Each costs a hash for every missing pal, up to `MAX_SOUGHT`:
+ * half a second of CPU a minute at most.
+ */
+const WINDOW_MS = 60_000;
+const MAX_NEW_PER_HOST = 16;
+const MAX_NEW = 256;
+const MAX_SOUGHT = 1_000;
+const MAX_KNOWN = 1_000;
+const MAX_PEOPLE = 64;
+/** Two dials of one pal. */
+const DIAL_INTERVAL_MS = 5_000;
+
+/** Somebody who looks for people, too. */
+export interface DiscoveredPerson {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+export type NearbyInput =
+  /** We have a new name and a new port. */
+  | { readonly type: 'Renewed'; readonly id: string }
+  /** Somebody asks who is there. */
+  | { readonly type: 'Asked' }
+  /** A host announces a node. `isGone`: it takes that back. */
+  | { readonly type: 'Told'; readonly host: string; readonly announcement: Announcement; readonly isGone: boolean }
+  /** A pal is missing, a topic has no neighbour, or we are in another network. */
+  | { readonly type: 'Missed' }
+  | { readonly type: 'TopicOpened' }
+  /** Our user begins or stops to look for people. */
+  | { readonly type: 'LookChanged'; readonly isLooking: boolean }
+  | { readonly type: 'TimerFired' };
+
+export type NearbyEffect =
+  | { readonly type: 'Ask' }
+  | { readonly type: 'Tell' }
+  /** Take a new name, port and salt. */
+  | { readonly type: 'Renew' }
+  | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
+  /** Somebody there seems to be in a topic in which we have no neighbour. */
+  | { readonly type: 'Visit'; readonly topic: string; readonly host: string; readonly announcement: Announcement }
+  /** Show these to our user. */
+  | { readonly type: 'Show'; readonly people: readonly DiscoveredPerson[] }
+  /** Set the only timer, replacing an earlier one. */
+  | { readonly type: 'SetTimer'; readonly delayMs: number };
+
+export interface DiscoveryPort {
+  /** Pals without a link. */
+  missing(): readonly PeerId[];
+  /** Whether a peer announces itself like this. */
+  isDisguise(disguise: string, peer: PeerId): boolean;
+  /** The topics in which we have no neighbour. */
+  lonely(): readonly string[];
+  isMember(host: string, announcement: Announcement, topic: string): boolean;
+}
+
+interface SeenBlindedId {
+  readonly peer: PeerId | undefined;
+  nextMeetMs: number;
+}
+
+export class DiscoveryCore {
+  readonly #port: DiscoveryPort;
+  #effects: NearbyEffect[] = [];
+  #nowMs = 0;
+  #own = '';
+  #rotateAtMs = Infinity;
+  #announceAtMs = Infinity;
+  #announcementsLeft = 0;
+  #announcedMs = -Infinity;
+  #queryAtMs = Infinity;
+  #queriesLeft = 0;
+  #queriedMs = -Infinity;
+  #isLooking = false;
+  /** By disguise. */
+  readonly #known = new Map<string, SeenBlindedId>();
+  /** Tags among which we have looked for our topics. */
+  readonly #seenTags = new Set<string>();
+  /** New announcements of this minute, by host. */
+  readonly #new = new Map<string, number>();
+  #windowMs = -Infinity;
+  /** By id. */
+  readonly #people = new Map<string, DiscoveredPerson & { seenMs: number }>();
+
+  constructor(port: DiscoveryPort) {
+    this.#port = port;
+  }
+
+  /** Advances the machine by one input. `nowMs` is monotonic. */
+  step(input: NearbyInput, nowMs: number): readonly NearbyEffect[] {
+    this.#effects = [];
+    this.#nowMs = nowMs;
+    this.#dispatch(input);
+    this.#due();
+    return this.#effects;
+  }
+
+  #dispatch(input: NearbyInput): void {
+    switch (input.type) {
+      case 'Renewed':
+        return this.#onRenewed(input.id);
+      case 'Asked':
+        return this.#announce(1);
+      case 'Told':
+        return this.#onAnnouncement(input.host, input.announcement, input.isGone);
+      case 'Missed':
+        return this.#onMissed();
+      case 'TopicOpened':
+        // Others often open at the same time, and one new announcement is enough.
+        this.#rotateAtMs = Math.min(this.#rotateAtMs, this.#nowMs + RESEND_MS);
+        return this.#onMissed();
+      case 'LookChanged':
+        return this.#onLookChanged(input.isLooking);
+      case 'TimerFired':
+        return;
+      default:
+        assertNever(input);
+    }
+  }
+
+  #onRenewed(id: string): void {
+    this.#own = id;
+    this.#rotateAtMs = this.#nowMs + ROTATE_MS;
+    this.#announce(SEND_COUNT);
+  }
+
+  /** Announcements that we did not recognise may be those of pals who were not missing then. */
+  #onMissed(): void {
+    for (const [disguise, { peer }] of this.#known) if (peer === undefined) this.#known.delete(disguise);
+    this.#seenTags.clear();
+    if (this.#port.missing().length + this.#port.lonely().length > 0) this.#query(SEND_COUNT);
+  }
+
+  #onLookChanged(isLooking: boolean): void {
+    this.#isLooking = isLooking;
+    this.#people.clear();
+    // So that the name, which anybody can read, does not tell what we announce before and after.
+    this.#effects.push({ type: 'Renew' });
+    if (isLooking) this.#query(SEND_COUNT);
+  }
+
+  #onAnnouncement(host: string, announcement: Announcement, isGone: boolean): void {
+    if (announcement.id === this.#own) return;
+    if (this.#isLooking) this.#notePerson(host, announcement, isGone);
+    const { disguise } = announcement;
+    const isNew = disguise !== undefined && !this.#known.has(disguise);
+    const known = disguise === undefined || isGone ? undefined : this.#recognise(host, disguise);
+    if (known !== undefined && this.#hasNewTags(host, announcement, isNew))
+      for (const topic of this.#port.lonely().slice(0, MAX_SOUGHT))
+        if (this.#port.isMember(host, announcement, topic))
+          this.#effects.push({ type: 'Visit', topic, host, announcement });
+    if (known?.peer === undefined || known.nextMeetMs > this.#nowMs) return;
+    known.nextMeetMs = this.#nowMs + DIAL_INTERVAL_MS;
+    this.#effects.push({ type: 'Meet', peer: known.peer, host, announcement });
+  }
+
+  #recognise(host: string, disguise: string): SeenBlindedId | undefined {
+    const known = this.#known.get(disguise);
+    if (known !== undefined || !this.#allowsNew(host)) return known;
+    const peer = this.#port
+      .missing()
+      .slice(0, MAX_SOUGHT)
+      .find((each) => this.#port.isDisguise(disguise, each));
+    const added = { peer, nextMeetMs: -Infinity };
+    this.#known.set(disguise, added);
+    keepNewest(this.#known, MAX_KNOWN);
+    return added;
+  }
+
+  /** Whether we have yet to look for our topics there. A node has other tags at each of its addresses. */
+  #hasNewTags(host: string, { members }: Announcement, isAllowed: boolean): boolean {
+    const tags = members?.join('');
+    if (tags === undefined || this.#seenTags.has(tags) || !(isAllowed || this.#allowsNew(host))) return false;
+    this.#seenTags.add(tags);
+    keepNewest(this.#seenTags, MAX_KNOWN);
+    return true;
+  }
+
+  #allowsNew(host: string): boolean {
+    if (this.#nowMs - this.#windowMs >= WINDOW_MS) {
+      this.#windowMs = this.#nowMs;
+      this.#new.clear();
+    }
+    const ofHost = this.#new.get(host) ?? 0;
+    const all = [...this.#new.values()].reduce((sum, count) => sum + count, 0);
+    if (ofHost >= MAX_NEW_PER_HOST || all >= MAX_NEW) return false;
+    this.#new.set(host, ofHost + 1);
+    return true;
+  }
+
+  #notePerson(host: string, { id, port, name }: Announcement, isGone: boolean): void {
+    const before = this.#people.get(id);
+    if (isGone || name === undefined) {
+      // Others cannot take back what a host announced.
+      if (before?.host === host && this.#people.delete(id)) this.#show();
+    } else if (before === undefined) {
+      this.#people.set(id, { id, name, host, port, seenMs: this.#nowMs });
+      const [oldest] =
+        this.#people.size > MAX_PEOPLE ? ofLargestOwner([...this.#people.values()], (person) => person.host) : [];
+      if (oldest !== undefined) this.#people.delete(oldest.id);
+      this.#show();
+    } else if (before.host === host) {
+      before.seenMs = this.#nowMs;
+    }
+  }
+
+  #show(): void {
+    this.#effects.push({
+      type: 'Show',
+      people: Array.from(this.#people.values(), ({ id, name, host, port }) => ({ id, name, host, port })),
+    });
+  }
+
+  #announce(times: number): void {
+    this.#announcementsLeft = Math.max(this.#announcementsLeft, times);
+    this.#announceAtMs = Math.min(this.#announceAtMs, Math.max(this.#nowMs, this.#announcedMs + ANNOUNCE_INTERVAL_MS));
+  }
+
+  #query(times: number): void {
+    this.#queriesLeft = Math.max(this.#queriesLeft, times);
+    this.#queryAtMs = Math.min(this.#queryAtMs, Math.max(this.#nowMs, this.#queriedMs + QUERY_INTERVAL_MS));
+  }
+
+  /** Does what is due, and sets the timer for the rest. */
+  #due(): void {
+    if (this.#rotateAtMs <= this.#nowMs) {
+      this.#rotateAtMs = Infinity;
+      this.#effects.push({ type: 'Renew' });
+    }
+    if (this.#announceAtMs <= this.#nowMs) {
+      this.#announcementsLeft -= 1;
+      this.#announcedMs = this.#nowMs;
+      this.#announceAtMs = this.#announcementsLeft > 0 ? this.#nowMs + RESEND_MS : Infinity;
+      if (this.#own !== '') this.#effects.push({ type: 'Tell' });
+    }
+    if (this.#queryAtMs <= this.#nowMs) this.#queryNow();
+    const next = Math.min(this.#rotateAtMs, this.#announceAtMs, this.#queryAtMs);
+    if (next !== Infinity) this.#effects.push({ type: 'SetTimer', delayMs: next - this.#nowMs });
+  }
+
+  #queryNow(): void {
+    this.#queriesLeft -= 1;
+    this.#queriedMs = this.#nowMs;
+    this.#queryAtMs = this.#nowMs + (this.#queriesLeft > 0 ? RESEND_MS : this.#isLooking ? LOOK_INTERVAL_MS : Infinity);
+    this.#effects.push({ type: 'Ask' });
+    const gone = [...this.#people.values()].filter(({ seenMs }) => this.#nowMs - seenMs >= GONE_MS);
+    for (const { id } of gone) this.#people.delete(id);
+    if (gone.length > 0) this.#show();
+  }
+}

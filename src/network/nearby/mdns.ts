@@ -1,0 +1,103 @@
+/**
+ * Announces services in the local network, and hears those of others: mDNS, by the optional package `multicast-dns`.
+ * Shell.
+ */
+import type multicastDns from 'multicast-dns';
+import { HearsayError } from '../../base/errors.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
+import { SERVICE } from './announcement.ts';
+import type { Service } from './announcement.ts';
+
+/** How long others may remember an announcement, in seconds. We say it again before that. */
+const TTL_S = 120;
+
+export interface MdnsListener {
+  /** Somebody asks who is there. */
+  onQuery(): void;
+  /** A host announces a service, or takes that back. */
+  onAnnouncement(host: string, service: Service, isGone: boolean): void;
+  onError(error: Error): void;
+}
+
+type MakeSocket = typeof multicastDns;
+type Records = Parameters<multicastDns.MulticastDNS['respond']>[0];
+
+/** @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the package is missing */
+export const loadMulticast: () => Promise<MakeSocket> = lazily(async () => {
+  // Bundlers only leave out a missing package if its import is in a `try`.
+  try {
+    return (await import('multicast-dns')).default;
+  } catch (cause) {
+    throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
+      field: 'nearby',
+      message: 'Finding people nearby needs the package multicast-dns. Run `npm install multicast-dns`.',
+      value: 'multicast-dns',
+      cause,
+    });
+  }
+});
+
+export class Mdns {
+  /** By our own address in each network. */
+  readonly #sockets: ReadonlyMap<string, multicastDns.MulticastDNS>;
+
+  /** @param hosts our own address in each network */
+  constructor(makeSocket: MakeSocket, hosts: readonly string[], listener: MdnsListener) {
+    const open = (host: string): multicastDns.MulticastDNS => {
+      const socket = makeSocket({ interface: host, bind: '0.0.0.0' });
+      socket.on('error', (error) => listener.onError(error));
+      socket.on('query', ({ questions = [] }) => {
+        if (questions.some(({ name }) => name === SERVICE)) listener.onQuery();
+      });
+      socket.on('response', ({ answers = [] }, { address }) => {
+        const port = answers.find((answer) => answer.type === 'SRV' && answer.name.endsWith(SERVICE));
+        if (port?.type !== 'SRV') return;
+        const text = answers.flatMap((answer) =>
+          answer.type === 'TXT' && answer.name === port.name ? [answer.data].flat() : [],
+        );
+        listener.onAnnouncement(
+          address,
+          { name: port.name, port: port.data.port, text: text.map(String) },
+          port.ttl === 0,
+        );
+      });
+      return socket;
+    };
+    this.#sockets = new Map(hosts.map((host) => [host, open(host)]));
+  }
+
+  query(): void {
+    for (const socket of this.#sockets.values()) socket.query(SERVICE, 'PTR');
+  }
+
+  /** @param serviceAt what to announce from each of our addresses */
+  announce(serviceAt: (host: string) => Service): void {
+    for (const [host, socket] of this.#sockets) socket.respond(recordsOf(serviceAt(host), TTL_S));
+  }
+
+  /** Takes an announcement back. Resolves when that is sent. */
+  async withdraw(service: Service): Promise<void> {
+    await Promise.all(
+      Array.from(
+        this.#sockets.values(),
+        (socket) => new Promise<void>((resolve) => socket.respond(recordsOf(service, 0), () => resolve())),
+      ),
+    );
+  }
+
+  close(): Promise<void> {
+    const closed = Array.from(
+      this.#sockets.values(),
+      (socket) => new Promise<void>((resolve) => socket.destroy(resolve)),
+    );
+    return Promise.all(closed).then(() => undefined);
+  }
+}
+
+function recordsOf({ name, port, text }: Service, ttl: number): Records {
+  return [
+    { name: SERVICE, type: 'PTR', ttl, data: name },
+    { name, type: 'SRV', ttl, data: { port, target: name.replace(SERVICE, 'local') } },
+    { name, type: 'TXT', ttl, data: [...text] },
+  ];
+}

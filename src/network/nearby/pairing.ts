@@ -1,0 +1,135 @@
+/**
+ * Lets two people check that nobody is between their nodes: both screens show the same six digits. Pure.
+ *
+ *   1. Each side sends a commitment to a random nonce.
+ *   2. A side that has the other's commitment, and whose user greeted, sends its nonce.
+ *   3. The digits follow from both ids and both nonces.
+ *
+ * Somebody in the middle has to choose nonces before knowing those of the two, so one guess in a million is right. A
+ * user has three.
+ */
+import { assertNever } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+
+/** Greetings that our user may begin without accepting anybody. */
+const MAX_TRIES = 3;
+/** Peers that greeted us, and whom our user has not greeted. */
+const MAX_CALLERS = 32;
+
+export type PairingInput =
+  /** Our user chose this peer. `nonce`: 32 random hex digits, new each time. */
+  | { readonly type: 'Greeted'; readonly peer: PeerId; readonly nonce: string }
+  | { readonly type: 'CommitmentReceived'; readonly from: PeerId; readonly commitment: string }
+  | { readonly type: 'NonceReceived'; readonly from: PeerId; readonly nonce: string }
+  /** Our user saw the same digits on both screens. */
+  | { readonly type: 'Accepted'; readonly peer: PeerId };
+
+export type PairingEffect =
+  | { readonly type: 'SendCommitment'; readonly to: PeerId; readonly commitment: string }
+  | { readonly type: 'SendNonce'; readonly to: PeerId; readonly nonce: string }
+  /** Show these digits to our user. */
+  | { readonly type: 'Compare'; readonly peer: PeerId; readonly code: string }
+  /** The peer broke the rules, so this greeting is over. */
+  | { readonly type: 'Fail'; readonly peer: PeerId }
+  /** Refuse the input. */
+  | { readonly type: 'Refuse'; readonly reason: 'too-many-tries' | 'unexpected' };
+
+export interface PairingHashes {
+  commitment(of: PeerId, nonce: string): string;
+  /** The same on both sides: the order of the two does not matter. */
+  code(one: readonly [PeerId, string], other: readonly [PeerId, string]): string;
+}
+
+interface PairingAttempt {
+  /** Our nonce, if our user greeted. */
+  nonce: string | undefined;
+  isNonceSent: boolean;
+  /** The peer's commitment. */
+  commitment: string | undefined;
+}
+
+export class Pairing {
+  readonly #self: PeerId;
+  readonly #hashes: PairingHashes;
+  /** The oldest first. */
+  readonly #attempts = new Map<PeerId, PairingAttempt>();
+  /** Peers whose digits our user saw, and has not accepted. */
+  readonly #compared = new Set<PeerId>();
+  #tries = 0;
+
+  constructor(self: PeerId, hashes: PairingHashes) {
+    this.#self = self;
+    this.#hashes = hashes;
+  }
+
+  step(input: PairingInput): readonly PairingEffect[] {
+    switch (input.type) {
+      case 'Greeted':
+        return this.#onGreeted(input.peer, input.nonce);
+      case 'CommitmentReceived':
+        return this.#onCommitmentReceived(input.from, input.commitment);
+      case 'NonceReceived':
+        return this.#onNonceReceived(input.from, input.nonce);
+      case 'Accepted':
+        if (this.#compared.delete(input.peer)) this.#tries -= 1;
+        return [];
+      default:
+        return assertNever(input);
+    }
+  }
+
+  #onGreeted(peer: PeerId, nonce: string): readonly PairingEffect[] {
+    if (this.#tries >= MAX_TRIES) return [{ type: 'Refuse', reason: 'too-many-tries' }];
+    this.#tries += 1;
+    const before = this.#attempts.get(peer);
+    // A peer that has seen a nonce of ours must commit itself anew.
+    const greeting: PairingAttempt = {
+      nonce,
+      isNonceSent: false,
+      commitment: before?.isNonceSent === true ? undefined : before?.commitment,
+    };
+    this.#attempts.set(peer, greeting);
+    return [
+      { type: 'SendCommitment', to: peer, commitment: this.#hashes.commitment(this.#self, nonce) },
+      ...this.#reveal(peer, greeting),
+    ];
+  }
+
+  #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
+    const greeting = this.#attempts.get(from);
+    if (greeting === undefined || greeting.isNonceSent) {
+      // The peer begins anew. Our user has to greet it again, with another nonce.
+      this.#attempts.delete(from);
+      this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
+      this.#trim();
+      return greeting === undefined ? [] : [{ type: 'Fail', peer: from }];
+    }
+    greeting.commitment = commitment;
+    return this.#reveal(from, greeting);
+  }
+
+  #onNonceReceived(from: PeerId, nonce: string): readonly PairingEffect[] {
+    const greeting = this.#attempts.get(from);
+    if (greeting?.nonce === undefined || greeting.commitment === undefined)
+      return [{ type: 'Refuse', reason: 'unexpected' }];
+    this.#attempts.delete(from);
+    if (this.#hashes.commitment(from, nonce) !== greeting.commitment)
+      return [
+        { type: 'Fail', peer: from },
+        { type: 'Refuse', reason: 'unexpected' },
+      ];
+    this.#compared.add(from);
+    return [{ type: 'Compare', peer: from, code: this.#hashes.code([this.#self, greeting.nonce], [from, nonce]) }];
+  }
+
+  #reveal(peer: PeerId, greeting: PairingAttempt): readonly PairingEffect[] {
+    if (greeting.nonce === undefined || greeting.commitment === undefined) return [];
+    greeting.isNonceSent = true;
+    return [{ type: 'SendNonce', to: peer, nonce: greeting.nonce }];
+  }
+
+  #trim(): void {
+    const callers = [...this.#attempts].filter(([, { nonce }]) => nonce === undefined);
+    for (const [peer] of callers.slice(0, -MAX_CALLERS)) this.#attempts.delete(peer);
+  }
+}

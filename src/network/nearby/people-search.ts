@@ -1,0 +1,105 @@
+/**
+ * A search for people, from the user's press of a button until its end: greets, compares digits, and makes pals. Shell.
+ */
+import { filter, firstValueFrom, ReplaySubject, Subscription, takeUntil } from 'rxjs';
+import { primitives } from '../../base/crypto/index.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { nearbyAddress } from '../../transport/address/relay-address.ts';
+import { pairingHashes } from './blinded-ids.ts';
+import { COMMAND, pairingAgent, NEARBY } from './pairing-agent.ts';
+import { Pairing } from './pairing.ts';
+import type { PairingInput } from './pairing.ts';
+import type { DiscoveredPerson } from './discovery-core.ts';
+import type { Greeted, NearbyPerson, NearbyPort } from './nearby-types.ts';
+
+/** The gate of somebody who looks for people is open to all. */
+const ANY_KEY = '0'.repeat(32);
+const NOT_GREETED = 'They have not greeted you. Look for people again.';
+
+interface Waiting {
+  resolve(code: string): void;
+  reject(error: Error): void;
+}
+
+export class PeopleSearch {
+  readonly #port: NearbyPort;
+  readonly #pairing: Pairing;
+  readonly #ended = new ReplaySubject<void>(1);
+  readonly #waiting = new Map<PeerId, Waiting>();
+  /** Links to those whom our user greeted. */
+  readonly #links = new Subscription();
+  #app: Awaited<ReturnType<NearbyPort['run']>> | undefined;
+
+  constructor(port: NearbyPort) {
+    this.#port = port;
+    this.#pairing = new Pairing(port.id, pairingHashes);
+  }
+
+  async begin(): Promise<void> {
+    this.#app = await this.#port.run(
+      NEARBY,
+      pairingAgent(this.#pairing, {
+        compare: (peer, code) => this.#waiting.get(peer)?.resolve(code),
+        failed: (peer, reason) =>
+          this.#waiting.get(peer)?.reject(refused(`The greeting failed: ${reason}. Greet each other again.`, reason)),
+      }),
+    );
+  }
+
+  async end(): Promise<void> {
+    this.#ended.next();
+    for (const { reject } of this.#waiting.values()) reject(timedOut(NOT_GREETED));
+    this.#links.unsubscribe();
+    await this.#app?.close();
+  }
+
+  person(neighbour: DiscoveredPerson): NearbyPerson {
+    return { id: neighbour.id, name: neighbour.name, greet: () => this.#greet(neighbour) };
+  }
+
+  async #greet({ host, port }: DiscoveredPerson): Promise<Greeted> {
+    const { peer, release } = await this.#port.greet(nearbyAddress(`ws://${host}:${port}`, ANY_KEY));
+    // Releases it at once if the search has ended meanwhile.
+    this.#links.add(release);
+    if (this.#links.closed) throw timedOut(NOT_GREETED);
+    this.#waiting.get(peer)?.reject(refused('You greeted this person again.', 'again'));
+    const compared = new Promise<string>((resolve, reject) => this.#waiting.set(peer, { resolve, reject }));
+    const nonce = readHex(primitives().randomBytes(16), 0, 16);
+    const [code] = await Promise.all([compared, this.#command({ type: 'Greeted', peer, nonce })]);
+    return { peer, code, accept: () => this.#accept(peer) };
+  }
+
+  async #accept(peer: PeerId): Promise<void> {
+    const pals = this.#port.pals();
+    const isNew = !pals.targets().includes(peer);
+    await this.#command({ type: 'Accepted', peer });
+    await pals.meet(peer);
+    const near = pals.changes$.pipe(
+      filter((change) => change.type === 'near' && change.peer === peer),
+      takeUntil(this.#ended),
+    );
+    if ((await firstValueFrom(near, { defaultValue: undefined })) !== undefined) return;
+    if (isNew) await pals.part(peer);
+    throw timedOut('They have not accepted you. Look for people again.');
+  }
+
+  async #command(input: PairingInput): Promise<void> {
+    await this.#app?.poke(COMMAND, input).catch((error: unknown) => {
+      if (!(error instanceof HearsayError) || error.value !== 'too-many-tries') throw error;
+      throw refused(
+        'You greeted three times without accepting anybody. If the digits differed, somebody may be between you. Look for people again in a while.',
+        error.value,
+      );
+    });
+  }
+}
+
+function refused(message: string, value: unknown): HearsayError {
+  return new HearsayError('HEARSAY_REFUSED', { field: 'greet', message, value });
+}
+
+function timedOut(message: string): HearsayError {
+  return new HearsayError('HEARSAY_TIMEOUT', { field: 'nearby', message });
+}

@@ -1,3 +1,0 @@
-/** The code-splitting entry for a node that listens. Most pages do not. */
-export { listenAt, listenOnOwnPort } from '../links/own-port.ts';
-export { RouterPorts } from './router-ports.ts';

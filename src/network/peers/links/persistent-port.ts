@@ -1,0 +1,55 @@
+/** Listens on a port that the node chooses once and keeps, so that pals find it again. */
+import type { Store } from '../../../store/store.ts';
+import { parseAddress } from '../../../transport/address/address.ts';
+import type { Links } from '../../../transport/links/links.ts';
+
+const PORT_KEY = 'port';
+/** A port that the system chooses. */
+const ANY = /^ws:\/\/(.+):0$/;
+
+type PortStore = Pick<Store, 'readMeta' | 'writeMeta'>;
+
+/**
+ * Listens on all networks of this computer, IPv4 and IPv6.
+ * @returns where, or nothing if it does not let us, as in a browser
+ */
+export async function listenOnOwnPort(links: Pick<Links, 'listen'>, store: PortStore): Promise<readonly string[]> {
+  // Some systems have no IPv6.
+  const listen = async (port: number): Promise<string | undefined> => {
+    for (const host of ['[::]', '0.0.0.0']) {
+      const address = await links.listen(`ws://${host}:${port}`).catch(() => undefined);
+      if (address !== undefined) return address;
+    }
+    return undefined;
+  };
+  const address = await onSavedPort(store, listen);
+  return address === undefined ? [] : [address];
+}
+
+/** Listens where the user said. If that leaves the port to us, it is the same each time. */
+export async function listenAt(
+  links: Pick<Links, 'listen'>,
+  store: PortStore,
+  address: string,
+  moved: (address: string) => void,
+): Promise<string> {
+  const [, host] = ANY.exec(address) ?? [];
+  if (host === undefined) return links.listen(address, moved);
+  const listen = (port: number): Promise<string | undefined> => {
+    const listening = links.listen(`ws://${host}:${port}`, moved);
+    return port === 0 ? listening : listening.catch(() => undefined);
+  };
+  return (await onSavedPort(store, listen))!;
+}
+
+async function onSavedPort(
+  store: PortStore,
+  listen: (port: number) => Promise<string | undefined>,
+): Promise<string | undefined> {
+  const kept = Number(new TextDecoder().decode(await store.readMeta(PORT_KEY)));
+  // Another program may have taken the port meanwhile.
+  const address = (kept > 0 ? await listen(kept) : undefined) ?? (await listen(0));
+  const port = address === undefined ? kept : parseAddress(address).port;
+  if (port !== kept) store.writeMeta(PORT_KEY, new TextEncoder().encode(String(port)));
+  return address;
+}

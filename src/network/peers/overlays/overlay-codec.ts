@@ -1,0 +1,201 @@
+/**
+ * The bytes of overlay messages (src/network/hyparview/messages.ts): a payload that is a map. docs/protocol/topics.md has the
+ * table. On the wire a contact is its signed address record. We do not name peers without one to others.
+ */
+import { Buffer } from '#platform';
+import * as z from 'zod/mini';
+import type { PeerId } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { decodePayload, encodePayload } from '../../../marks/payload.ts';
+import { MAX_CONTACTS } from '../../hyparview/config.ts';
+import type { OverlayContact, OverlayMessage, Priority } from '../../hyparview/messages.ts';
+import { MAX_RECORD_BYTES } from '../addresses/address-record.ts';
+import { TOPIC_NAME_BYTES } from '../wire/messages.ts';
+
+/** A message whose contacts are still unchecked records. */
+export type WireOverlayMessage =
+  | { readonly type: 'Join'; readonly generation: number; readonly leaf: boolean; readonly record: Uint8Array | null }
+  | {
+      readonly type: 'JoinReply';
+      readonly generation: number;
+      readonly accepted: boolean;
+      readonly contacts: readonly Uint8Array[];
+    }
+  | { readonly type: 'ForwardJoin'; readonly joiner: Uint8Array; readonly ttlHops: number }
+  | {
+      readonly type: 'Neighbor';
+      readonly generation: number;
+      readonly priority: Priority;
+      readonly leaf: boolean;
+      readonly record: Uint8Array | null;
+    }
+  | {
+      readonly type: 'NeighborReply';
+      readonly generation: number;
+      readonly accepted: boolean;
+      readonly offer: Uint8Array | null;
+    }
+  | {
+      readonly type: 'Disconnect';
+      readonly generation: number;
+      readonly alive: boolean;
+      readonly offer: Uint8Array | null;
+    }
+  | {
+      readonly type: 'Shuffle';
+      readonly generation: number;
+      readonly origin: Uint8Array;
+      readonly nonce: number;
+      readonly ttlHops: number;
+      readonly contacts: readonly Uint8Array[];
+    }
+  | {
+      readonly type: 'ShuffleReply';
+      readonly origin: Uint8Array;
+      readonly nonce: number;
+      readonly contacts: readonly Uint8Array[];
+    };
+
+/** These are about no topic. `Seek` asks for others that ask, and `Strangers` names some of them. */
+export type StrangersMessage =
+  { readonly type: 'Seek' } | { readonly type: 'Strangers'; readonly contacts: readonly Uint8Array[] };
+
+/** In place of a topic's name, in messages about none. */
+export const NO_TOPIC: string = '00'.repeat(TOPIC_NAME_BYTES);
+
+/** `isUnknown`: it is of a type that we do not know. */
+export type DecodedOverlay =
+  { readonly ok: true; readonly message: WireOverlayMessage } | { readonly ok: false; readonly isUnknown: boolean };
+
+/** Reads a record. `undefined` if we cannot use it. */
+export type CheckRecord = (record: Uint8Array) => OverlayContact | undefined;
+
+const U32 = 2 ** 32 - 1;
+/** A walk may claim this many hops. The core believes fewer. */
+const MAX_TTL_HOPS = 255;
+const ID_BYTES = 32;
+
+const PRIORITIES: readonly Priority[] = ['low', 'high', 'probe'];
+const generation = z.int().check(z.minimum(0), z.maximum(U32));
+const record = z.custom<Uint8Array>((value) => isBytes(value) && value.length <= MAX_RECORD_BYTES);
+const contacts = z.array(record).check(z.maxLength(MAX_CONTACTS));
+const origin = z.custom<Uint8Array>((value) => isBytes(value) && value.length === ID_BYTES);
+const nonce = z.int().check(z.minimum(0), z.maximum(U32));
+const ttlHops = z.int().check(z.minimum(0), z.maximum(MAX_TTL_HOPS));
+
+const message = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('Join'), generation, leaf: z.boolean(), record: z.nullable(record) }),
+  z.object({ type: z.literal('JoinReply'), generation, accepted: z.boolean(), contacts }),
+  z.object({ type: z.literal('ForwardJoin'), joiner: record, ttlHops }),
+  z.object({
+    type: z.literal('Neighbor'),
+    generation,
+    // What a later version asks for with another priority, we grant if there is room.
+    priority: z.pipe(
+      z.string(),
+      z.transform((priority) => PRIORITIES.find((known) => known === priority) ?? 'low'),
+    ),
+    leaf: z.boolean(),
+    record: z.nullable(record),
+  }),
+  z.object({ type: z.literal('NeighborReply'), generation, accepted: z.boolean(), offer: z.nullable(record) }),
+  z.object({ type: z.literal('Disconnect'), generation, alive: z.boolean(), offer: z.nullable(record) }),
+  z.object({ type: z.literal('Shuffle'), generation, origin, nonce: nonce.check(z.minimum(1)), ttlHops, contacts }),
+  z.object({ type: z.literal('ShuffleReply'), origin, nonce, contacts }),
+]) satisfies z.ZodMiniType<WireOverlayMessage, unknown>;
+
+const strangersMessage = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('Seek') }),
+  z.object({ type: z.literal('Strangers'), contacts }),
+]) satisfies z.ZodMiniType<StrangersMessage, unknown>;
+
+const TYPES: ReadonlySet<string> = new Set(message.def.options.map(({ shape }) => shape.type.def.values[0]!));
+const typed = z.object({ type: z.string() });
+
+/** The newest record of a contact, if it has one. */
+export type RecordOf = (contact: OverlayContact) => Uint8Array | undefined;
+
+/** `undefined` for a ForwardJoin whose joiner has no record, because no peer could dial it. */
+export function encodeOverlay(given: OverlayMessage, recordOf: RecordOf): Uint8Array | undefined {
+  const wire = onWire(given, recordOf);
+  return wire && encodePayload(wire);
+}
+
+/** Checks the form only. Never throws. */
+export function decodeOverlay(bytes: Uint8Array): DecodedOverlay {
+  const decoded = decodePayload(bytes);
+  const given = decoded.ok ? decoded.value : undefined;
+  const read = message.safeParse(given);
+  if (read.success) return { ok: true, message: read.data };
+  const { type } = typed.safeParse(given).data ?? {};
+  return { ok: false, isUnknown: type !== undefined && !TYPES.has(type) };
+}
+
+export function encodeStrangers(given: StrangersMessage): Uint8Array {
+  return encodePayload(given);
+}
+
+/** Checks the form only. Never throws. @returns `undefined` for what only later versions understand */
+export function decodeStrangers(bytes: Uint8Array): StrangersMessage | undefined {
+  const decoded = decodePayload(bytes);
+  return strangersMessage.safeParse(decoded.ok ? decoded.value : undefined).data;
+}
+
+/**
+ * Turns records into contacts for the core, and leaves out those that we cannot use.
+ * A peer that joins without a usable record counts as a leaf, whatever it claims, because no peer could dial it.
+ * `undefined` for the ForwardJoin of such a peer.
+ */
+export function checkedOverlay(from: PeerId, wire: WireOverlayMessage, check: CheckRecord): OverlayMessage | undefined {
+  switch (wire.type) {
+    case 'Join':
+    case 'Neighbor': {
+      const own = wire.record === null ? undefined : check(wire.record);
+      return own?.peer === from ? { ...wire, record: own.record } : { ...wire, record: undefined, leaf: true };
+    }
+    case 'JoinReply':
+      return { ...wire, contacts: checkedContacts(wire.contacts, check) };
+    case 'ForwardJoin': {
+      const joiner = check(wire.joiner);
+      return joiner && { ...wire, joiner };
+    }
+    case 'NeighborReply':
+    case 'Disconnect':
+      return { ...wire, offer: wire.offer === null ? null : (check(wire.offer) ?? null) };
+    case 'Shuffle':
+    case 'ShuffleReply':
+      return {
+        ...wire,
+        origin: Buffer.from(wire.origin).toString('hex') as PeerId,
+        contacts: checkedContacts(wire.contacts, check),
+      };
+  }
+}
+
+function onWire(given: OverlayMessage, recordOf: RecordOf): WireOverlayMessage | undefined {
+  switch (given.type) {
+    case 'Join':
+    case 'Neighbor':
+      return { ...given, record: given.record ?? null };
+    case 'JoinReply':
+      return { ...given, contacts: given.contacts.flatMap((contact) => recordOf(contact) ?? []) };
+    case 'ForwardJoin': {
+      const joiner = recordOf(given.joiner);
+      return joiner && { ...given, joiner };
+    }
+    case 'NeighborReply':
+    case 'Disconnect':
+      return { ...given, offer: given.offer === null ? null : (recordOf(given.offer) ?? null) };
+    case 'Shuffle':
+    case 'ShuffleReply':
+      return {
+        ...given,
+        origin: Buffer.from(given.origin, 'hex'),
+        contacts: given.contacts.flatMap((contact) => recordOf(contact) ?? []),
+      };
+  }
+}
+
+export function checkedContacts(records: readonly Uint8Array[], check: CheckRecord): OverlayContact[] {
+  return records.flatMap((bytes) => check(bytes) ?? []);
+}

@@ -1,0 +1,188 @@
+/** Lets a transport listen at a carrier's door, and take the connections of those who call there. Shell. */
+import { Buffer, onWake } from '#platform';
+import { systemClock } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { readHex } from '../../base/ids.ts';
+import { relayAddress, standbyAddress } from '../../transport/address/relay-address.ts';
+import type { Connection, Listening, Transport } from '../../transport/transport.ts';
+import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
+import { HandoverConnection, READY } from './handover-connection.ts';
+
+/** Connections that we keep waiting, so that a second caller need not wait for a new one. */
+const STANDBY_CONNECTIONS = 2;
+/** A carrier that says nothing for this long is gone. */
+const SILENCE_MS = 3 * KEEPALIVE_MS;
+/** Connections that may end without a call, before the door counts as lost. */
+const MAX_FAILURES = 3;
+const SCHEME = 'door+';
+
+/**
+ * The address to listen on, at a carrier that promised us a door and listens at `at`. It holds our secret, so keep it
+ * to yourself.
+ */
+export function relayListenAddress(at: string, secret: Uint8Array): string {
+  return `${SCHEME}${at}/${readHex(secret, 0, secret.length)}`;
+}
+
+/**
+ * The same transport, which can also listen on a {@link relayListenAddress}. Others dial the address that `listen` returns.
+ */
+export function withRelayClient(inner: Transport, clock: Clock = systemClock): Transport {
+  const inUse = new Set<string>();
+  return {
+    schemes: [...inner.schemes, ...inner.schemes.map((scheme) => `${SCHEME}${scheme}`)],
+    dial: (address, signal, admits) => inner.dial(address, signal, admits),
+    listen: async (address, onConnection, ...others) => {
+      if (!address.startsWith(SCHEME)) return inner.listen(address, onConnection, ...others);
+      const [at = '', digits = ''] = address.slice(SCHEME.length).split(/\/(?=[^/]*$)/);
+      const secret = Buffer.from(digits, 'hex');
+      const door = relayAddress(at, reservationIdOf(secret));
+      if (inUse.has(door))
+        throw new HearsayError('HEARSAY_PORT_IN_USE', {
+          field: 'listen address',
+          message: 'This node waits at that door already.',
+          value: door,
+        });
+      inUse.add(door);
+      const listening = new RelayListener(inner, clock, { at, secret, door }, onConnection, () => inUse.delete(door));
+      await listening.open();
+      return listening;
+    },
+  };
+}
+
+interface ReservationInfo {
+  /** Where the carrier listens. */
+  readonly at: string;
+  readonly secret: Uint8Array;
+  /** The address for others to dial. */
+  readonly door: string;
+}
+
+class RelayListener implements Listening {
+  readonly address: string;
+  readonly lost: Promise<void>;
+  readonly #inner: Transport;
+  readonly #clock: Clock;
+  readonly #at: string;
+  readonly #secret: Uint8Array;
+  readonly #onConnection: (connection: Connection) => void;
+  readonly #onEnd: () => void;
+  readonly #abort = new AbortController();
+  readonly #waiting = new Set<Connection>();
+  #dialling = 0;
+  #failures = 0;
+  #lose: () => void = () => undefined;
+  readonly #stopWaking: () => void;
+
+  constructor(
+    inner: Transport,
+    clock: Clock,
+    { at, secret, door }: ReservationInfo,
+    onConnection: (connection: Connection) => void,
+    onEnd: () => void,
+  ) {
+    this.#inner = inner;
+    this.#clock = clock;
+    this.#at = at;
+    this.#secret = secret;
+    this.address = door;
+    this.#onConnection = onConnection;
+    this.#onEnd = onEnd;
+    this.lost = new Promise((resolve) => (this.#lose = resolve));
+    // The connections may be dead without a sound. New ones take their places.
+    this.#stopWaking = onWake(() => {
+      for (const connection of this.#waiting) connection.terminate();
+    });
+  }
+
+  /** @throws HearsayError `HEARSAY_LISTEN_FAILED` */
+  async open(): Promise<void> {
+    try {
+      await this.#wait();
+    } catch (cause) {
+      await this.close();
+      throw new HearsayError('HEARSAY_LISTEN_FAILED', {
+        field: 'listen address',
+        message: `The node at ${this.#at} does not let us wait there.`,
+        value: this.#at,
+        cause,
+      });
+    }
+    this.#refill();
+  }
+
+  close(): Promise<void> {
+    this.#abort.abort();
+    this.#stopWaking();
+    for (const connection of this.#waiting) connection.terminate();
+    this.#onEnd();
+    return Promise.resolve();
+  }
+
+  /** Keeps enough connections waiting. */
+  #refill(): void {
+    if (this.#abort.signal.aborted || this.#dialling + this.#waiting.size >= STANDBY_CONNECTIONS) return;
+    this.#wait().then(
+      () => this.#refill(),
+      () => this.#failed(),
+    );
+  }
+
+  /** One connection less. The others may still do; the last one takes the door with it. */
+  #failed(): void {
+    this.#failures += 1;
+    if (this.#abort.signal.aborted) return;
+    if (this.#failures < MAX_FAILURES) return this.#refill();
+    if (this.#dialling + this.#waiting.size > 0) return;
+    void this.close();
+    this.#lose();
+  }
+
+  /** Opens a connection to wait on. Resolves when the carrier greets us. */
+  async #wait(): Promise<void> {
+    this.#dialling += 1;
+    const connection = await this.#inner
+      .dial(standbyAddress(this.#at), this.#abort.signal)
+      .finally(() => (this.#dialling -= 1));
+    this.#waiting.add(connection);
+    connection.send(this.#secret);
+    const greeted = new Promise<void>((resolve, reject) => this.#listenTo(connection, resolve, reject));
+    // Closed while the transport was connecting us.
+    if (this.#abort.signal.aborted) connection.terminate();
+    await greeted;
+  }
+
+  #listenTo(connection: Connection, greeted: () => void, refused: (error: Error) => void): void {
+    let isGreeted = false;
+    let cancelSilence = this.#clock.after(SILENCE_MS, () => connection.terminate());
+    const handed = new HandoverConnection(connection, {
+      onMessage: (message) => {
+        cancelSilence();
+        if (message.length === TAG_BYTES) return this.#called(connection, handed, message);
+        if (message.length > 0) return connection.terminate();
+        cancelSilence = this.#clock.after(SILENCE_MS, () => connection.terminate());
+        if (isGreeted) this.#failures = 0;
+        isGreeted = true;
+        greeted();
+      },
+      onClose: (reason) => {
+        cancelSilence();
+        this.#waiting.delete(connection);
+        if (isGreeted) this.#failed();
+        else refused(new Error(reason));
+      },
+    });
+  }
+
+  /** Somebody calls. From here on the connection is the caller's. */
+  #called(connection: Connection, handed: HandoverConnection, tag: Uint8Array): void {
+    this.#waiting.delete(connection);
+    this.#failures = 0;
+    handed.handOver({ remoteHost: `caller-${readHex(tag, 0, tag.length)}`, carrier: connection.remoteHost });
+    connection.send(Uint8Array.of(READY));
+    this.#onConnection(handed);
+    this.#refill();
+  }
+}

@@ -1,0 +1,320 @@
+/**
+ * Lets peers that nobody can dial be dialled at our listening address. One that we promised a door waits there,
+ * and we join whoever calls it. Both ends then shake hands as on any connection, so we only see sealed messages. Shell.
+ */
+import type { Clock } from '../../base/clock.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { Tally } from '../../base/util/tally.ts';
+import { hostPrefix } from '../../transport/address/address.ts';
+import { reservationIdIn } from '../../transport/address/relay-address.ts';
+import type { Visitor } from '../../transport/transport.ts';
+import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
+import { Circuit } from './circuit.ts';
+import { circuitToEvict } from './circuit-eviction.ts';
+import { StandbyConnection } from './standby-connection.ts';
+
+/** For whom we carry links: for our user's pals, for anybody who asks, or for nobody. */
+export type Carry = 'pals' | 'anybody' | false;
+
+/** A door where nobody waits ends after this many greetings: a minute. */
+const IDLE_ROUNDS = 3;
+/** The same for an idle call: three minutes. Peers ping each other after 15 s, and in hidden tabs every two minutes. */
+const IDLE_CALL_ROUNDS = 9;
+/** Connections that one callee may keep waiting (our choice: twice as many as it does). */
+const MAX_WAITING = 4;
+/** Connections whose callee has not shown its secret yet, and how long it may take. */
+const MAX_UNIDENTIFIED = 16;
+const SECRET_TIMEOUT_MS = 5_000;
+/**
+ * How long a caller waits for a free connection to the callee, and then for its answer. Diallers give up after
+ * 5 s.
+ */
+const ANSWER_TIMEOUT_MS = 2_000;
+/** A call that ends within this time may never have been one: twice as long as a handshake may take. */
+const SHORT_CALL_MS = 10_000;
+
+interface Callee {
+  readonly peer: PeerId;
+  readonly isPal: boolean;
+  /** The longest waiting first. */
+  readonly waiting: StandbyConnection[];
+  /** Callers that wait for a connection to it. */
+  readonly callers: Caller[];
+  /** It closed its last waiting connection itself, and has not come back. */
+  isAway: boolean;
+  idleRounds: number;
+}
+
+interface Caller {
+  readonly hostPrefix: string;
+  take(line: StandbyConnection | undefined): void;
+}
+
+interface Call {
+  readonly callee: Callee;
+  readonly hostPrefix: string;
+  readonly sinceMs: number;
+  /** The connection on which the callee is asked, or answered. */
+  line: StandbyConnection | undefined;
+  joined: Circuit | undefined;
+  idleRounds: number;
+}
+
+interface Unidentified {
+  readonly hostPrefix: string;
+  readonly line: StandbyConnection;
+}
+
+export class RelayServer {
+  readonly #carry: Carry;
+  readonly #clock: Clock;
+  readonly #limits: NodeLimits;
+  /** By the call in the address of their door, `…/to/<call>`. */
+  readonly #callees = new Map<string, Callee>();
+  /** Connections of callers, the oldest first. Also those that wait for an answer. */
+  readonly #calls = new Set<Call>();
+  readonly #unidentified = new Set<Unidentified>();
+  /** By address range, since the last round but one: calls that ended soon, or found no place. */
+  #shortCalls = [new Tally(), new Tally()] as const;
+  readonly #salt = primitives().randomBytes(16);
+  #cancelRound: (() => void) | undefined;
+  #closed = false;
+
+  constructor(carry: Carry, clock: Clock, limits: NodeLimits) {
+    this.#carry = carry;
+    this.#clock = clock;
+    this.#limits = limits;
+  }
+
+  /**
+   * A peer asks to be dialled here. Each has one door.
+   * @returns why not, if it is refused
+   */
+  reserve(peer: PeerId, call: string, isPal: boolean): 'forbidden' | 'full' | undefined {
+    if (this.#closed || this.#carry === false || (this.#carry === 'pals' && !isPal)) return 'forbidden';
+    const known = this.#callees.get(call);
+    if (known !== undefined) return known.peer === peer ? undefined : 'forbidden';
+    this.forget(peer);
+    if (!this.#hasRoom(isPal)) return 'full';
+    this.#callees.set(call, { peer, isPal, waiting: [], callers: [], isAway: false, idleRounds: 0 });
+    this.#cancelRound ??= this.#clock.after(KEEPALIVE_MS, () => this.#round());
+    return undefined;
+  }
+
+  /** Takes a peer's door away, and ends its calls. */
+  forget(peer: PeerId): void {
+    for (const [name, callee] of this.#callees) {
+      if (callee.peer !== peer) continue;
+      this.#callees.delete(name);
+      for (const { connection } of callee.waiting) connection.terminate();
+      for (const caller of callee.callers.splice(0)) caller.take(undefined);
+      for (const call of this.#calls) if (call.callee === callee) this.#end(call);
+    }
+  }
+
+  /** Takes whoever dials a door here. */
+  visited(visitor: Visitor): void {
+    const name = reservationIdIn(visitor.path);
+    if (this.#closed) visitor.refuse();
+    else if (name === undefined) this.#admitCallee(visitor);
+    else void this.#call(name, visitor);
+  }
+
+  /** Ends all calls, and turns everybody away from now on. */
+  close(): void {
+    this.#closed = true;
+    this.#cancelRound?.();
+    for (const { peer } of [...this.#callees.values()]) this.forget(peer);
+    for (const { line } of this.#unidentified) line.connection.terminate();
+  }
+
+  /** Pals come first: one of them takes the place of a stranger. */
+  #hasRoom(isPal: boolean): boolean {
+    const { maxCarried, maxCarriedStrangers } = this.#limits;
+    const callees = [...this.#callees.values()];
+    if (callees.length < (this.#carry === 'anybody' ? maxCarriedStrangers : maxCarried)) return true;
+    const stranger = isPal ? callees.find((callee) => !callee.isPal) : undefined;
+    if (stranger !== undefined) this.forget(stranger.peer);
+    return stranger !== undefined;
+  }
+
+  // Callees who wait.
+
+  #admitCallee(visitor: Visitor): void {
+    const prefix = hostPrefix(visitor.remoteHost);
+    if (!makeRoom([...this.#unidentified], MAX_UNIDENTIFIED, prefix, ({ line }) => line.connection.terminate()))
+      return visitor.refuse();
+    const admitted = visitor.admit();
+    if (admitted === undefined) return;
+    let callee: Callee | undefined;
+    const isNamed = (): void => {
+      cancelTimeout();
+      this.#unidentified.delete(nameless);
+    };
+    const line = new StandbyConnection(admitted, {
+      identified: (secret) => {
+        isNamed();
+        callee = this.#callees.get(reservationIdOf(secret));
+        if (callee === undefined || callee.waiting.length >= MAX_WAITING) return false;
+        this.#addStandby(callee, line);
+        return true;
+      },
+      gone: () => {
+        isNamed();
+        const at = callee?.waiting.indexOf(line) ?? -1;
+        if (at < 0 || callee === undefined) return;
+        callee.waiting.splice(at, 1);
+        callee.isAway = callee.waiting.length === 0;
+      },
+    });
+    const nameless = { hostPrefix: prefix, line };
+    const cancelTimeout = this.#clock.after(SECRET_TIMEOUT_MS, () => line.connection.terminate());
+    this.#unidentified.add(nameless);
+  }
+
+  #addStandby(callee: Callee, line: StandbyConnection): void {
+    line.sendKeepalive();
+    callee.isAway = false;
+    // The range that called least comes first.
+    const [caller] = [...callee.callers].sort(
+      (a, b) => this.#countShortCalls(a.hostPrefix) - this.#countShortCalls(b.hostPrefix),
+    );
+    if (caller === undefined) callee.waiting.push(line);
+    else caller.take(line);
+  }
+
+  // Callers.
+
+  async #call(name: string, visitor: Visitor): Promise<void> {
+    const callee = this.#callees.get(name);
+    const prefix = hostPrefix(visitor.remoteHost);
+    if (callee === undefined || !this.#hasRoomFor(callee, prefix)) {
+      this.#shortCalls[0].add(prefix);
+      return visitor.refuse();
+    }
+    const call: Call = {
+      callee,
+      hostPrefix: prefix,
+      sinceMs: this.#clock.now(),
+      line: undefined,
+      joined: undefined,
+      idleRounds: 0,
+    };
+    this.#calls.add(call);
+    // A callee who sleeps must not hold up the page's way to others here. If nobody answers, the call just ends.
+    const mayAnswer = callee.waiting.length > 0 || !callee.isAway;
+    const early = visitor.isPage === true && mayAnswer ? visitor.admit() : undefined;
+    const line = await this.#ringCallee(call);
+    // Meanwhile the call may have made room for another one, and the caller may have gone.
+    const caller = line !== undefined && this.#calls.has(call) ? (early ?? visitor.admit()) : undefined;
+    if (line !== undefined && caller !== undefined) {
+      call.joined = new Circuit(caller, line.connection, this.#clock, this.#limits, () => this.#ended(call));
+      return;
+    }
+    this.#ended(call);
+    line?.connection.terminate();
+    if (early === undefined) visitor.refuse();
+    else early.close();
+  }
+
+  #hasRoomFor(callee: Callee, prefix: string): boolean {
+    const { maxCalls, maxCallsPerCallee } = this.#limits;
+    const end = (call: Call): void => this.#end(call);
+    const ofCallee = [...this.#calls].filter((call) => call.callee === callee);
+    const endedSoon = (hostPrefix: string): number => this.#countShortCalls(hostPrefix);
+    return (
+      makeRoom(ofCallee, maxCallsPerCallee, prefix, end, endedSoon) &&
+      makeRoom([...this.#calls], maxCalls, prefix, end, endedSoon)
+    );
+  }
+
+  #end(call: Call): void {
+    this.#ended(call);
+    if (call.joined === undefined) call.line?.connection.terminate();
+    else call.joined.terminate();
+  }
+
+  #ended(call: Call): void {
+    // The clock may have been set back meanwhile.
+    const tookMs = Math.abs(this.#clock.now() - call.sinceMs);
+    if (this.#calls.delete(call) && tookMs < SHORT_CALL_MS) this.#shortCalls[0].add(call.hostPrefix);
+  }
+
+  #countShortCalls(hostPrefix: string): number {
+    return this.#shortCalls.reduce((sum, tally) => sum + tally.add(hostPrefix, 0), 0);
+  }
+
+  /**
+   * Finds a connection on which the callee answers. The first may be dead without our knowing, so there is a second
+   * try.
+   */
+  async #ringCallee(call: Call): Promise<StandbyConnection | undefined> {
+    const { callee, hostPrefix } = call;
+    const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
+    for (let tries = 0; tries < 2; tries += 1) {
+      // Callers of a callee who is away would all reach it when it comes back, and find that it has called them.
+      const line = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
+      if (line === undefined || !this.#calls.has(call)) return line;
+      call.line = line;
+      if (await this.#answers(line, tag)) return line;
+      line.connection.terminate();
+    }
+    return undefined;
+  }
+
+  #nextOf({ callers }: Callee, hostPrefix: string): Promise<StandbyConnection | undefined> {
+    return new Promise((resolve) => {
+      const take = (line: StandbyConnection | undefined): void => {
+        cancel();
+        const at = callers.indexOf(caller);
+        if (at >= 0) callers.splice(at, 1);
+        resolve(line);
+      };
+      const caller = { hostPrefix, take };
+      callers.push(caller);
+      const cancel = this.#clock.after(ANSWER_TIMEOUT_MS, () => take(undefined));
+    });
+  }
+
+  #answers(line: StandbyConnection, tag: Uint8Array): Promise<boolean> {
+    return new Promise((resolve) => {
+      const cancel = this.#clock.after(ANSWER_TIMEOUT_MS, () => resolve(false));
+      line.ring(tag, (isReady) => {
+        cancel();
+        resolve(isReady);
+      });
+    });
+  }
+
+  /** Greets those who wait, and ends idle calls and doors. */
+  #round(): void {
+    this.#shortCalls = [new Tally(), this.#shortCalls[0]];
+    for (const call of this.#calls) {
+      call.idleRounds = call.joined?.wasUsed() === false ? call.idleRounds + 1 : 0;
+      if (call.idleRounds >= IDLE_CALL_ROUNDS) this.#end(call);
+    }
+    const inUse = new Set([...this.#calls].map(({ callee }) => callee));
+    for (const callee of [...this.#callees.values()]) {
+      for (const line of callee.waiting) line.sendKeepalive();
+      callee.idleRounds = callee.waiting.length === 0 && !inUse.has(callee) ? callee.idleRounds + 1 : 0;
+      if (callee.idleRounds >= IDLE_ROUNDS) this.forget(callee.peer);
+    }
+    this.#cancelRound = this.#callees.size === 0 ? undefined : this.#clock.after(KEEPALIVE_MS, () => this.#round());
+  }
+}
+
+/** @returns whether there is room for one more from this address range, also by ending another */
+function makeRoom<Item extends { readonly hostPrefix: string }>(
+  items: readonly Item[],
+  max: number,
+  prefix: string,
+  end: (item: Item) => void,
+  endedSoon: (hostPrefix: string) => number = () => 0,
+): boolean {
+  if (items.length < max) return true;
+  const surplus = circuitToEvict(items, prefix, endedSoon);
+  if (surplus !== undefined) end(surplus);
+  return surplus !== undefined;
+}

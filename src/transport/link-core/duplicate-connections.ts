@@ -1,0 +1,77 @@
+/** Decides between two connections to the same peer, by the rule in link-core.ts. Pure. */
+import type { PeerId } from '../../base/ids.ts';
+import type { ConnectionState } from './connections.ts';
+import type { LinkContext } from './context.ts';
+
+/** From this age on a link counts as a success, and a second connection is a new attempt, not a simultaneous dial. */
+export const STABLE_MS = 5_000;
+
+/** How long a link may be silent once its peer dials us through a friend (our choice: the time for a handshake). */
+const PROBE_TIMEOUT_MS = 5_000;
+
+/** The goaway reason on the losing connection. */
+export const DUPLICATE = 'duplicate';
+
+export class DuplicateConnections {
+  readonly #context: LinkContext;
+
+  constructor(context: LinkContext) {
+    this.#context = context;
+  }
+
+  resolve(peer: PeerId, current: ConnectionState, challenger: ConnectionState): void {
+    if (!this.#beats(peer, challenger, current)) {
+      // The peer may have lost the direct connection, and we have not noticed.
+      if (challenger.isCarried) this.#context.probe(current, PROBE_TIMEOUT_MS);
+      return this.#lose(peer, challenger);
+    }
+    this.#switch(peer, current, challenger);
+    this.#lose(peer, current);
+  }
+
+  /** Moves the link to another connection to the same peer, if there is one that neither side has given up. */
+  fallBack(lost: ConnectionState): boolean {
+    const spare = this.#context.connections.in('losing').find((other) => other.peer === lost.peer && !other.saidGoaway);
+    if (spare?.peer === undefined) return false;
+    this.#switch(spare.peer, lost, spare);
+    return true;
+  }
+
+  #beats(peer: PeerId, challenger: ConnectionState, current: ConnectionState): boolean {
+    if (current.heardGoaway) return true;
+    if (challenger.isCarried !== current.isCarried) return current.isCarried;
+    if (challenger.dialled === current.dialled) return true;
+    if (this.#context.nowMs - current.sinceMs > STABLE_MS) return true;
+    return challenger.dialled === this.#decidesFor(peer);
+  }
+
+  /** Whether we decide, and not the peer. */
+  #decidesFor(peer: PeerId): boolean {
+    return this.#context.self < peer;
+  }
+
+  #switch(peer: PeerId, from: ConnectionState, to: ConnectionState): void {
+    this.#context.assignLink(peer, to);
+    this.#context.emit({ type: 'Switch', peer, connection: to.id });
+    if (from.congested) this.#context.emit({ type: 'Drained', peer });
+  }
+
+  /**
+   * The peer sends nothing more on this connection, because there is a better one. The later one to hear that closes
+   * it: nothing is on its way then.
+   */
+  givenUp(peer: PeerId, connection: ConnectionState): void {
+    connection.heardGoaway = true;
+    if (connection.saidGoaway) this.#context.leave(connection, DUPLICATE);
+    // The better connection may not be ready here yet. Until it is, we keep sending on this one, which the peer still
+    // reads.
+    else if (connection.stage === 'losing' || this.fallBack(connection)) this.#lose(peer, connection);
+  }
+
+  #lose(peer: PeerId, connection: ConnectionState): void {
+    if (connection.stage !== 'losing') this.#context.connections.move(connection, 'losing', this.#context.nowMs);
+    if (!this.#decidesFor(peer) && !connection.heardGoaway) return;
+    connection.saidGoaway = true;
+    this.#context.emit({ type: 'Goaway', connection: connection.id, reason: DUPLICATE });
+  }
+}

@@ -1,0 +1,78 @@
+/** Checks whether the other end of a link is still there, and reads. Pure. */
+import type { ConnectionState } from './connections.ts';
+import type { LinkLimits, Reading } from './events.ts';
+
+/** How often to check a congested link. A link that drains `maxBufferedBytes` (1 MiB) in this time carries 50 MiB/s. */
+export const DRAIN_POLL_MS = 20;
+
+/** A link that holds this many times `maxStalledBytes` closes without waiting for `stalledMs`. */
+const HARD_STALL_FACTOR = 4;
+
+/** The result of a check that calls for action. */
+export type Finding = 'ping' | 'silent' | 'stalled' | 'drained';
+
+/** Time between two checks: a quarter of the shortest wait, so that a blocked event loop shows between them. */
+export function checkIntervalMs({ heartbeatMs, stalledMs }: LinkLimits): number {
+  return Math.max(1, Math.min(heartbeatMs, stalledMs) / 4);
+}
+
+/**
+ * Restarts all clocks after a late check: the event loop was blocked, so the peer's answers may still be in our sockets
+ * (js-libp2p #3504). If we hear nothing new now, we ask at once: in a hidden tab every check is late, and a friend who
+ * carries the link ends it when it stays silent.
+ */
+export function restartClocks(connection: ConnectionState, nowMs: number): void {
+  connection.heardAtMs = -Infinity;
+  if (connection.pingedAtMs !== undefined) connection.pingedAtMs = nowMs;
+  if (connection.stalledSinceMs !== undefined) connection.stalledSinceMs = nowMs;
+}
+
+/**
+ * The connection may be dead: gives the peer this long for a sign of life, and not two heartbeats. Send a ping with
+ * this.
+ */
+export function startProbe(connection: ConnectionState, patienceMs: number, nowMs: number): void {
+  if (connection.pingedAtMs !== undefined && connection.pingedAtMs + connection.patienceMs <= nowMs + patienceMs)
+    return;
+  connection.pingedAtMs = nowMs;
+  connection.patienceMs = patienceMs;
+}
+
+/** Any frame is a sign of life. After `heartbeatMs` of silence we ping, and after as much again the link is dead. */
+export function checkSilence(
+  connection: ConnectionState,
+  { frames }: Reading,
+  { heartbeatMs }: LinkLimits,
+  nowMs: number,
+): Finding | undefined {
+  if (frames !== connection.frames) {
+    connection.frames = frames;
+    connection.heardAtMs = nowMs;
+    connection.pingedAtMs = undefined;
+    connection.patienceMs = Infinity;
+  }
+  if (connection.pingedAtMs !== undefined)
+    return nowMs - connection.pingedAtMs >= connection.patienceMs ? 'silent' : undefined;
+  if (nowMs - connection.heardAtMs < heartbeatMs) return undefined;
+  connection.pingedAtMs = nowMs;
+  connection.patienceMs = heartbeatMs;
+  return 'ping';
+}
+
+/** Congested above `maxBufferedBytes`, drained below half of it, stalled if it stays above `maxStalledBytes`. */
+export function checkBuffer(
+  connection: ConnectionState,
+  bufferedBytes: number,
+  limits: LinkLimits,
+  nowMs: number,
+): Finding | undefined {
+  const { maxBufferedBytes, maxStalledBytes, stalledMs } = limits;
+  if (bufferedBytes > maxStalledBytes * HARD_STALL_FACTOR) return 'stalled';
+  if (bufferedBytes <= maxStalledBytes) connection.stalledSinceMs = undefined;
+  else connection.stalledSinceMs ??= nowMs;
+  if (connection.stalledSinceMs !== undefined && nowMs - connection.stalledSinceMs >= stalledMs) return 'stalled';
+  if (bufferedBytes > maxBufferedBytes) connection.congested = true;
+  if (!connection.congested || bufferedBytes >= maxBufferedBytes / 2) return undefined;
+  connection.congested = false;
+  return 'drained';
+}

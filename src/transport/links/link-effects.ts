@@ -1,0 +1,130 @@
+/** Performs the effects of the link core. Shell. */
+import { assert, assertNever } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { SecureChannel } from '../channel/channel.ts';
+import type { ConnectionId, LinkEffect, Reading } from '../link-core/events.ts';
+import { MessageOrder } from '../link-core/message-order.ts';
+import type { OpenConnections } from './open-connections.ts';
+import type { LinksOptions } from './options.ts';
+import type { LinkEventQueue } from './event-queue.ts';
+
+/** The longest delay of a Node timer. If it fires too early, the core sets it again. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/** A link, and the connection that carries it. */
+export interface OpenLink {
+  connection: ConnectionId;
+  channel: SecureChannel;
+  /** A friend carries it. */
+  isCarried: boolean;
+  /** Messages that we sent, over all its connections. */
+  sent: number;
+  readonly order: MessageOrder;
+}
+
+export interface LinkEffectRunnerPort {
+  /** With a reading of each linked connection. */
+  onTimer(readings: readonly Reading[]): void;
+}
+
+export class LinkEffectRunner {
+  readonly #options: LinksOptions;
+  readonly #connections: OpenConnections;
+  readonly #eventQueue: LinkEventQueue;
+  readonly #port: LinkEffectRunnerPort;
+  readonly #openLinks = new Map<PeerId, OpenLink>();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(options: LinksOptions, connections: OpenConnections, outbox: LinkEventQueue, port: LinkEffectRunnerPort) {
+    this.#options = options;
+    this.#connections = connections;
+    this.#eventQueue = outbox;
+    this.#port = port;
+  }
+
+  /** By peer. A live view. */
+  get openLinks(): ReadonlyMap<PeerId, OpenLink> {
+    return this.#openLinks;
+  }
+
+  /** Of each linked connection. */
+  get readings(): readonly Reading[] {
+    return Array.from(this.#openLinks.values(), ({ connection, channel: { frames, bufferedBytes } }) => ({
+      connection,
+      frames,
+      bufferedBytes,
+    }));
+  }
+
+  perform(effect: LinkEffect): void {
+    const { events } = this.#options;
+    switch (effect.type) {
+      case 'Dial':
+        return this.#dial(effect.connection);
+      case 'Refuse':
+        return this.#connections.refuse(effect.connection, effect.reason);
+      case 'Up':
+        return this.#up(effect.peer, effect.connection);
+      case 'Switch':
+        return this.#switch(effect.peer, effect.connection);
+      case 'Down':
+        this.#openLinks.delete(effect.peer);
+        return this.#eventQueue.add(() => events.onDown(effect.peer, effect.reason, effect.isBroken));
+      case 'Drained':
+        return this.#eventQueue.add(() => events.onDrained(effect.peer));
+      case 'Goaway':
+        return this.#connections.get(effect.connection)?.channel?.goaway(effect.reason);
+      case 'Close':
+        return this.#connections.get(effect.connection)?.channel?.close(effect.reason);
+      case 'Terminate':
+        return this.#connections.terminate(effect.connection, effect.reason);
+      case 'Ping':
+        return this.#connections.get(effect.connection)?.channel?.ping();
+      case 'SetTimer':
+        return this.#setTimer(effect.delayMs);
+      default:
+        assertNever(effect);
+    }
+  }
+
+  /** Stops the timer. */
+  stop(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #dial(id: ConnectionId): void {
+    const connection = this.#connections.get(id);
+    if (connection !== undefined) void this.#connections.dial(connection);
+  }
+
+  #up(peer: PeerId, id: ConnectionId): void {
+    this.#openLinks.set(peer, { ...this.#over(id), sent: 0, order: new MessageOrder() });
+    const connection = this.#connections.get(id);
+    const info = {
+      dialled: connection?.address,
+      host: connection?.channel?.remoteHost ?? '',
+      isCarried: connection?.isCarried === true,
+    };
+    this.#eventQueue.add(() => this.#options.events.onUp(peer, info));
+  }
+
+  #switch(peer: PeerId, id: ConnectionId): void {
+    const link = this.#openLinks.get(peer);
+    assert(link !== undefined, 'only a link can move');
+    const wasCarried = link.isCarried;
+    const { isCarried, channel } = Object.assign(link, this.#over(id));
+    channel.resume(link.sent);
+    if (wasCarried !== isCarried) this.#eventQueue.add(() => this.#options.events.onMoved(peer, isCarried));
+  }
+
+  #over(connection: ConnectionId): Pick<OpenLink, 'connection' | 'channel' | 'isCarried'> {
+    const { channel, isCarried = false } = this.#connections.get(connection) ?? {};
+    assert(channel !== undefined, 'an authenticated connection has a channel');
+    return { connection, channel, isCarried };
+  }
+
+  #setTimer(delayMs: number): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#port.onTimer(this.readings), Math.min(Math.ceil(delayMs), MAX_TIMER_MS));
+  }
+}

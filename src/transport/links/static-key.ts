@@ -1,0 +1,52 @@
+/** Our static key and its certificate for handshakes, renewed every day. Shell: it draws keys. */
+import { primitives } from '../../base/crypto/index.ts';
+import { issueCertificate } from '../channel/certificate.ts';
+import type { Party } from '../channel/handshake.ts';
+import type { NetworkKey } from '../channel/hello.ts';
+import type { Identity } from '../identity.ts';
+
+/**
+ * Age at which we replace key and certificate. A certificate is valid for seven days, so no peer's clock finds ours too
+ * old.
+ */
+const RENEW_AFTER_MS = 24 * 60 * 60 * 1000;
+
+const KEY_BYTES = 32;
+
+/**
+ * A secret for the keys of our transports. It follows from our identity, so that addresses with a fingerprint stay the
+ * same after a restart.
+ */
+export function transportSecret(identity: Identity): Uint8Array {
+  return primitives().sha256(identity.sign(new TextEncoder().encode('hearsay/1 transport')));
+}
+
+export class StaticKey {
+  readonly #identity: Identity;
+  readonly #network: NetworkKey;
+  #party: Party;
+  #issuedMs: number;
+
+  constructor(identity: Identity, network: NetworkKey, nowMs: number) {
+    this.#identity = identity;
+    this.#network = network;
+    this.#party = this.#issue(nowMs);
+    this.#issuedMs = nowMs;
+  }
+
+  /** For a new handshake. Those under way keep their old keys. Also renews after the clock was set back. */
+  party(nowMs: number): Party {
+    if (Math.abs(nowMs - this.#issuedMs) >= RENEW_AFTER_MS) {
+      this.#party = this.#issue(nowMs);
+      this.#issuedMs = nowMs;
+    }
+    return this.#party;
+  }
+
+  #issue(nowMs: number): Party {
+    const { randomBytes, x25519PublicKey } = primitives();
+    const staticSecret = randomBytes(KEY_BYTES);
+    const certificate = issueCertificate(this.#identity, x25519PublicKey(staticSecret), nowMs);
+    return { self: this.#identity.id, network: this.#network, staticSecret, certificate };
+  }
+}

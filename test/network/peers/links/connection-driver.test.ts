@@ -1,0 +1,124 @@
+/** What the node does with the decisions of its table of people. */
+import { expect, test } from '@jest/globals';
+import { HearsayError } from '../../../../src/base/errors.ts';
+import type { PeerId } from '../../../../src/base/ids.ts';
+import { DEFAULT_NODE_LIMITS } from '../../../../src/base/limits.ts';
+import { ConnectionDriver } from '../../../../src/network/peers/links/connection-driver.ts';
+import { ConnectionManager } from '../../../../src/network/peers/connections/connection-manager.ts';
+import { seededRandom } from '../../../../src/base/random.ts';
+import { createIdentity } from '../../../../src/transport/identity.ts';
+import type { Listening } from '../../../../src/transport/transport.ts';
+import { ManualClock } from '../../../support/clock.ts';
+
+const ann = 'a'.repeat(64) as PeerId;
+const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
+
+/** A node that dialled Ann, who is a pal. Doors open and fail when the test says so. */
+function stage(): {
+  readonly steps: ConnectionDriver;
+  readonly people: ConnectionManager;
+  readonly clock: ManualClock;
+  readonly log: string[];
+  readonly opening: { resolve(door: Listening): void; reject(error: HearsayError): void }[];
+} {
+  const [clock, identity, log] = [new ManualClock(), createIdentity(), [] as string[]];
+  const opening: ReturnType<typeof stage>['opening'] = [];
+  const options = { self: identity.id, limits: DEFAULT_NODE_LIMITS, canMeet: false };
+  const people = new ConnectionManager({ ...options, isUsed: () => false, isUseful: () => true }, seededRandom(1));
+  const steps = new ConnectionDriver({
+    people,
+    clock,
+    identity,
+    links: {
+      search: async (target) => {
+        log.push(`search ${target[0]}`);
+        return { peer: undefined, isForeign: false };
+      },
+      openDoor: () => new Promise((resolve, reject) => opening.push({ resolve, reject })),
+      isDialled: () => true,
+      isUp: () => true,
+      disconnect: (_peer, reason) => void log.push(`end ${reason}`),
+    },
+    found: (_peer, address) => log.push(`found ${address}`),
+    find: () => undefined,
+    requestReservation: () => log.push('ask for a door'),
+    relayAddressesChanged: () => log.push(`doors: ${people.relayAddresses.join()}`),
+    holePunch: async () => undefined,
+  });
+  steps.dispatch({ type: 'Linked', peer: ann, address: 'ws://ann', isCarried: false });
+  for (const type of ['meet', 'near'] as const) steps.dispatch({ type: 'PalChanged', change: { type, peer: ann } });
+  return { steps, people, clock, log, opening };
+}
+
+const door = (closed: () => void, lost?: Promise<void>): Listening => ({
+  address: 'ws://ann/to/us',
+  close: async () => closed(),
+  ...(lost !== undefined && { lost }),
+});
+
+test('when the link breaks while we ask for a door, two answers open one', async () => {
+  const { steps, log, opening, clock } = stage();
+  steps.answered(ann, undefined);
+  steps.dispatch({ type: 'LinkLost', peer: ann, reason: 'lost', isBroken: true });
+  steps.dispatch({ type: 'Linked', peer: ann, address: 'ws://ann', isCarried: false });
+  steps.answered(ann, undefined);
+  opening[1]?.reject(new HearsayError('HEARSAY_PORT_IN_USE', { field: 'door', message: 'We wait there already.' }));
+  await turn();
+  opening[0]?.resolve(door(() => log.push('closed')));
+  await turn();
+  clock.advance(60_000);
+  expect(log).toEqual(['ask for a door', 'ask for a door', 'doors: ws://ann/to/us']);
+  steps.close();
+  expect(log.at(-1)).toBe('closed');
+  expect(clock.timers).toBe(0);
+});
+
+test('a door that does not open, or is lost, is asked for again', async () => {
+  const { steps, log, opening, clock } = stage();
+  steps.answered(ann, undefined);
+  opening[0]?.reject(new HearsayError('HEARSAY_LISTEN_FAILED', { field: 'door', message: 'Nobody is there.' }));
+  await turn();
+  clock.advance(1_000);
+  expect(log.splice(0)).toEqual(['ask for a door', 'ask for a door']);
+  steps.answered(ann, undefined);
+  let lose = (): void => undefined;
+  opening[1]?.resolve(door(() => undefined, new Promise((resolve) => (lose = resolve))));
+  await turn();
+  lose();
+  await turn();
+  clock.advance(2_000);
+  expect(log).toEqual(['doors: ws://ann/to/us', 'doors: ', 'ask for a door']);
+  steps.close();
+});
+
+test('an invite waits for our first door, until the friend refuses, for 10 s at most, or until the node closes', async () => {
+  const ends: ((at: ReturnType<typeof stage>) => void)[] = [
+    ({ steps, opening }) => {
+      steps.answered(ann, undefined);
+      opening[0]?.resolve(door(() => undefined));
+    },
+    ({ steps }) => steps.answered(ann, 'forbidden'),
+    ({ clock }) => clock.advance(10_000),
+    ({ steps }) => steps.close(),
+  ];
+  for (const end of ends) {
+    const at = stage();
+    let isOver = false;
+    const over = at.steps.until(() => at.people.isReservationPending !== true).then(() => (isOver = true));
+    await turn();
+    expect(isOver).toBe(false);
+    end(at);
+    await over;
+    at.steps.close();
+    expect(at.clock.timers).toBe(0);
+  }
+});
+
+test('the node at an address is reported once the call that asked for it has returned', async () => {
+  const { steps, log } = stage();
+  steps.dispatch({ type: 'Needed', target: 'ws://place', peer: ann, why: 'bootstrap' });
+  expect(log).not.toContain('found ws://place');
+  await turn();
+  expect(log).toContain('found ws://place');
+  steps.close();
+});

@@ -1,0 +1,295 @@
+/** The rules and the costs of carrying links, on a network in memory, with a clock that the test sets. */
+import { afterEach, describe, expect, test } from '@jest/globals';
+import { reservationIdOf, KEEPALIVE_MS } from '../../../src/network/relay/relay-protocol.ts';
+import { RelayServer } from '../../../src/network/relay/relay-server.ts';
+import type { Carry } from '../../../src/network/relay/relay-server.ts';
+import { relayListenAddress, withRelayClient } from '../../../src/network/relay/relay-client.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import { nodeLimits } from '../../../src/base/limits.ts';
+import type { NodeLimits } from '../../../src/base/limits.ts';
+import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import type { Connection, Listening } from '../../../src/transport/transport.ts';
+import { ManualClock } from '../../support/clock.ts';
+
+const KIB = 1024;
+const idOf = (digit: number): PeerId => `${digit}`.repeat(64) as PeerId;
+const secretOf = (digit: number): Uint8Array => new Uint8Array(16).fill(digit);
+
+let carriers: RelayServer[] = [];
+afterEach(() => {
+  for (const carrier of carriers) carrier.close();
+  carriers = [];
+});
+
+/** Enough turns for everything that can happen without the clock. */
+async function turns(): Promise<void> {
+  for (let i = 0; i < 100; i += 1) await new Promise((resolve) => setImmediate(resolve));
+}
+
+class World {
+  readonly clock = new ManualClock();
+  readonly network = new MemoryNetwork();
+  readonly carrier: RelayServer;
+
+  constructor(carry: Carry = 'pals', limits: Partial<NodeLimits> = {}) {
+    this.carrier = new RelayServer(carry, this.clock, nodeLimits(limits));
+    carriers.push(this.carrier);
+    void this.network.transport('ann').listen(
+      'memory://ann',
+      (connection) => connection.terminate(),
+      (visitor) => this.carrier.visited(visitor),
+    );
+  }
+
+  /** A friend waits at ann's. @returns its door, and the calls it gets */
+  async friend(digit: number): Promise<{ readonly door: Listening; readonly calls: Connection[] }> {
+    expect(this.carrier.reserve(idOf(digit), reservationIdOf(secretOf(digit)), true)).toBeUndefined();
+    const calls: Connection[] = [];
+    const door = await withRelayClient(this.network.transport(`friend-${digit}`), this.clock).listen(
+      relayListenAddress('memory://ann', secretOf(digit)),
+      (connection) => calls.push(connection),
+    );
+    await turns();
+    return { door, calls };
+  }
+
+  async call({ address }: Listening, from: string): Promise<Connection | 'refused'> {
+    const dialled = this.network
+      .transport(from)
+      .dial(address, new AbortController().signal)
+      .catch(() => 'refused' as const);
+    await turns();
+    return dialled;
+  }
+}
+
+/** Counts what arrives. */
+function count(connection: Connection): { bytes: number; closed: string | undefined } {
+  const heard: { bytes: number; closed: string | undefined } = { bytes: 0, closed: undefined };
+  connection.listen({
+    onMessage: ({ length }) => (heard.bytes += length),
+    onClose: (reason) => (heard.closed = reason),
+  });
+  return heard;
+}
+
+test('a page is connected before a friend who sleeps answers, and the call ends when nobody does', async () => {
+  const world = new World();
+  const { clock, network, carrier } = world;
+  await network.transport('ann').listen(
+    'memory://ann-for-pages',
+    (connection) => connection.terminate(),
+    (visitor) => carrier.visited({ ...visitor, isPage: true }),
+  );
+  const { door } = await world.friend(1);
+  network.stall('friend-1');
+  const [page, node] = [`memory://ann-for-pages${door.address.slice('memory://ann'.length)}`, door.address].map(
+    (address) => world.call({ address } as Listening, 'cat'),
+  );
+  const heard = count((await page) as Connection);
+  expect(heard.closed).toBeUndefined();
+  for (let i = 0; i < 4; i += 1) {
+    clock.advance(2_000);
+    await turns();
+  }
+  expect([heard.closed, await node]).toEqual(['closed', 'refused']);
+});
+
+describe('whom it carries', () => {
+  test.each<[Carry, boolean, string | undefined]>([
+    ['pals', true, undefined],
+    ['pals', false, 'forbidden'],
+    ['anybody', false, undefined],
+    [false, true, 'forbidden'],
+  ])('with carry %p, and the peer a pal: %p, the answer is %p', (carry, isPal, answer) => {
+    expect(new World(carry).carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), isPal)).toBe(answer);
+  });
+
+  test('past maxCarried a pal is refused, until another one is dropped', () => {
+    const { carrier } = new World('pals', { maxCarried: 1 });
+    carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), true);
+    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBe('full');
+    carrier.forget(idOf(1));
+    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBeUndefined();
+  });
+
+  test('at a full public door a pal takes the place of a stranger, and a stranger that of nobody', () => {
+    const { carrier } = new World('anybody', { maxCarriedStrangers: 1 });
+    carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), false);
+    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), false)).toBe('full');
+    expect(carrier.reserve(idOf(3), reservationIdOf(secretOf(3)), true)).toBeUndefined();
+    expect(carrier.reserve(idOf(4), reservationIdOf(secretOf(4)), true)).toBe('full');
+  });
+
+  test('a peer cannot take the call of another one', () => {
+    const { carrier } = new World();
+    carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), true);
+    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(1)), true)).toBe('forbidden');
+  });
+
+  test('without a promise nobody can wait, and nobody can be called', async () => {
+    const { network, clock } = new World();
+    const waiting = withRelayClient(network.transport('bob'), clock).listen(
+      relayListenAddress('memory://ann', secretOf(1)),
+      () => undefined,
+    );
+    await expect(waiting).rejects.toMatchObject({ code: 'HEARSAY_LISTEN_FAILED' });
+    const called = network
+      .transport('cat')
+      .dial(`memory://ann/to/${reservationIdOf(secretOf(1))}`, new AbortController().signal);
+    await expect(called).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
+  });
+});
+
+describe('callers', () => {
+  test('the friend learns a tag of the caller, the same for each of its calls, and not where it is', async () => {
+    const world = new World();
+    const { door, calls } = await world.friend(1);
+    for (const from of ['cat', 'cat', 'dan']) expect(await world.call(door, from)).not.toBe('refused');
+    const hosts = calls.map(({ remoteHost }) => remoteHost);
+    expect(hosts[0]).toMatch(/^caller-[0-9a-f]{16}$/);
+    expect(hosts[1]).toBe(hosts[0]);
+    expect(hosts[2]).not.toBe(hosts[0]);
+    expect(calls.map(({ carrier }) => carrier)).toEqual(['ann', 'ann', 'ann']);
+  });
+
+  test('a caller that takes all places makes room for another one, and gets no more itself', async () => {
+    const world = new World('pals', { maxCallsPerCallee: 3 });
+    const { door, calls } = await world.friend(1);
+    const flood: (Connection | 'refused')[] = [];
+    for (let i = 0; i < 5; i += 1) flood.push(await world.call(door, 'eve'));
+    expect(flood.map((one) => one === 'refused')).toEqual([false, false, false, true, true]);
+    const ends = flood.slice(0, 3).map((one) => count(one as Connection));
+    expect(await world.call(door, 'cat')).not.toBe('refused');
+    await turns();
+    expect(ends.map(({ closed }) => closed)).toEqual([undefined, undefined, 'lost']);
+    expect(calls).toHaveLength(4);
+  });
+
+  test('callers that hang up and call again make room for one that did not', async () => {
+    const world = new World('pals', { maxCallsPerCallee: 2 });
+    const { door } = await world.friend(1);
+    const from = async (...names: string[]): Promise<(Connection | 'refused')[]> =>
+      Promise.all(names.map((name) => world.call(door, name)));
+    for (const call of await from('eve', 'mal')) (call as Connection).terminate();
+    await turns();
+    const taken = await from('eve', 'mal');
+    expect(taken).not.toContain('refused');
+    expect(await from('bob')).not.toContain('refused');
+    // Now both places belong to callers that stay. The second call has to go.
+    expect(await from('cat', 'cat')).toContain('refused');
+  });
+
+  test('callers of a friend who has left are refused at once, until it is back', async () => {
+    const world = new World();
+    const { door } = await world.friend(1);
+    await door.close();
+    await turns();
+    expect(await world.call(door, 'cat')).toBe('refused');
+    await world.friend(1);
+    expect(await world.call(door, 'cat')).not.toBe('refused');
+  });
+
+  test('a friend who does not answer is tried twice, then the caller is refused', async () => {
+    const world = new World();
+    const { door } = await world.friend(1);
+    world.network.stall('friend-1');
+    let result: unknown;
+    void world.call(door, 'cat').then((outcome) => (result = outcome));
+    for (const expected of [undefined, undefined, 'refused']) {
+      await turns();
+      await turns();
+      expect(result).toBe(expected);
+      world.clock.advance(2_000);
+    }
+  });
+});
+
+describe('the budget', () => {
+  test('the first mebibyte goes at once, then 128 KiB a second, each way', async () => {
+    const world = new World();
+    const { door, calls } = await world.friend(1);
+    const caller = (await world.call(door, 'cat')) as Connection;
+    const [callee] = calls as [Connection];
+    const [toCaller, toCallee] = [count(caller), count(callee)];
+    for (let sent = 0; sent < 4 * KIB; sent += 32)
+      for (const end of [caller, callee]) end.send(new Uint8Array(32 * KIB));
+    await turns();
+    const inTime: number[][] = [[toCallee.bytes, toCaller.bytes]];
+    for (let second = 0; second < 8; second += 1) {
+      for (let i = 0; i < 10; i += 1) {
+        world.clock.advance(100);
+        await turns();
+      }
+      inTime.push([toCallee.bytes, toCaller.bytes]);
+    }
+    for (const way of [0, 1]) {
+      const at = inTime.map((bytes) => bytes[way]! / KIB);
+      expect(at[0]).toBeGreaterThanOrEqual(1024);
+      expect(at[0]).toBeLessThanOrEqual(1024 + 32);
+      // One message more or less.
+      expect(at[8]).toBeGreaterThanOrEqual(2 * 1024 - 33);
+      expect(at[8]).toBeLessThanOrEqual(2 * 1024 + 33);
+    }
+  });
+
+  test('a friend who does not read costs us no more than maxCarriedBufferedBytes and a message', async () => {
+    const world = new World('pals', { maxCarriedBurstBytes: 1e9 });
+    const { door } = await world.friend(1);
+    const caller = (await world.call(door, 'cat')) as Connection;
+    count(caller);
+    world.network.stall('friend-1');
+    for (let sent = 0; sent < 4 * KIB; sent += 32) caller.send(new Uint8Array(32 * KIB));
+    await turns();
+    // What the caller still holds has not come to us.
+    expect(4 * KIB * KIB - caller.bufferedBytes).toBeLessThanOrEqual(256 * KIB + 32 * KIB);
+    expect(caller.bufferedBytes).toBeGreaterThan(3 * KIB * KIB);
+  });
+});
+
+describe('the end', () => {
+  test('closing, and dropping the friend, end its calls and its door', async () => {
+    for (const end of ['close', 'forget'] as const) {
+      const world = new World();
+      const { door, calls } = await world.friend(1);
+      const heard = count((await world.call(door, 'cat')) as Connection);
+      world.carrier[end](idOf(1));
+      await turns();
+      expect(heard.closed).toBe('lost');
+      expect(calls).toHaveLength(1);
+      await door.lost;
+      expect(await world.call(door, 'cat')).toBe('refused');
+      world.carrier.close();
+      expect(world.clock.timers).toBe(0);
+    }
+  });
+
+  test('a call without a message ends after three minutes, and one that is used every two minutes does not', async () => {
+    const world = new World();
+    const { door, calls } = await world.friend(1);
+    const [idle, used] = [(await world.call(door, 'cat')) as Connection, (await world.call(door, 'dan')) as Connection];
+    const [ofIdle, ofUsed] = [count(idle), count(used)];
+    for (const call of calls) count(call);
+    for (let round = 0; round < 10; round += 1) {
+      if (round % 6 === 0) used.send(new Uint8Array(1));
+      await turns();
+      world.clock.advance(KEEPALIVE_MS);
+      await turns();
+    }
+    expect([ofIdle.closed, ofUsed.closed]).toEqual(['lost', undefined]);
+  });
+
+  test('a door where nobody waits is given to another pal after a minute', async () => {
+    const world = new World('pals', { maxCarried: 1 });
+    const { door } = await world.friend(1);
+    for (let round = 0; round < 10; round += 1) {
+      world.clock.advance(KEEPALIVE_MS);
+      await turns();
+    }
+    expect(world.carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBe('full');
+    await door.close();
+    await turns();
+    world.clock.advance(3 * KEEPALIVE_MS);
+    expect(world.carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBeUndefined();
+  });
+});
