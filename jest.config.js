@@ -23,7 +23,7 @@ export default {
     '^#platform$': '<rootDir>/src/base/platform/node.ts',
     '^#primitives$': '<rootDir>/src/base/crypto/node.ts',
     '^#rtc$': '<rootDir>/src/transport/rtc/rtc.ts',
-    '^#file-store$': '<rootDir>/src/groups/files/storage/folder.ts',
+    '^#file-store$': '<rootDir>/src/groups/files/storage/folder-store.ts',
     '^#ws$': '<rootDir>/src/transport/ws/ws.ts',
   },
   // Only a test that hangs takes so long. On a busy machine others may need minutes, so none has a limit of its own.

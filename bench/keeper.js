@@ -16,8 +16,8 @@ import { fileURLToPath } from 'node:url';
 import { filter, firstValueFrom } from 'rxjs';
 import { createNode } from '../dist/index.js';
 import { keeperDisk } from '../dist/groups/keepers/server/keeper-disk.js';
-import { SHELF_LIMITS } from '../dist/groups/keepers/server/keeper-agent.js';
-import { Shelves } from '../dist/groups/keepers/server/shelves.js';
+import { KEEPER_STORE_LIMITS } from '../dist/groups/keepers/server/keeper-agent.js';
+import { KeeperStores } from '../dist/groups/keepers/server/keeper-stores.js';
 import { DEFAULT_NODE_LIMITS } from '../dist/base/limits.js';
 import { openStore } from '../dist/store/open-store.js';
 
@@ -78,11 +78,11 @@ async function fill(dir) {
     damaged: (error) => console.error(error),
   });
   const disk = keeperDisk(store);
-  const shelves = new Shelves(SHELF_LIMITS);
+  const shelves = new KeeperStores(KEEPER_STORE_LIMITS);
   const friends = Array.from({ length: FRIENDS }, () => hex(32));
   for (let number = 0; number < GROUPS; number += 1) {
     const shelf = hex(16);
-    /** @type {import('../dist/groups/keepers/server/shelves.js').Change[]} */
+    /** @type {import('../dist/groups/keepers/server/keeper-stores.js').KeeperWrite[]} */
     const changes = [];
     for (const [items = 0, bytes = 0] of CHAINS) {
       const chain = hex(8);

@@ -3,7 +3,7 @@ import { fact, refuse } from '../src/base/agent.ts';
 import type { Agent, Effect, FactEffect } from '../src/base/agent.ts';
 import { keeperAgent } from '../src/groups/keepers/server/keeper-agent.ts';
 import type { KeeperDisk } from '../src/groups/keepers/server/keeper-agent.ts';
-import type { Change } from '../src/groups/keepers/server/shelves.ts';
+import type { KeeperWrite } from '../src/groups/keepers/server/keeper-stores.ts';
 import type { Random } from '../src/base/random.ts';
 import { after } from './verdict.ts';
 
@@ -80,7 +80,7 @@ function inMemory(): KeeperDisk {
   return {
     load: () => Promise.resolve([...saved].map(([key, value]) => ({ key, value, bytes: sizeOf(value) }))),
     read: (keys) => Promise.resolve(keys.map((key) => saved.get(key))),
-    write: (changes: readonly Change[]) => {
+    write: (changes: readonly KeeperWrite[]) => {
       for (const { key, value } of changes)
         if (value === undefined) saved.delete(key);
         else saved.set(key, value);

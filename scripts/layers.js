@@ -18,9 +18,9 @@ export const LAYERS = [
   ],
   [
     'groups/group-chunk.js',
-    'groups/api/change-code.js',
-    'groups/keepers/client/keeper-code.js',
-    'groups/api/schema-code.js',
+    'groups/api/rare-calls-chunk.js',
+    'groups/keepers/client/keeper-chunk.js',
+    'groups/api/schema-chunk.js',
   ],
 ];
 /** Most of its calls need no layer as a whole. */

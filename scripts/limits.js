@@ -9,8 +9,8 @@ const ELSEWHERE = {
   Groups: [
     [
       'Messages on a device. Past it, whoever wrote most loses the oldest there.',
-      'groups/api/group-options.ts DEFAULT_KEEP.messages',
-      'groups/api/group-options.ts DEFAULT_KEEP.bytes',
+      'groups/api/group-options.ts DEFAULT_RETENTION.messages',
+      'groups/api/group-options.ts DEFAULT_RETENTION.bytes',
     ],
     ['One message', 'base/limits.ts HARD_MAX_PAYLOAD_BYTES'],
     [
@@ -25,8 +25,8 @@ const ELSEWHERE = {
     ],
     [
       'Messages with `ephemeral: true`: at once, and then a second',
-      'groups/presence/fair-share.ts BURST',
-      'groups/presence/fair-share.ts A_SECOND',
+      'groups/presence/ephemeral-limiter.ts BURST',
+      'groups/presence/ephemeral-limiter.ts PER_SECOND',
     ],
     [
       'Messages of all [apps in a group](wrap-your-app.md#in-a-group), as a share of `maxSavedBytes`: up to which a device writes, and up to which it stores those of others',
@@ -53,7 +53,7 @@ const ELSEWHERE = {
     ],
     [
       'Take-backs that members remember after the history has dropped them',
-      'groups/messages/retractions.ts MAX_RETRACTIONS',
+      'groups/messages/tombstones.ts MAX_TOMBSTONES',
     ],
     ['Headers without content that wait in memory for their take-back', 'groups/messages/erasure/eraser.ts MAX_BLANKS'],
     [
@@ -61,7 +61,7 @@ const ELSEWHERE = {
       'runtime/broadcast/flooder.ts MAX_MESSAGES',
     ],
     ['Taken-back attachments of a group that `send` still refuses', 'groups/attachments/taken-back-files.ts MAX_SPENT'],
-    ['Schemas that look alike and share one object of a group', 'groups/api/schema-faces.ts MAX_SCHEMAS'],
+    ['Schemas that look alike and share one object of a group', 'groups/api/schema-facades.ts MAX_SCHEMAS'],
     [
       'Values of one depth that are tested one by one for whether a schema needs them',
       'marks/outgoing-data.ts MAX_SINGLY',
@@ -148,14 +148,14 @@ const ELSEWHERE = {
     ['Your files in one backup', 'groups/attachments/backed-up-files.ts MAX_BACKUP_BYTES'],
     [
       'Files that `notKept` lists, and their age',
-      'groups/attachments/kept-files.ts MAX_RECENT',
-      'groups/attachments/kept-files.ts RECENT_MS',
+      'groups/attachments/keeper-files.ts MAX_RECENT',
+      'groups/attachments/keeper-files.ts RECENT_MS',
     ],
-    ['Members that a file comes from at once', 'groups/files/loading.ts MAX_SOURCES'],
+    ['Members that a file comes from at once', 'groups/files/download-scheduler.ts MAX_SOURCES'],
     [
       'The latest files of one person at friends who keep, in bytes and in number',
-      'groups/attachments/kept-files.ts KEPT_BYTES',
-      'groups/attachments/kept-files.ts MAX_KEPT',
+      'groups/attachments/keeper-files.ts KEPT_BYTES',
+      'groups/attachments/keeper-files.ts MAX_KEPT',
     ],
   ],
   Gossip: [
@@ -206,23 +206,23 @@ const ELSEWHERE = {
   'Friends who keep': [
     [
       'Everything that a node keeps. Past it, the person who takes up most loses the oldest files, then the oldest messages.',
-      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxBytes',
+      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     ],
     [
       'Groups, documents of each, and how long an unused group stays',
-      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxShelves',
-      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxChains',
-      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.unusedMs',
+      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxShelves',
+      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxChains',
+      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',
     ],
     [
       'Letters that wait for one device, and letters of one writer',
-      'groups/keepers/server/keeper-agent.ts LETTER_LIMITS.maxWaiting',
-      'groups/keepers/server/keeper-agent.ts LETTER_LIMITS.maxWritten',
+      'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
+      'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
     ],
     [
       'Friends whom a group asks, and who keep for it',
       'groups/keepers/client/group-keepers.ts MAX_ASKED',
-      'groups/keepers/client/keeping.ts MAX_KEEPERS',
+      'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     ],
     [
       'Traffic of a group for [redactions](never-together.md#messages-that-are-taken-back) at one keeper: at once, and then an hour',
@@ -234,15 +234,15 @@ const ELSEWHERE = {
       'groups/keepers/redaction/uploads.ts MAX_SPANS',
       'groups/keepers/redaction/uploads.ts SPAN_ITEMS',
     ],
-    ['One letter. More goes into several.', 'groups/keepers/server/wire.ts MAX_LETTER_BYTES'],
-    ['Keepers that are friends of other members only', 'groups/keepers/client/group-keepers.ts MAX_TOLD'],
+    ['One letter. More goes into several.', 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES'],
+    ['Keepers that are friends of other members only', 'groups/keepers/client/group-keepers.ts MAX_ANNOUNCED'],
     [
       'Keepers of departed members that a device still has to read',
       'groups/keepers/client/former-keepers.ts MAX_FORMER',
     ],
     [
       'Documents of other members that your apps do not open, and the members who keep yours',
-      'groups/keepers/server/keeper-agent.ts SHELF_LIMITS.maxBytes',
+      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
       'groups/keepers/client/group-keepers.ts MAX_MEMBERS',
     ],
   ],

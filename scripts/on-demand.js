@@ -16,7 +16,7 @@ const TOPICS = 'src/runtime/broadcast/broadcast-chunk.ts';
 export const WITH_NODE = [
   'src/base/util/alarm.ts',
   'src/runtime/exchange/wire.ts',
-  'src/groups/keepers/server/tip.ts',
+  'src/groups/keepers/server/item-hash.ts',
   'src/marks/rumor-format.ts',
 ];
 

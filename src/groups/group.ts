@@ -2,10 +2,10 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Observable } from 'rxjs';
 import type { Attachment } from './files/attachment.ts';
-import type { GroupFile } from './files/port.ts';
+import type { GroupFile } from './files/file-types.ts';
 import type { FileSource } from './files/storage/file-store.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { Replica } from './sync/sync.ts';
+import type { Replica } from './sync/anti-entropy.ts';
 
 export interface GroupOptions<T = unknown> {
   /** Any Standard Schema (zod, valibot, arktype). It types `send` and every message, and must answer at once. */

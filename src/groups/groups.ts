@@ -11,8 +11,8 @@ import { credentialsOf } from './keys/credentials.ts';
 import type { GroupWelcome } from './invites/directory-agent.ts';
 import { Directory } from './invites/directory.ts';
 import type { DirectoryHost } from './invites/directory.ts';
-import type { Keep } from './messages/kept-messages.ts';
-import { expectName, groupOptionsOf, keepOf } from './api/group-options.ts';
+import type { Retention } from './messages/message-store.ts';
+import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group.ts';
 import { InviterClient } from './invites/inviter-client.ts';
 import type { InviterPort } from './invites/inviter-client.ts';
@@ -20,10 +20,10 @@ import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
 import { GroupJoiner } from './invites/group-joiner.ts';
 import type { AnyHandle } from './lifecycle/open-groups.ts';
 import { offlineText } from './keepers/client/offline-text.ts';
-import { noGroupError } from './api/refusals.ts';
+import { noGroupError } from './api/refusal-errors.ts';
 import { RunningGroups } from './lifecycle/running-groups.ts';
 import type { RunningPort } from './lifecycle/running-groups.ts';
-import type { SchemaFaces } from './api/schema-faces.ts';
+import type { SchemaFacades } from './api/schema-facades.ts';
 import { loadSchemaCode, schemaCode } from './api/schema-loader.ts';
 
 const loadLinks = /* @__PURE__ */ lazily(() => import('./invites/any-member/any-member-chunk.ts'));
@@ -102,7 +102,7 @@ export class Groups {
   readonly #joining = new Map<string, Promise<AnyHandle>>();
   /** Resolves one turn after the latest caller got that handle. */
   readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
-  readonly #facades = new WeakMap<AnyHandle, SchemaFaces>();
+  readonly #facades = new WeakMap<AnyHandle, SchemaFacades>();
   #links: AnyMemberLinks | undefined;
 
   constructor(port: GroupsPort) {
@@ -197,7 +197,7 @@ export class Groups {
         handle.use(options);
         const face = facadeOf<Group>(handle, PUBLIC_MEMBERS);
         if (schemaCode === undefined) return face as Group<T>;
-        const faces = this.#facades.get(handle) ?? new schemaCode.SchemaFaces();
+        const faces = this.#facades.get(handle) ?? new schemaCode.SchemaFacades();
         this.#facades.set(handle, faces);
         return faces.for(handle, face, options.schema) as Group<T>;
       }
@@ -248,8 +248,8 @@ export class Groups {
     return { name, ...credentialsOf(group), person: isOwn ? (group.person ?? this.#port.our) : device };
   }
 
-  #retentionOf<T>(options: GroupOptions<T>): Keep {
-    return keepOf(options, Math.floor(this.#port.limits.maxSavedBytes / 2));
+  #retentionOf<T>(options: GroupOptions<T>): Retention {
+    return retentionOf(options, Math.floor(this.#port.limits.maxSavedBytes / 2));
   }
 }
 

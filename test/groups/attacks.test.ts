@@ -1,13 +1,13 @@
 /** What a hostile member, or a friend outside of the group, can do. */
 import { describe, expect, test } from '@jest/globals';
-import { BURST, FairShare } from '../../src/groups/presence/fair-share.ts';
+import { BURST, EphemeralLimiter } from '../../src/groups/presence/ephemeral-limiter.ts';
 import { concat } from '../../src/base/util/concat.ts';
 import { contextOf } from '../../src/groups/keys/credentials.ts';
 import type { GroupCredentials } from '../../src/groups/keys/credentials.ts';
 import * as earlierRules from '../../src/groups/membership/legacy-rules-chunk.ts';
 import { provideLegacyRules } from '../../src/groups/protocol.ts';
 import { GroupCore } from '../../src/groups/core/group-core.ts';
-import type { News } from '../../src/groups/core/news.ts';
+import type { GroupUpdate } from '../../src/groups/core/updates.ts';
 import { Keyring, linkTo, newSecret, signed } from '../../src/groups/keys/group-crypto.ts';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { PeerId } from '../../src/base/ids.ts';
@@ -53,13 +53,13 @@ class Ann {
     this.act(() => this.core.met(malKey.id));
   }
 
-  act(run: () => unknown): News[] {
+  act(run: () => unknown): GroupUpdate[] {
     return this.core.during(NOW, () => void run()).news;
   }
 
   /** Mallory says what she has, and gives this when Ann asks. */
-  given(list: readonly Uint8Array[], name = 'log'): News[] {
-    const says = (message: unknown): News[] =>
+  given(list: readonly Uint8Array[], name = 'log'): GroupUpdate[] {
+    const says = (message: unknown): GroupUpdate[] =>
       this.act(() => this.core.received(malKey.id, this.ring.seal('sync', encodePayload(message))!));
     says({
       type: 'have',
@@ -69,7 +69,7 @@ class Ann {
   }
 
   get texts(): unknown[] {
-    const all = this.core.all;
+    const all = this.core.snapshot;
     return all.type === 'all' ? all.entries.map(({ data }) => data) : [];
   }
 }
@@ -96,7 +96,7 @@ test('nobody takes shared data from somebody who was removed', () => {
 
 test('only members see at once what we show', () => {
   const ann = new Ann();
-  ann.core.during(NOW, () => void ann.core.here('busy'));
+  ann.core.during(NOW, () => void ann.core.sendHeartbeat('busy'));
   const seenBy = (peer: PeerId): unknown => {
     const [hello] = ann.core.during(NOW, () => ann.core.met(peer)).told;
     const read = decodePayload(ann.ring.open('sync', hello!.sealed)!);
@@ -110,7 +110,7 @@ describe('a member', () => {
     const ann = new Ann();
     const forged = byMal([1, NOW, 'I am Ann', NONE]);
     forged.set(annKey.publicKey, 0);
-    expect(ann.core.heard('said', ann.ring.seal('said', forged)!)).toBe(false);
+    expect(ann.core.receiveBroadcast('said', ann.ring.seal('said', forged)!)).toBe(false);
     ann.given([forged, byMal([1, NOW, 'hi', NONE])]);
     expect(ann.texts).toEqual(['hi']);
   });
@@ -118,7 +118,7 @@ describe('a member', () => {
   test('cannot replay what was said in another group', () => {
     const ann = new Ann();
     const elsewhere = byMal([1, NOW, 'I hate Ann', NONE], { ...credentials, secret: newSecret() });
-    expect(ann.core.heard('said', ann.ring.seal('said', elsewhere)!)).toBe(false);
+    expect(ann.core.receiveBroadcast('said', ann.ring.seal('said', elsewhere)!)).toBe(false);
     ann.given([elsewhere]);
     expect(ann.texts).toEqual([]);
   });
@@ -152,13 +152,13 @@ describe('a member', () => {
       .given([byMal([1, NOW + 10 * YEAR_MS, 'from the future', NONE])])
       .filter(({ type }) => type === 'messages');
     expect(news).toMatchObject({ entries: [{ at: NOW + 10 * YEAR_MS, seenAt: NOW }] });
-    const [own] = ann.act(() => ann.core.say({ data: 'after it' })).filter(({ type }) => type === 'messages');
+    const [own] = ann.act(() => ann.core.append({ data: 'after it' })).filter(({ type }) => type === 'messages');
     expect(own).toMatchObject({ entries: [{ at: NOW }] });
   });
 
   test('can date a message back, since its time is only a claim', () => {
     const ann = new Ann();
-    ann.act(() => ann.core.say({ data: 'today' }));
+    ann.act(() => ann.core.append({ data: 'today' }));
     const [news] = ann.given([byMal([1, NOW - YEAR_MS, 'last year', NONE])]).filter(({ type }) => type === 'messages');
     expect(news).toMatchObject({ entries: [{ at: NOW - YEAR_MS, author: malKey.id }] });
   });
@@ -198,9 +198,9 @@ describe('a member', () => {
     { name: 'secrets', replica: 'secrets', list: () => [new Uint8Array(32), new Uint8Array(5)] },
   ])('cannot harm with garbage in place of $name', ({ replica, list }) => {
     const ann = new Ann();
-    const before = JSON.stringify(ann.core.all);
+    const before = JSON.stringify(ann.core.snapshot);
     ann.given(list(), replica);
-    expect({ ...JSON.parse(JSON.stringify(ann.core.all)), isCaughtUp: false }).toEqual({
+    expect({ ...JSON.parse(JSON.stringify(ann.core.snapshot)), isCaughtUp: false }).toEqual({
       ...JSON.parse(before),
       isCaughtUp: false,
     });
@@ -210,15 +210,17 @@ describe('a member', () => {
     const ann = new Ann();
     ann.given([byMal([1, NOW, 'hello', NONE])]);
     ann.act(() => ann.core.remove([malKey.id]));
-    expect(ann.core.heard('said', ann.ring.seal('said', byMal([2, NOW - YEAR_MS, 'old', NONE]))!)).toBe(false);
-    expect(ann.core.heard('now', ann.ring.seal('now', byMal(['here', NOW, null]))!)).toBe(false);
+    expect(ann.core.receiveBroadcast('said', ann.ring.seal('said', byMal([2, NOW - YEAR_MS, 'old', NONE]))!)).toBe(
+      false,
+    );
+    expect(ann.core.receiveBroadcast('now', ann.ring.seal('now', byMal(['here', NOW, null]))!)).toBe(false);
     ann.given([byMal([2, NOW - YEAR_MS, 'old', NONE])]);
     expect(ann.texts).toEqual(['hello']);
   });
 });
 
 test('a device that sends 1,000 messages at once gets 200 through, then 50 a second, and others are not affected', () => {
-  const shares = new FairShare();
+  const shares = new EphemeralLimiter();
   const admitted = (who: string, count: number, atMs: number): number =>
     Array.from({ length: count }, (_, i) => shares.admits(who, atMs + i, atMs)).filter(Boolean).length;
   expect([admitted('mal', 1_000, NOW), admitted('ann', 10, NOW), admitted('mal', 1_000, NOW + 2_000)]).toEqual([
@@ -229,7 +231,7 @@ test('a device that sends 1,000 messages at once gets 200 through, then 50 a sec
 });
 
 test('a recorded message that nobody keeps cannot be played again later', () => {
-  const shares = new FairShare();
+  const shares = new EphemeralLimiter();
   expect([
     shares.admits('ann', NOW, NOW),
     shares.admits('ann', NOW + 60_000, NOW + 60_000),

@@ -1,8 +1,8 @@
 /** Two hundred members, half of them away at any time. */
 import { expect, test } from '@jest/globals';
 import type { Entry } from '../../src/groups/messages/log.ts';
-import { PATIENCE_MS } from '../../src/groups/sync/sync.ts';
-import type { SyncMessage } from '../../src/groups/sync/sync.ts';
+import { TIMEOUT_MS } from '../../src/groups/sync/anti-entropy.ts';
+import type { SyncMessage } from '../../src/groups/sync/anti-entropy.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { idOf, TestMember } from './support/members.ts';
 
@@ -105,7 +105,7 @@ test(`${MEMBERS} members, half away at random, end up equal, and get what they m
   }
   for (const member of members) if (!group.links.has(member)) group.come(member);
   group.settle();
-  group.nowMs += PATIENCE_MS;
+  group.nowMs += TIMEOUT_MS;
   for (const member of members) member.sync.tick(group.nowMs);
   group.settle();
 

@@ -14,7 +14,7 @@ import type { GroupCredentials } from '../../src/groups/keys/credentials.ts';
 import { authorOf, bodyOf, hasValidSignature, Keyring, signed } from '../../src/groups/keys/group-crypto.ts';
 import type { EnvelopeUse } from '../../src/groups/keys/group-crypto.ts';
 import { protocolOf } from '../../src/groups/protocol.ts';
-import { passingOf, syncMessagesOf } from '../../src/groups/messages/wire.ts';
+import { ephemeralOf, syncMessagesOf } from '../../src/groups/messages/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { issueCertificate } from '../../src/transport/channel/certificate.ts';
 import { FrameCipher, REKEY_AFTER } from '../../src/transport/channel/channel.ts';
@@ -166,7 +166,7 @@ function openSealed(
   const [author, body] = [authorOf(content), bodyOf(content)];
   expect([
     hasValidSignature([context], content),
-    use === 'said' ? protocolOf({ rules }).messages.entryOf(content) : passingOf(content),
+    use === 'said' ? protocolOf({ rules }).messages.entryOf(content) : ephemeralOf(content),
   ]).toEqual([true, expect.objectContaining({ author })]);
   const identity = identityOf(keys, author === identityOf(keys, 'ann').id ? 'ann' : 'bob');
   return {

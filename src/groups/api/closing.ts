@@ -4,11 +4,11 @@ import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Departures } from '../membership/departures.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { MessageFiles } from '../attachments/group-files.ts';
+import type { MessageFiles } from '../attachments/message-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
-import { refusalOf } from './refusals.ts';
+import { refusalOf } from './refusal-errors.ts';
 import { APP_VALUES } from '../core/saved-group.ts';
 
 /** The part of a group's handle that closing needs. */

@@ -19,57 +19,57 @@ import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { after } from './after.ts';
+import { after } from './timer.ts';
 import { hasBytes } from '../lifecycle/pending-copies.ts';
-import { changeCode, loadChangeCode } from './change-loader.ts';
+import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
 import { Closing } from './closing.ts';
 import type { Departures } from '../membership/departures.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import { MessageFiles } from '../attachments/group-files.ts';
+import { MessageFiles } from '../attachments/message-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group.ts';
 import type { Companion, HandlePort } from './handle-port.ts';
 import { Heartbeats } from '../presence/heartbeats.ts';
 import { HistoryView } from '../history/history-view.ts';
 import { History } from '../history/history.ts';
-import { Joining } from './joining.ts';
+import { JoinStages } from './joining.ts';
 import type { MembershipCalls } from './membership-calls.ts';
-import { NewsFeed } from './news-feed.ts';
-import type { News } from '../core/news.ts';
-import { Personal } from '../history/personal.ts';
+import { UpdateDispatcher } from './update-dispatcher.ts';
+import type { GroupUpdate } from '../core/updates.ts';
+import { PersonalStore } from '../history/personal-state.ts';
 import { protocolOf } from '../protocol.ts';
 import type { GroupProtocol } from '../protocol.ts';
-import { closedError, refusalOf } from './refusals.ts';
+import { closedError, refusalOf } from './refusal-errors.ts';
 import type { RoleCalls } from '../roles/role-calls.ts';
 import { Sending } from './sending.ts';
-import { Sharing } from './sharing.ts';
-import { Standing } from './standing.ts';
-import type { Passing } from '../messages/wire.ts';
+import { SharedReplicas } from './shared-replicas.ts';
+import { ReportedState } from './reported-state.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
 
 /** Events for an app that does not listen yet (our choice). */
-const MAX_UNHEARD = 16;
+const MAX_BUFFERED_EVENTS = 16;
 const NO_PROPOSALS: readonly Proposal[] = [];
 
 export class GroupHandle<T = unknown> implements Group<T> {
   readonly name: string;
   readonly #port: HandlePort;
-  readonly #standing: Standing;
+  readonly #reported: ReportedState;
   readonly #view: HistoryView<T>;
   readonly #heartbeats: Heartbeats;
-  readonly #joining: Joining<T>;
+  readonly #joining: JoinStages<T>;
   readonly #sending: Sending<T>;
   readonly #closing: Closing;
-  readonly #feed: NewsFeed<T>;
-  readonly #sharing = new Sharing((run) => this.command(run));
+  readonly #dispatcher: UpdateDispatcher<T>;
+  readonly #sharing = new SharedReplicas((run) => this.command(run));
   readonly #keepers$ = new BehaviorSubject<readonly Keeper[]>([]);
   readonly #events = new Subject<GroupEvent>();
   /** Events that nobody has heard. */
-  readonly #unheard: GroupEvent[] = [];
+  readonly #bufferedEvents: GroupEvent[] = [];
   #departures: Departures | undefined;
   #isClosed = false;
 
   /** @internal */
-  readonly personal: Personal<T>;
+  readonly personal: PersonalStore<T>;
   /** @internal */
   readonly files: MessageFiles;
   /** By name. @internal */
@@ -79,13 +79,13 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly history$: Observable<readonly Message<T>[]>;
   readonly people$: Observable<readonly Person[]>;
   readonly keepers$: Observable<readonly Keeper[]> = this.#keepers$.asObservable();
-  readonly events$: Observable<GroupEvent> = defer(() => concat(from(this.#unheard.splice(0)), this.#events));
+  readonly events$: Observable<GroupEvent> = defer(() => concat(from(this.#bufferedEvents.splice(0)), this.#events));
   /** @internal */
-  readonly passing$: Observable<Passing>;
+  readonly ephemeral$: Observable<EphemeralMessage>;
   /** @internal */
   readonly online$: Observable<ReadonlySet<PeerId>>;
   /** The news of whichever shell it follows, for apps in the group. @internal */
-  readonly news$: Subject<News> = new Subject<News>();
+  readonly updates$: Subject<GroupUpdate> = new Subject<GroupUpdate>();
 
   readonly send: Group<T>['send'] = (data, options) => this.sendAs(undefined, data, options);
   readonly edit: Group<T>['edit'] = (id, data) => this.editAs(undefined, id, data);
@@ -115,27 +115,35 @@ export class GroupHandle<T = unknown> implements Group<T> {
   /** @internal */
   readonly editAs: Sending<T>['edit'] = (...given) => this.#sending.edit(...given);
   /** @internal */
-  readonly say: Sending<T>['say'] = (...given) => this.#sending.say(...given);
+  readonly append: Sending<T>['append'] = (...given) => this.#sending.append(...given);
 
   constructor(name: string, port: HandlePort) {
     this.name = name;
     this.#port = port;
     const history = new History<T>(port.our, port.name, (event) => this.warn(event));
-    const standing = (this.#standing = new Standing(port.our));
+    const standing = (this.#reported = new ReportedState(port.our));
     const view = (this.#view = new HistoryView(history));
     const heartbeats = (this.#heartbeats = new Heartbeats(this, port, standing));
-    const joining = (this.#joining = new Joining(this, standing, view, heartbeats));
+    const joining = (this.#joining = new JoinStages(this, standing, view, heartbeats));
     const calls = { move: () => port.moves(this.protocol.successor) };
     const sharing = this.#sharing;
     this.#sending = new Sending(this, port, view);
     this.#closing = new Closing(this, port);
-    this.#feed = new NewsFeed(this, { clock: port.clock, standing, view, heartbeats, joining, sharing, calls });
+    this.#dispatcher = new UpdateDispatcher(this, {
+      clock: port.clock,
+      reported: standing,
+      view,
+      heartbeats,
+      joining,
+      sharing,
+      calls,
+    });
     this.messages$ = view.messages$;
     this.history$ = view.history$;
-    this.people$ = heartbeats.attendance.people$.asObservable();
-    this.online$ = heartbeats.attendance.online$.asObservable();
-    this.passing$ = this.#feed.passing$.asObservable();
-    this.personal = new Personal({
+    this.people$ = heartbeats.peopleList.people$.asObservable();
+    this.online$ = heartbeats.peopleList.online$.asObservable();
+    this.ephemeral$ = this.#dispatcher.ephemeral$.asObservable();
+    this.personal = new PersonalStore({
       history,
       command: (run) => this.command(run),
       changed: (shown) => {
@@ -161,7 +169,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   }
 
   get people(): readonly Person[] {
-    return this.#heartbeats.attendance.people$.value;
+    return this.#heartbeats.peopleList.people$.value;
   }
 
   get keepers(): readonly Keeper[] {
@@ -187,20 +195,20 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   /** @internal */
   async departures(): Promise<Departures> {
-    const code = changeCode ?? (await loadChangeCode());
+    const code = rareCalls ?? (await loadRareCalls());
     return (this.#departures ??= new code.Departures(this, this.#port));
   }
 
   /** Begins at once if the code is there, so that the call keeps its place among the app's other calls. */
   async #call<R>(run: (calls: MembershipCalls) => Promise<R>): Promise<R> {
-    const code = changeCode ?? (await loadChangeCode());
-    return run(new code.MembershipCalls(this, this.#port, this.#standing));
+    const code = rareCalls ?? (await loadRareCalls());
+    return run(new code.MembershipCalls(this, this.#port, this.#reported));
   }
 
   async #roles(): Promise<RoleCalls> {
     await this.admitted();
     if (this.protocol.roles === undefined) throw this.refusal('no-roles');
-    return new (await loadChangeCode()).RoleCalls(this);
+    return new (await loadRareCalls()).RoleCalls(this);
   }
 
   get isClosed(): boolean {
@@ -224,7 +232,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   }
 
   get #shell(): GroupShell {
-    return this.#feed.shell;
+    return this.#dispatcher.shell;
   }
 
   get protocol(): GroupProtocol {
@@ -245,7 +253,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   /** The error for a reason, in the words of the group's protocol version. @internal */
   refusal(reason: string): HearsayError {
-    return refusalOf(reason, this.name, { ...changeCode?.CHANGE_REFUSALS, ...this.protocol.roles?.REFUSALS });
+    return refusalOf(reason, this.name, { ...rareCalls?.CHANGE_REFUSALS, ...this.protocol.roles?.REFUSALS });
   }
 
   /** @internal */
@@ -256,7 +264,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   /** @internal */
   warn(event: GroupEvent): void {
     if (this.#events.observed) this.#events.next(event);
-    else if (this.#unheard.push(event) > MAX_UNHEARD) this.#unheard.shift();
+    else if (this.#bufferedEvents.push(event) > MAX_BUFFERED_EVENTS) this.#bufferedEvents.shift();
   }
 
   /** Emits after this time, or when the group closes: the timer would keep the process running. @internal */
@@ -271,18 +279,18 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   /** @internal */
   async caughtUp(withinMs: number): Promise<void> {
-    const { people, sync$ } = this.#standing;
+    const { people, sync$ } = this.#reported;
     if (people.flatMap(({ inside }) => inside).length === 1) return;
     await firstValueFrom(merge(sync$.pipe(filter(({ isCaughtUp }) => isCaughtUp)), this.after(withinMs)));
   }
 
   /** @internal */
-  get isForgetful(): boolean {
-    return this.#heartbeats.presence.hasFirst(this.#port.clock.now());
+  get hasLegacyMemberOnline(): boolean {
+    return this.#heartbeats.presence.hasLegacy(this.#port.clock.now());
   }
 
   isOnlyOf(ours: readonly PeerId[]): boolean {
-    return this.#standing.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
+    return this.#reported.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
   }
 
   /** Whether it has messages, app entries or shared data. */
@@ -310,7 +318,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   }
 
   followShell(shell: GroupShell): Promise<void> {
-    return this.#feed.follow(shell);
+    return this.#dispatcher.follow(shell);
   }
 
   joined(withinMs: number, isRead: () => boolean = () => false): Promise<void> {
@@ -345,13 +353,13 @@ export class GroupHandle<T = unknown> implements Group<T> {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.release();
-    this.#feed.stopTicking();
+    this.#dispatcher.stopTicking();
     this.shell?.sendReceipts();
     this.personal.save();
-    await this.command((core) => core.pass('gone', null)).catch(() => undefined);
-    this.#feed.unfollow();
-    const [[messages, lists], { people$, online$ }] = [this.#view.subjects, this.#heartbeats.attendance];
-    const forApps = [messages, this.#events, this.#feed.passing$, lists, people$, this.#keepers$];
-    for (const stream of [...forApps, online$, this.#standing.sync$, this.#joining.stage$]) stream.complete();
+    await this.command((core) => core.sendEphemeral('gone', null)).catch(() => undefined);
+    this.#dispatcher.unfollow();
+    const [[messages, lists], { people$, online$ }] = [this.#view.subjects, this.#heartbeats.peopleList];
+    const forApps = [messages, this.#events, this.#dispatcher.ephemeral$, lists, people$, this.#keepers$];
+    for (const stream of [...forApps, online$, this.#reported.sync$, this.#joining.stage$]) stream.complete();
   }
 }

@@ -8,9 +8,9 @@ import type { GroupHandle } from './group-handle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent } from '../group.ts';
 import type { Companion } from './handle-port.ts';
-import type { Personal } from '../history/personal.ts';
+import type { PersonalStore } from '../history/personal-state.ts';
 import type { GroupProtocol } from '../protocol.ts';
-import type { Passing } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
 
 /** Access to these members of the group's core. */
 interface Commands<Members extends keyof GroupCore> {
@@ -30,9 +30,9 @@ interface Services {
 
 /** A group, for the documents and cursors of `hearsay/yjs`. */
 export interface DocumentGroup
-  extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'pass'> {
+  extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral'> {
   /** The ephemeral values that members send with `core.pass`. Completes when the group closes. */
-  readonly passing$: Observable<Passing>;
+  readonly ephemeral$: Observable<EphemeralMessage>;
   /** The open documents, by name. The group waits for them before it closes. */
   readonly companions: Map<string, Companion>;
   /** Whether our user may only read. */
@@ -40,7 +40,7 @@ export interface DocumentGroup
   /** The error for one of the group's reasons to refuse a call. */
   refusal(reason: string): Error;
   /** Whether a member is online who forgets what we do not repeat every 15 s. */
-  readonly isForgetful: boolean;
+  readonly hasLegacyMemberOnline: boolean;
   /** Resolves once the core knows every replica that `share` has got. */
   whenShared(): Promise<void>;
   /** Resolves when everything that the members who are online have is here, too, or after this time. */
@@ -62,7 +62,7 @@ export interface DeviceGroup
   readonly isClosed: boolean;
   readonly shell: GroupShell | undefined;
   departures(): Promise<Departures>;
-  readonly personal: Personal<unknown>;
+  readonly personal: PersonalStore<unknown>;
   /** Whether none but these devices was ever in the group. */
   isOnlyOf(ours: readonly PeerId[]): boolean;
   /** For a newcomer: resolves once this device is a member and has the history, or after this time. */

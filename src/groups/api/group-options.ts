@@ -3,11 +3,11 @@ import { expectObject, nameInUse, optionsOf } from '../../base/argument-checks.t
 import { HearsayError } from '../../base/errors.ts';
 import { isName, MAX_NAME_BYTES } from '../../marks/names.ts';
 import { isSchema } from '../../marks/schema.ts';
-import type { Keep } from '../messages/kept-messages.ts';
+import type { Retention } from '../messages/message-store.ts';
 import type { GroupOptions } from '../group.ts';
 
 /** Our choice: a chat of a year, and photos. Phones can afford it. */
-export const DEFAULT_KEEP: Keep = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
+export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function expectName(field: string, name: unknown): void {
@@ -34,7 +34,7 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
  * @returns how much it stores
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
-export function keepOf<T>(options: GroupOptions<T>, maxBytes: number): Keep {
+export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Retention {
   const name = nameInUse(options, 'retention', 'keep');
   const { schema, [name]: keep = {}, latest, files = {} } = options;
   if (schema !== undefined && !isSchema(schema))
@@ -50,7 +50,7 @@ export function keepOf<T>(options: GroupOptions<T>, maxBytes: number): Keep {
     if (!Number.isSafeInteger(value) || value < 1 || value > max)
       throw bad(`${name}.${field}`, `to be a whole number from 1 to ${max}`, value);
   }
-  return { ...DEFAULT_KEEP, ...keep };
+  return { ...DEFAULT_RETENTION, ...keep };
 }
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */

@@ -1,6 +1,6 @@
 /** What the group that an app holds needs of its node, and what stands on it. Types only. */
 import type { Clock } from '../../base/clock.ts';
-import type { FilesPlace } from '../files/port.ts';
+import type { FilesContext } from '../files/file-types.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
 import type { Invites } from '../../pals/invites.ts';
@@ -27,7 +27,7 @@ export interface HandlePort {
   readonly name: string;
   readonly clock: Clock;
   readonly invites: Invites;
-  readonly files: FilesPlace;
+  readonly files: FilesContext;
   readonly keepers: KeeperLinks;
   /** Makes a link to the group that any member can honour. The group of a user's devices has no invites. */
   linkForAnyMember?(options: LinkOptions): Promise<string>;

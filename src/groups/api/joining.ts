@@ -5,12 +5,12 @@
 import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
-import { changeCode, loadChangeCode } from './change-loader.ts';
+import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Heartbeats } from '../presence/heartbeats.ts';
 import type { HistoryView } from '../history/history-view.ts';
-import { refusalOf } from './refusals.ts';
-import type { Standing } from './standing.ts';
+import { refusalOf } from './refusal-errors.ts';
+import type { ReportedState } from './reported-state.ts';
 
 /** How long a message waits for our admission, in ms: as long as a newcomer for the history. */
 const ADMISSION_MS = 5_000;
@@ -18,7 +18,7 @@ const ADMISSION_MS = 5_000;
 type Stage = 'switching' | 'joining' | 'ready';
 
 /** The part of a group's handle that joining needs. */
-export interface JoiningHost {
+export interface JoinStagesHost {
   readonly name: string;
   readonly shell: GroupShell | undefined;
   readonly isReader: boolean;
@@ -28,20 +28,25 @@ export interface JoiningHost {
   after(delayMs: number): Observable<void>;
 }
 
-export class Joining<T> {
+export class JoinStages<T> {
   /** Completes when the group closes. */
   readonly stage$: BehaviorSubject<Stage> = new BehaviorSubject<Stage>('ready');
   /** True if a message that arrives now is new to the user: not a stored one, nor history that a newcomer gets. */
   isLive = false;
-  readonly #group: JoiningHost;
-  readonly #standing: Standing;
+  readonly #group: JoinStagesHost;
+  readonly #reported: ReportedState;
   readonly #view: HistoryView<T>;
   readonly #heartbeats: Pick<Heartbeats, 'beat'>;
-  #saying: Promise<void> | undefined;
+  #sendingPending: Promise<void> | undefined;
 
-  constructor(group: JoiningHost, standing: Standing, view: HistoryView<T>, heartbeats: Pick<Heartbeats, 'beat'>) {
+  constructor(
+    group: JoinStagesHost,
+    standing: ReportedState,
+    view: HistoryView<T>,
+    heartbeats: Pick<Heartbeats, 'beat'>,
+  ) {
     this.#group = group;
-    this.#standing = standing;
+    this.#reported = standing;
     this.#view = view;
     this.#heartbeats = heartbeats;
   }
@@ -52,7 +57,7 @@ export class Joining<T> {
 
   /** Whether a write has to wait for {@link admitted}. */
   get isPending(): boolean {
-    return this.stage$.value !== 'ready' || !this.#standing.isKnown;
+    return this.stage$.value !== 'ready' || !this.#reported.isKnown;
   }
 
   /** Resolves in one of these stages, or when the group closes. */
@@ -63,7 +68,7 @@ export class Joining<T> {
 
   /** Somebody has let us in, but we learn of it from a member who is online. So the first words wait a moment. */
   async admitted(): Promise<void> {
-    const [group, standing] = [this.#group, this.#standing];
+    const [group, standing] = [this.#group, this.#reported];
     await this.reached('ready');
     if (standing.isKnown) return;
     await firstValueFrom(merge(group.people$.pipe(filter(() => standing.isKnown)), group.after(ADMISSION_MS)));
@@ -75,14 +80,14 @@ export class Joining<T> {
    * @param isRead whether that history counts as read
    */
   async joined(withinMs: number, isRead: () => boolean): Promise<void> {
-    const [group, standing] = [this.#group, this.#standing];
+    const [group, standing] = [this.#group, this.#reported];
     this.isLive = false;
     const upToDate$ = merge(standing.sync$, group.people$).pipe(filter(() => standing.isUpToDate));
     await firstValueFrom(merge(upToDate$, group.after(withinMs)));
     // Joining has worked, whatever becomes of the marks.
     if (isRead()) await group.personal.setBaseline().catch(() => undefined);
     // In order: what we wrote before comes first.
-    await this.sayWaiting();
+    await this.sendPending();
     this.stage$.next('ready');
     this.isLive = true;
     // Nobody has noticed us before.
@@ -90,18 +95,18 @@ export class Joining<T> {
   }
 
   /** Says what we wrote before we joined, once somebody can take it. If that fails, the next tick tries again. */
-  async sayWaiting(): Promise<void> {
+  async sendPending(): Promise<void> {
     const [group, view] = [this.#group, this.#view];
-    if (!view.history.isWaiting || !this.#standing.isUpToDate || group.isReader) return;
+    if (!view.history.hasPending || !this.#reported.isUpToDate || group.isReader) return;
     const over = (): void => {
-      this.#saying = undefined;
+      this.#sendingPending = undefined;
       // Another device of ours may have said some of them.
-      view.history.wait(pendingCopiesIn(group.shell!));
+      view.history.setPending(pendingCopiesIn(group.shell!));
       view.listSoon();
       group.files.erase();
     };
     const say = async (): Promise<void> =>
-      (changeCode ?? (await loadChangeCode())).sayWaiting(group.shell!, group.shell!.our);
-    await (this.#saying ??= say().then(over, over));
+      (rareCalls ?? (await loadRareCalls())).sayWaiting(group.shell!, group.shell!.our);
+    await (this.#sendingPending ??= say().then(over, over));
   }
 }

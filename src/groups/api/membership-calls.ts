@@ -14,8 +14,8 @@ import type { Group } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
 import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
 import type { GroupProtocol } from '../protocol.ts';
-import { closedError, refusalOf } from './refusals.ts';
-import type { Standing } from './standing.ts';
+import { closedError, refusalOf } from './refusal-errors.ts';
+import type { ReportedState } from './reported-state.ts';
 
 /** The part of a group's handle that these calls need. */
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
@@ -33,12 +33,12 @@ type Port = Pick<HandlePort, 'our' | 'invites' | 'linkForAnyMember' | 'moves'>;
 export class MembershipCalls {
   readonly #group: MembershipCallsHost;
   readonly #port: Port;
-  readonly #standing: Standing;
+  readonly #reported: ReportedState;
 
-  constructor(group: MembershipCallsHost, port: Port, standing: Standing) {
+  constructor(group: MembershipCallsHost, port: Port, standing: ReportedState) {
     this.#group = group;
     this.#port = port;
-    this.#standing = standing;
+    this.#reported = standing;
   }
 
   async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
@@ -46,7 +46,7 @@ export class MembershipCalls {
     const { people, device, befriend = true, anyMember = false } = optionsOf(options);
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
     await group.admitted();
-    if (!this.#standing.isIn) throw refusalOf('not-a-member', group.name);
+    if (!this.#reported.isIn) throw refusalOf('not-a-member', group.name);
     expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
     expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
     if (!device && group.shell!.members.roles?.mayInvite === false) throw group.refusal('may-not-invite');
@@ -87,7 +87,7 @@ export class MembershipCalls {
     await group.admitted();
     const { protocol } = group;
     if (!protocol.isSuperseded) return;
-    await group.command((core) => core.protocol.isSuperseded && core.say({ data: UPGRADE_TEXT }));
+    await group.command((core) => core.protocol.isSuperseded && core.append({ data: UPGRADE_TEXT }));
     await this.#port.moves(protocol.successor);
   }
 

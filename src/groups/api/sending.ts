@@ -3,14 +3,14 @@ import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { flagsOf, nameInUse, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
-import { changeCode, loadChangeCode } from './change-loader.ts';
+import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { MessageFiles } from '../attachments/group-files.ts';
+import type { MessageFiles } from '../attachments/message-files.ts';
 import type { SendOptions } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
 import type { HistoryView } from '../history/history-view.ts';
-import type { Change, Said } from '../messages/log.ts';
-import { notOursError } from './refusals.ts';
+import type { MessageChange, MessageFields } from '../messages/log.ts';
+import { notOursError } from './refusal-errors.ts';
 
 /** The part of a group's handle that sending needs. */
 export interface SendingHost {
@@ -40,9 +40,9 @@ export class Sending<T> {
     const data = this.#checked(schema, given);
     await group.files.secure(data, async () => {
       await group.admitted();
-      if (isStored) return group.command((core) => core.say({ data }), true);
+      if (isStored) return group.command((core) => core.append({ data }), true);
       let number = 0;
-      await group.command((core) => void (number = core.pass('message', data) ?? 0));
+      await group.command((core) => void (number = core.sendEphemeral('message', data) ?? 0));
       this.#view.showEphemeral({ author: our, kind: 'message', number, data }, clock.now());
     });
   }
@@ -57,20 +57,20 @@ export class Sending<T> {
   }
 
   /** Resolves once the entry is on disk, and so are the files that it brings from other groups. */
-  say(said: Said, isBatched?: boolean): Promise<void> {
-    return this.#group.files.secure(said.data, () => this.#group.command((core) => core.say(said), isBatched));
+  append(said: MessageFields, isBatched?: boolean): Promise<void> {
+    return this.#group.files.secure(said.data, () => this.#group.command((core) => core.append(said), isBatched));
   }
 
   async #change(id: string, data: unknown, isTakenBack: boolean): Promise<void> {
     const group = this.#group;
     const target = this.#view.history.targetOf(id);
-    let changes: Change | undefined = target && { ...target, isTakenBack };
-    if (target !== undefined && (!isTakenBack || target.hash !== undefined)) return this.say({ data, changes });
-    const code = changeCode ?? (await loadChangeCode());
+    let changes: MessageChange | undefined = target && { ...target, isTakenBack };
+    if (target !== undefined && (!isTakenBack || target.hash !== undefined)) return this.append({ data, changes });
+    const code = rareCalls ?? (await loadRareCalls());
     const change = (core: GroupCore): void => {
-      changes ??= code.unlistedChange(core, this.#port.our, id, isTakenBack);
-      if (changes !== undefined) core.say({ data, changes });
-      if (target !== undefined) code.dropWaiting(core, group, target.id);
+      changes ??= code.changeOutsideHistory(core, this.#port.our, id, isTakenBack);
+      if (changes !== undefined) core.append({ data, changes });
+      if (target !== undefined) code.dropPending(core, group, target.id);
     };
     await group.files.secure(data, async () => {
       await group.command(change);

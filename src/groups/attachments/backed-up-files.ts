@@ -2,10 +2,10 @@
 import { openFileStore } from '#file-store';
 import { HearsayError } from '../../base/errors.ts';
 import { sizeOf } from '../files/attachment.ts';
-import { US } from '../files/storage/fair-room.ts';
+import { US } from '../files/storage/file-eviction.ts';
 import type { FileStore } from '../files/storage/file-store.ts';
-import { placeOf } from '../files/group-files.ts';
-import { chunksIn, HashList } from '../files/reading.ts';
+import { folderNameOf } from '../files/group-files.ts';
+import { chunksIn, HashList } from '../files/source-reader.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SavedView } from '../../runtime/broadcast/saved-view.ts';
 import { Blocks } from '../messages/blocks.ts';
@@ -70,7 +70,8 @@ export async function readOwnFiles(
   const stores: FileStore[] = [];
   const [files, leftOut]: [BackedUpFiles[number][], LeftOutFile[]] = [[], []];
   try {
-    for (const { name } of groups) stores.push(await openFileStore(dir, placeOf(name), true).catch(failed('read')));
+    for (const { name } of groups)
+      stores.push(await openFileStore(dir, folderNameOf(name), true).catch(failed('read')));
     const all = groups.flatMap((group, i) => candidatesIn(group, stores[i]!, our));
     let room = maxBytes;
     for (const { about, store } of all.sort((a, b) => Number(b.isPrivate) - Number(a.isPrivate) || b.atMs - a.atMs)) {
@@ -90,7 +91,7 @@ export async function readOwnFiles(
 /** They stay like files that this device attached. @throws HearsayError `HEARSAY_STORE_FAILED` */
 export async function writeOwnFiles(dir: string, files: BackedUpFiles): Promise<void> {
   for (const name of new Set(files.map(([group]) => group))) {
-    const store = await openFileStore(dir, placeOf(name)).catch(failed('restored'));
+    const store = await openFileStore(dir, folderNameOf(name)).catch(failed('restored'));
     try {
       for (const [group, content] of files) if (group === name) await store.add(content).catch(failed('restored'));
     } finally {

@@ -4,7 +4,7 @@
  */
 import { attachmentsIn } from '../files/attachment.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { Said } from '../messages/log.ts';
+import type { MessageFields } from '../messages/log.ts';
 import { DISCARDED_FILES } from '../core/saved-group.ts';
 
 /** Characters of an attachment's key that name its record. The name outlasts a purge, so it is only the start. */
@@ -14,10 +14,14 @@ const NAME_CHARACTERS = 8;
  * Call it in the commit that drops these messages or versions.
  * @param waiting the messages that are still to be said. Their files stay, as do those of stored entries
  */
-export function discardFiles(core: GroupCore, dropped: readonly Said[], waiting: readonly Said[]): void {
+export function discardFiles(
+  core: GroupCore,
+  dropped: readonly MessageFields[],
+  waiting: readonly MessageFields[],
+): void {
   const attachments = dropped.flatMap(({ data }) => attachmentsIn(data));
   if (attachments.length === 0) return;
-  const { all, apps } = core;
+  const { snapshot: all, apps } = core;
   const staying = [...waiting, ...(all.type === 'all' ? all.entries : []), ...apps.log.entries];
   const named = new Set(staying.flatMap(({ data }) => attachmentsIn(data)).map(({ file }) => file));
   for (const { file, key } of attachments)

@@ -6,10 +6,10 @@ import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
-import { isFinal } from '../messages/changes.ts';
+import { isFinal } from '../messages/change-index.ts';
 import { idOf } from '../history/history.ts';
 import type { Entry } from '../messages/log.ts';
-import type { KnownPerson } from '../core/news.ts';
+import type { KnownPerson } from '../core/updates.ts';
 
 /** One attachment in a message, or in an edit of it. */
 export interface FileUse {

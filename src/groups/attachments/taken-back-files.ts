@@ -18,7 +18,7 @@ const ERASED = 'erased/';
 /** In a note, beside the ids of keepers. */
 const HERE = 'here';
 /** Places in one note: this device, and all keepers that a group can ask. */
-const MAX_PLACES = 32;
+const MAX_LOCATIONS = 32;
 /** The key of the starts of the keys of attachments that were taken back. They outlast their messages. */
 const SPENT = 'spent';
 /** How many of them we keep, and how many characters of each (our choice). */
@@ -106,7 +106,7 @@ export class TakenBackFiles {
   /** These friends keep for the group now, so they may get our files. */
   keptAt(keepers: readonly PeerId[]): void {
     if (!this.#port.hasFolder || keepers.every((keeper) => this.#keepers.includes(keeper))) return;
-    this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_PLACES);
+    this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_LOCATIONS);
     this.#port.save({ [KEEPERS]: this.#keeperIds });
   }
 
@@ -160,7 +160,7 @@ export class TakenBackFiles {
       const places = [...new Set(noted.get(id)).add(place)];
       noted.set(
         id,
-        places.length > MAX_PLACES ? [...new Set([...places.filter((one) => one === HERE), place])] : places,
+        places.length > MAX_LOCATIONS ? [...new Set([...places.filter((one) => one === HERE), place])] : places,
       );
     }
     for (const id of gone) noted.delete(id);

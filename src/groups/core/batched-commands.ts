@@ -9,24 +9,24 @@ const MAX_BATCH = 1_024;
 
 type Run = (core: GroupCore) => void;
 /** Calls back once an event is on disk, or says why it is not. */
-export type Answer = (refused?: string, error?: Error) => void;
+export type CommitCallback = (refused?: string, error?: Error) => void;
 
 export interface BatchedCommandsPort {
   /** Runs an event for `count` commands. @returns `false`, and never answers, if it failed before its commit */
-  tryAll(run: Run, answer: Answer, count: number): boolean;
-  runOne(run: Run, answer: Answer): void;
+  tryAll(run: Run, answer: CommitCallback, count: number): boolean;
+  runOne(run: Run, answer: CommitCallback): void;
 }
 
 export class BatchedCommands {
   readonly #port: BatchedCommandsPort;
-  #waiting: { readonly run: Run; readonly answer: Answer }[] = [];
+  #waiting: { readonly run: Run; readonly answer: CommitCallback }[] = [];
 
   constructor(port: BatchedCommandsPort) {
     this.#port = port;
   }
 
   /** @param run may run twice. Only the last time counts */
-  add(run: Run, answer: Answer): void {
+  add(run: Run, answer: CommitCallback): void {
     const count = this.#waiting.push({ run, answer });
     if (count === 1) queueMicrotask(() => this.flush());
     else if (count === MAX_BATCH) this.flush();
@@ -38,7 +38,7 @@ export class BatchedCommands {
     if (all.length === 0) return;
     this.#waiting = [];
     const runAll: Run = (core) => all.forEach(({ run }) => run(core));
-    const answerAll: Answer = (...outcome) => all.forEach(({ answer }) => answer(...outcome));
+    const answerAll: CommitCallback = (...outcome) => all.forEach(({ answer }) => answer(...outcome));
     if (all.length > 1 && this.#port.tryAll(runAll, answerAll, all.length)) return;
     for (const { run, answer } of all) this.#port.runOne(run, answer);
   }

@@ -2,7 +2,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from '../messages/log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { GossipMark } from './outcome.ts';
+import type { GossipMark } from './event-outcome.ts';
 import { authorOf, preverify } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 
@@ -29,7 +29,7 @@ export class Broadcasts {
     this.#port = port;
   }
 
-  /** Pre-verifies the signature of a broadcast that {@link heard} gets next. Changes no state. */
+  /** Pre-verifies the signature of a broadcast that {@link receive} gets next. Changes no state. */
   async preverify(mark: GossipMark, sealed: Uint8Array, from: PeerId): Promise<void> {
     const bytes = this.#port.ring.open(mark, sealed);
     if (bytes === undefined || (mark === 'now' && authorOf(bytes) === from)) return;
@@ -38,14 +38,14 @@ export class Broadcasts {
   }
 
   /** @param from the neighbour whose link brought it @returns whether it may be relayed */
-  heard(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
+  receive(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
     const bytes = this.#open(mark, sealed);
     if (bytes === undefined) return false;
     return mark === 'said' ? this.#take(this.#port.read([bytes])[0]) : this.#port.ephemeral(bytes, from);
   }
 
   /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */
-  heardRun(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
+  receiveBatch(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
     const opened = run.map((sealed) => sealed && this.#open('said', sealed));
     const list = opened.filter((bytes) => bytes !== undefined);
     const genuine = new Map(this.#port.read(list).map((entry) => [entry.signed, entry]));

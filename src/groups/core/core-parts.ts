@@ -5,7 +5,7 @@
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { APP_HOLES } from '../messages/app-entries.ts';
-import { Author } from './author.ts';
+import { LocalAuthor } from './local-author.ts';
 import { Broadcasts } from './broadcasts.ts';
 import { contextsOf } from '../keys/credentials.ts';
 import type { GroupCredentials, SignedKind } from '../keys/credentials.ts';
@@ -15,34 +15,34 @@ import { GroupKeepers } from '../keepers/client/group-keepers.ts';
 import { GroupMap, MAP } from '../sync/group-map.ts';
 import type { GroupMapPort } from '../sync/group-map.ts';
 import { GroupMembers } from '../membership/group-members.ts';
-import { KeptMessages } from '../messages/kept-messages.ts';
-import type { Keep } from '../messages/kept-messages.ts';
+import { MessageStore } from '../messages/message-store.ts';
+import type { Retention } from '../messages/message-store.ts';
 import { MessageLog } from '../messages/log.ts';
 import type { Entry } from '../messages/log.ts';
 import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
 import { Neighbours } from '../sync/neighbours.ts';
-import { Now } from '../presence/now.ts';
-import type { NowPort } from '../presence/now.ts';
-import type { Outcome } from './outcome.ts';
+import { EphemeralMessages } from '../presence/ephemeral-messages.ts';
+import type { EphemeralMessagesPort } from '../presence/ephemeral-messages.ts';
+import type { EventOutcome } from './event-outcome.ts';
 import type { OwnDevice } from './own-device.ts';
 import type { Packets } from '../sync/packets.ts';
 import { originalProtocolOf, protocolOf } from '../protocol.ts';
 import type { GroupProtocol } from '../protocol.ts';
-import { logReplica, rollReplicas, secretsReplica } from '../sync/replicas.ts';
-import { RETRACTIONS } from '../messages/retractions.ts';
-import { LAST_PASSING, NEXT_NUMBER, restore } from './saved-group.ts';
+import { logReplica, membershipReplicas, secretsReplica } from '../sync/replicas.ts';
+import { TOMBSTONES } from '../messages/tombstones.ts';
+import { LAST_EPHEMERAL, NEXT_NUMBER, restore } from './saved-group.ts';
 import { hasValidSignature, Keyring, signed } from '../keys/group-crypto.ts';
 import { SharedData } from '../sync/shared-data.ts';
-import type { Replica, Sync } from '../sync/sync.ts';
-import { TOLD, ToldKeepers } from '../keepers/client/told-keepers.ts';
+import type { Replica, AntiEntropy } from '../sync/anti-entropy.ts';
+import { ANNOUNCED_KEEPERS, AnnouncedKeepers } from '../keepers/client/announced-keepers.ts';
 
 /** Room for everything around a sealed message in a rumor. */
-const AROUND_BYTES = 64;
+const OVERHEAD_BYTES = 64;
 
 /** The members that the ports of several parts have in common. */
 interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
   now(): number;
-  outcome(): Outcome;
+  outcome(): EventOutcome;
 }
 
 /** Signs and verifies one kind of payload. */
@@ -64,10 +64,10 @@ export class CoreParts {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Keyring;
-  readonly kept: KeptMessages;
+  readonly kept: MessageStore;
   readonly shared: SharedData = new SharedData(this);
   readonly neighbours: Neighbours;
-  readonly sync: Sync;
+  readonly sync: AntiEntropy;
   readonly packets: Packets;
   readonly keepers: GroupKeepers;
   /** The log as a replica. A device without room for messages offers it to nobody. */
@@ -75,8 +75,8 @@ export class CoreParts {
   readonly forks: Forks;
   readonly broadcasts: Broadcasts;
   readonly map: GroupMap;
-  readonly author: Author;
-  readonly ephemeral: Now;
+  readonly author: LocalAuthor;
+  readonly ephemeral: EphemeralMessages;
   readonly membership: GroupMembers;
   readonly #signer: (kind: SignedKind) => Signer;
 
@@ -85,7 +85,7 @@ export class CoreParts {
     nowMs: number,
     credentials: GroupCredentials,
     profile: OwnProfile,
-    keep: Keep,
+    keep: Retention,
     newSecret: () => Uint8Array,
   ) {
     this.#signer = (kind) => {
@@ -101,25 +101,27 @@ export class CoreParts {
     const { version } = protocol;
     this.our = our;
     this.saved = saved;
-    this.maxRumorBytes = limits.maxPayloadBytes - AROUND_BYTES;
+    this.maxRumorBytes = limits.maxPayloadBytes - OVERHEAD_BYTES;
     this.sign = signMessage;
     const event = (this.event = new CurrentEvent(nowMs));
-    const outcome = (): Outcome => event.outcome;
+    const outcome = (): EventOutcome => event.outcome;
     const members = (this.members = protocol.membership(our, credentials.creator));
     const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));
     const erased = (author: PeerId, number: number): void => this.keepers.erased(author, number);
-    const stored = { ...limits, saved, contexts, retracted: () => sync.changed([RETRACTIONS]), erased };
-    const kept = (this.kept = new KeptMessages(our, log, members, protocol, keep, outcome, stored));
+    const stored = { ...limits, saved, contexts, tombstonesChanged: () => sync.changed([TOMBSTONES]), erased };
+    const kept = (this.kept = new MessageStore(our, log, members, protocol, keep, outcome, stored));
     const ring = (this.ring = new Keyring(credentials.secret, version));
     this.neighbours = new Neighbours(this);
-    const sync: Sync = (this.sync = this.neighbours.sync);
+    const sync: AntiEntropy = (this.sync = this.neighbours.sync);
     this.packets = this.neighbours.packets;
     const common: Common = { our, saved, members, log, ring, sync, outcome, now: () => event.nowMs };
-    const told = new ToldKeepers(() => (protocol.hasMap && credentials.purpose === undefined ? this.map : undefined));
+    const told = new AnnouncedKeepers(() =>
+      protocol.hasMap && credentials.purpose === undefined ? this.map : undefined,
+    );
     const isErasing = protocol.eraser !== undefined;
     this.keepers = new GroupKeepers({
       ...common,
-      told,
+      announced: told,
       isErasing,
       shared: this.shared.names,
       merged: () => sync.changed(),
@@ -132,7 +134,7 @@ export class CoreParts {
       return isNew;
     });
     this.forks = this.#makeForks(common, read);
-    const ephemeral = (bytes: Uint8Array, from?: PeerId): boolean => this.ephemeral.heard(bytes, event.nowMs, from);
+    const ephemeral = (bytes: Uint8Array, from?: PeerId): boolean => this.ephemeral.receive(bytes, event.nowMs, from);
     this.broadcasts = new Broadcasts({
       contexts,
       ephemeralContexts: this.#signer('ephemeral').contexts,
@@ -145,7 +147,7 @@ export class CoreParts {
     const entries = restore(saved, protocol.messages, members, ring, log, kept.blocks);
     this.map = this.#makeMap(common, credentials, entries);
     this.#addReplicas(take);
-    this.author = new Author(this, originalProtocolOf(credentials).ordersByTime, profile.past);
+    this.author = new LocalAuthor(this, originalProtocolOf(credentials).ordersByTime, profile.past);
     this.ephemeral = this.#makeEphemeral(common);
     // From now on, neighbours only have to learn of changes.
     sync.changed();
@@ -155,11 +157,11 @@ export class CoreParts {
   /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
   #addReplicas(take: (entry: Entry) => boolean): void {
     const { protocol, members, ring, kept, sync, keepers } = this;
-    const { roll, more } = rollReplicas(members, this.#signer('statement').contexts, (signed) =>
+    const { roll, more } = membershipReplicas(members, this.#signer('statement').contexts, (signed) =>
       this.membership.merge(signed),
     );
     const secrets = secretsReplica(members, ring, () => this.membership.useSecrets());
-    const hasRoom = kept.keep.isFull !== true;
+    const hasRoom = kept.retention.isFull !== true;
     sync.add('roll', roll);
     sync.add('secrets', secrets);
     if (hasRoom) sync.add('log', this.messages);
@@ -171,7 +173,7 @@ export class CoreParts {
     if (hasRoom) keepers.add('log', this.messages);
     for (const each of [sync, keepers]) {
       if (protocol.hasMap) each.add(MAP, this.map.replica);
-      if (protocol.hasEdits) each.add(RETRACTIONS, kept.retractions);
+      if (protocol.hasEdits) each.add(TOMBSTONES, kept.tombstones);
     }
   }
 
@@ -183,9 +185,9 @@ export class CoreParts {
       forked: () => {
         this.author.restored();
         const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
-        this.event.tell({ type: 'event', event: { name: 'restored', reason } });
+        this.event.notify({ type: 'event', event: { name: 'restored', reason } });
       },
-      say: (said) => this.author.say(said),
+      append: (said) => this.author.append(said),
       ask: () => this.sync.missed([FORK], this.event.nowMs),
     });
   }
@@ -203,14 +205,14 @@ export class CoreParts {
         this.keepers.run((keeping) => keeping.hurry(this.event.nowMs, MAP));
       },
       changed: (keys) => {
-        if (keys.some((key) => key.startsWith(TOLD))) this.keepers.reviewSoon('told');
+        if (keys.some((key) => key.startsWith(ANNOUNCED_KEEPERS))) this.keepers.reviewSoon('told');
       },
     };
     return new GroupMap(port, saved);
   }
 
-  #makeEphemeral(common: Common): Now {
-    const port: NowPort = {
+  #makeEphemeral(common: Common): EphemeralMessages {
+    const port: EphemeralMessagesPort = {
       ...common,
       ...this.#signer('ephemeral'),
       maxRumorBytes: this.maxRumorBytes,
@@ -220,7 +222,7 @@ export class CoreParts {
         if (this.membership.merge(statements.filter(this.#signer('statement').isGenuine))) this.sync.changed();
       },
     };
-    return new Now(port, this.saved.get(LAST_PASSING) as number | undefined, this.event.nowMs);
+    return new EphemeralMessages(port, this.saved.get(LAST_EPHEMERAL) as number | undefined, this.event.nowMs);
   }
 
   #makeMembership(common: Common, profile: OwnProfile, newSecret: () => Uint8Array): GroupMembers {
@@ -238,7 +240,7 @@ export class CoreParts {
         this.author.dropped(dropped);
         return dropped.filter(({ takeBack }) => takeBack === undefined);
       },
-      introduced: () => this.ephemeral.signs.hasNews(),
+      introduced: () => this.ephemeral.heartbeats.statementSigned(),
     });
   }
 }

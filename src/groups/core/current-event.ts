@@ -1,12 +1,12 @@
 /** The event that a group's core is running: its time, and the effects that the core's parts have collected so far. */
-import type { News } from './news.ts';
-import type { Outcome } from './outcome.ts';
+import type { GroupUpdate } from './updates.ts';
+import type { EventOutcome } from './event-outcome.ts';
 
 export class CurrentEvent {
   /** The wall clock when the event began. */
   nowMs: number;
   /** Set by {@link begin}, and left in place until the next event begins. */
-  outcome!: Outcome;
+  outcome!: EventOutcome;
 
   constructor(nowMs: number) {
     this.nowMs = nowMs;
@@ -28,7 +28,7 @@ export class CurrentEvent {
   }
 
   /** Tells the app, once the event is on disk. */
-  tell(news: News): void {
+  notify(news: GroupUpdate): void {
     this.outcome.news.push(news);
   }
 }

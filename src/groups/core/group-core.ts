@@ -12,23 +12,23 @@ import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
 import type { GroupMap } from '../sync/group-map.ts';
 import type { GroupMembers } from '../membership/group-members.ts';
 import { directReceipt } from '../messages/group-receipts.ts';
-import type { Keep } from '../messages/kept-messages.ts';
-import type { Entry, MessageLog, Said } from '../messages/log.ts';
+import type { Retention } from '../messages/message-store.ts';
+import type { Entry, MessageLog, MessageFields } from '../messages/log.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/upgrade-notice.ts';
 import type { Neighbours } from '../sync/neighbours.ts';
-import type { News } from './news.ts';
-import type { GossipMark, Outcome } from './outcome.ts';
+import type { GroupUpdate } from './updates.ts';
+import type { GossipMark, EventOutcome } from './event-outcome.ts';
 import { peopleIn } from '../membership/people.ts';
-import type { Plan } from '../presence/presence.ts';
+import type { HeartbeatPlan } from '../presence/presence.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { CoreRoles } from '../roles/core-roles.ts';
 import { APP_VALUES } from './saved-group.ts';
 import { SHARED } from '../sync/shared-data.ts';
-import type { Replica } from '../sync/sync.ts';
+import type { Replica } from '../sync/anti-entropy.ts';
 
 /** How often we look whether shared data have changed, in ms (our choice: a little less than between ticks). */
-const LOOK_EVERY_MS = 4_000;
+const POLL_INTERVAL_MS = 4_000;
 /** Where our places at keepers begin, which each group has anew. */
 const KEEPERS = 'keeper';
 
@@ -45,7 +45,7 @@ export class GroupCore {
   /** `undefined` if the group's protocol version has no roles. */
   readonly roles: CoreRoles | undefined;
   readonly #parts: CoreParts;
-  #lookedAtMs = 0;
+  #polledAtMs = 0;
 
   constructor(...given: ConstructorParameters<typeof CoreParts>) {
     const parts = (this.#parts = new CoreParts(...given));
@@ -61,7 +61,7 @@ export class GroupCore {
   }
 
   /** Runs one event. Call every method that changes something from within `run`. */
-  during(nowMs: number, run: () => void): Outcome {
+  during(nowMs: number, run: () => void): EventOutcome {
     const { event, forks, neighbours, kept } = this.#parts;
     event.begin(nowMs);
     run();
@@ -70,7 +70,7 @@ export class GroupCore {
     neighbours.admit();
     // Nothing of a refused event leaves.
     if (event.outcome.refused === undefined) neighbours.report();
-    kept.tell();
+    kept.flush();
     this.roles?.voids.filter(event.outcome.news);
     neighbours.flush();
     return event.outcome;
@@ -82,14 +82,14 @@ export class GroupCore {
     const { nowMs } = event;
     // Ahead of the keepers' tick, which encrypts.
     if (maySign) this.membership.rotateIfStale();
-    neighbours.catchUp(ephemeral.signs.tick());
+    neighbours.catchUp(ephemeral.heartbeats.tick());
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
     neighbours.tick();
     // Changes of shared data that went to those who were online may have missed somebody. Whoever opens a hundred
     // documents calls this as often, and each look costs as much as all of them.
-    if (Math.abs(nowMs - this.#lookedAtMs) >= LOOK_EVERY_MS) {
-      this.#lookedAtMs = nowMs;
+    if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
+      this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();
       this.keepers.run((keeping) => keeping.tick(nowMs));
       kept.blocks.join();
@@ -112,7 +112,7 @@ export class GroupCore {
   }
 
   /** Everything that the app has to know at its start. */
-  get all(): News {
+  get snapshot(): GroupUpdate {
     const { log, kept, neighbours } = this.#parts;
     return {
       type: 'all',
@@ -160,12 +160,12 @@ export class GroupCore {
     this.#parts.neighbours.received(from, sealed);
   }
 
-  heardReceipt(from: PeerId, line: unknown): void {
-    this.#parts.neighbours.heardReceipt(from, line);
+  receiveReceipt(from: PeerId, line: unknown): void {
+    this.#parts.neighbours.receiveReceipt(from, line);
   }
 
-  heard(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
-    return this.broadcasts.heard(mark, sealed, from);
+  receiveBroadcast(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
+    return this.broadcasts.receive(mark, sealed, from);
   }
 
   // This device's messages: see `author.ts`.
@@ -174,21 +174,21 @@ export class GroupCore {
     return this.#parts.author.past;
   }
 
-  say(said: Said): void {
-    if (this.roles?.refusesToWrite(said) !== true) this.#parts.author.say(said);
+  append(said: MessageFields): void {
+    if (this.roles?.refusesToWrite(said) !== true) this.#parts.author.append(said);
   }
 
-  pass(kind: string, data: unknown): number | undefined {
+  sendEphemeral(kind: string, data: unknown): number | undefined {
     if (kind === 'message' && this.roles?.refusesToWrite()) return undefined;
-    return this.#parts.author.pass(kind, data);
+    return this.#parts.author.sendEphemeral(kind, data);
   }
 
-  here(status: unknown, plan?: Plan): void {
-    this.#parts.author.here(status, plan);
+  sendHeartbeat(status: unknown, plan?: HeartbeatPlan): void {
+    this.#parts.author.sendHeartbeat(status, plan);
   }
 
-  got(authors: readonly PeerId[]): void {
-    this.#parts.author.got(authors);
+  sendReceipts(authors: readonly PeerId[]): void {
+    this.#parts.author.sendReceipts(authors);
   }
 
   directReceipt(author: PeerId): readonly number[] | undefined {
@@ -218,7 +218,7 @@ export class GroupCore {
   /** Tells the members of a group of protocol v2 that it goes on under v3. */
   announceUpgrade(): void {
     if (this.members.isUpgraded !== false) return;
-    this.say(UPGRADE_NOTICE);
+    this.append(UPGRADE_NOTICE);
     this.membership.announceUpgrade();
   }
 
@@ -279,14 +279,14 @@ export class GroupCore {
   }
 
   /** How much it stores now. */
-  get kept(): Keep {
-    return this.#parts.kept.keep;
+  get retention(): Retention {
+    return this.#parts.kept.retention;
   }
 
-  keep(keep: Keep): void {
+  setRetention(keep: Retention): void {
     const { kept, messages, neighbours, sync, keepers } = this.#parts;
-    const wasFull = kept.keep.isFull === true;
-    kept.keep = keep;
+    const wasFull = kept.retention.isFull === true;
+    kept.retention = keep;
     if (keep.isFull === true) for (const each of [sync, keepers]) each.remove('log');
     else if (wasFull) {
       for (const each of [sync, keepers]) each.add('log', messages);
@@ -300,6 +300,6 @@ export class GroupCore {
    * is nearly nothing to drop, it only shows what comes while it runs.
    */
   makeRoom(): void {
-    this.keep(this.#parts.kept.shrink());
+    this.setRetention(this.#parts.kept.shrink());
   }
 }

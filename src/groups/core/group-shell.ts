@@ -7,7 +7,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupFiles } from '../files/group-files.ts';
 import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
-import type { MemberShelves } from '../keepers/server/member-shelves.ts';
+import type { MemberStores } from '../keepers/server/member-stores.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { dataIn, encodePayload, viewBytes } from '../../marks/payload.ts';
 import type { ValueChange } from '../../store/store.ts';
@@ -15,18 +15,18 @@ import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime
 import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
 import type { AppEntries } from '../messages/app-entries.ts';
 import { BatchedCommands } from './batched-commands.ts';
-import type { Answer } from './batched-commands.ts';
+import type { CommitCallback } from './batched-commands.ts';
 import { isBelow, topicOf, versionOf } from '../keys/credentials.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import { GroupCore } from './group-core.ts';
-import type { Keep } from '../messages/kept-messages.ts';
+import type { Retention } from '../messages/message-store.ts';
 import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
 import type { Keeper } from '../group.ts';
 import { keeperCode$, loadKeeperCode } from '../keepers/client/keeper-loader.ts';
-import { KeeperTalk } from '../keepers/client/keeper-talk.ts';
-import type { News } from './news.ts';
-import type { GossipMark, Outcome } from './outcome.ts';
+import { KeeperAdapter } from '../keepers/client/keeper-adapter.ts';
+import type { GroupUpdate } from './updates.ts';
+import type { GossipMark, EventOutcome } from './event-outcome.ts';
 import { protocolOf } from '../protocol.ts';
 import { ReceiptSender } from '../messages/receipt-sender.ts';
 import { APP_VALUES } from './saved-group.ts';
@@ -39,7 +39,7 @@ export const FILE = 'file';
 /** Followed by the name of an app in the group: the name of its agent on this device. */
 export const APP_AGENTS = 'agents/';
 /** The pause after the keepers' code failed to load, in ms (our choice). */
-const LOAD_AGAIN_MS = 60_000;
+const LOAD_RETRY_MS = 60_000;
 
 export interface GroupShellPort {
   readonly our: PeerId;
@@ -48,7 +48,7 @@ export interface GroupShellPort {
   /** Makes the secrets of groups. */
   readonly newSecret: () => Uint8Array;
   readonly keepers: KeeperLinks;
-  readonly shelves: MemberShelves;
+  readonly shelves: MemberStores;
   /** Signs with the key of the device. */
   readonly sign: (message: Uint8Array) => Uint8Array;
   /** Opens a topic, with what is saved under its name. */
@@ -65,7 +65,7 @@ export interface GroupShellPort {
 export async function runGroup(
   port: GroupShellPort & { readonly name: string },
   saved: SavedGroup,
-  keep: Keep,
+  keep: Retention,
   isOwn: (device: PeerId) => boolean = () => false,
 ): Promise<GroupShell> {
   const profile: OwnProfile = {
@@ -98,48 +98,49 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   readonly #port: GroupShellPort;
   readonly #credentials: GroupCredentials;
   readonly #profile: OwnProfile;
-  readonly #keep: Keep;
+  readonly #retention: Retention;
   #values!: DurableValues;
   #core!: GroupCore;
-  readonly #news = new Subject<News>();
-  readonly #keepers: KeeperTalk;
-  #noFriends: () => void = () => undefined;
+  readonly #updates = new Subject<GroupUpdate>();
+  readonly #keepers: KeeperAdapter;
+  #stopFindingKeepers: () => void = () => undefined;
   /** When we last began to load the keepers' code. */
   #loadedAtMs = -Infinity;
   readonly #receipts: ReceiptSender;
   readonly #batched = new BatchedCommands({
-    tryAll: (run, answer, count) => this.#try(run, answer, count) === undefined,
-    runOne: (run, answer) => this.#do(run, answer),
+    tryAll: (run, answer, count) => this.#tryEvent(run, answer, count) === undefined,
+    runOne: (run, answer) => this.#runEvent(run, answer),
   });
 
-  constructor(port: GroupShellPort, credentials: GroupCredentials, profile: OwnProfile, keep: Keep) {
+  constructor(port: GroupShellPort, credentials: GroupCredentials, profile: OwnProfile, keep: Retention) {
     this.name = topicOf(credentials);
     this.#port = port;
     this.#credentials = credentials;
     this.#profile = profile;
-    this.#keep = keep;
+    this.#retention = keep;
     this.#receipts = new ReceiptSender({
       our: port.our,
       clock: port.clock,
       topic: () => this.topic,
       lineFor: (author) => this.#core.directReceipt(author),
-      got: (authors) => void this.command((core) => core.got(authors)).catch(() => undefined),
+      sendReceipts: (authors) => void this.command((core) => core.sendReceipts(authors)).catch(() => undefined),
     });
-    this.#keepers = new KeeperTalk({
+    this.#keepers = new KeeperAdapter({
       our: port.our,
       keepers: port.keepers,
       members: port.shelves,
       isMember: (peer) => this.#core.isMember(peer),
-      said: (run) => this.#do((core) => core.keepers.run((keeping) => run(keeping, core.nowMs)), undefined, true),
+      runEvent: (run) =>
+        this.#runEvent((core) => core.keepers.run((keeping) => run(keeping, core.nowMs)), undefined, true),
       introduced: (keeper, addresses) => this.#core.keepers.introduced(keeper, addresses),
-      returned: (keeper) => this.#do((core) => core.keepers.returned(keeper)),
-      redacted: (job, how) => this.#do((core) => core.keepers.redacted(job, how)),
+      returned: (keeper) => this.#runEvent((core) => core.keepers.returned(keeper)),
+      redacted: (job, how) => this.#runEvent((core) => core.keepers.redacted(job, how)),
     });
   }
 
   begin(values: DurableValues): this {
     this.#values = values;
-    this.#core = this.#makeCore(this.#keep);
+    this.#core = this.#makeCore(this.#retention);
     // Members may have left shared data with this device.
     if (values.saved.size > 0) this.#loadKeepers();
     return this;
@@ -148,29 +149,32 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   /** Friends who are not in the group may keep for it. */
   findKeepers(): void {
     const { keepers } = this.#port;
-    const ends = [keepers.onFriends(() => this.#befriend()), keepers.onLetters((...letter) => this.#opens(...letter))];
+    const ends = [
+      keepers.onFriends(() => this.#befriend()),
+      keepers.onMailboxItems((...letter) => this.#openMailboxItem(...letter)),
+    ];
     // The subject outlives the node, which ends its groups without closing each shell.
     const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
       if (loaded !== undefined) this.#core.keepers.attach(loaded);
       this.#befriend();
     });
-    this.#noFriends = () => [...ends, () => code.unsubscribe()].forEach((end) => end());
+    this.#stopFindingKeepers = () => [...ends, () => code.unsubscribe()].forEach((end) => end());
   }
 
   #loadKeepers(): void {
     const nowMs = this.#port.clock.now();
-    if (Math.abs(nowMs - this.#loadedAtMs) < LOAD_AGAIN_MS) return;
+    if (Math.abs(nowMs - this.#loadedAtMs) < LOAD_RETRY_MS) return;
     this.#loadedAtMs = nowMs;
     loadKeeperCode().catch(({ message }: Error) => {
       const reason = `this page cannot use keepers, because their code did not load: ${message}`;
-      this.#news.next({ type: 'event', event: { name: 'keeper', reason } });
+      this.#updates.next({ type: 'event', event: { name: 'keeper', reason } });
     });
   }
 
   /** A letter waited at a keeper. */
-  #opens(letter: Uint8Array, took: () => void): boolean {
+  #openMailboxItem(letter: Uint8Array, took: () => void): boolean {
     let isOurs = false;
-    this.#do(
+    this.#runEvent(
       (core) => void (isOurs = core.opens(letter)),
       (refused) => {
         if (isOurs && refused === undefined) took();
@@ -180,7 +184,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   #befriend(): void {
-    this.#do((core) => core.keepers.befriend(this.#port.keepers.friends));
+    this.#runEvent((core) => core.keepers.befriend(this.#port.keepers.friends));
   }
 
   // For the app.
@@ -193,9 +197,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
    */
   command(run: (core: GroupCore) => void, isBatched: boolean = false): Promise<void> {
     return new Promise((resolve, reject) => {
-      const answer: Answer = (refused, error) =>
+      const answer: CommitCallback = (refused, error) =>
         refused === undefined ? resolve() : reject(error ?? this.#refusal(refused));
-      this.#values.ready(() => (isBatched ? this.#batched.add(run, answer) : this.#do(run, answer)));
+      this.#values.ready(() => (isBatched ? this.#batched.add(run, answer) : this.#runEvent(run, answer)));
     });
   }
 
@@ -254,7 +258,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     });
     this.#restart(false);
     // Letters that wait were offered before this topic had the key for them.
-    this.#noFriends();
+    this.#stopFindingKeepers();
     this.findKeepers();
   }
 
@@ -288,12 +292,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /** The id of the group's shelf at a keeper. */
-  shelfAt(keeper: PeerId): string | undefined {
-    return this.#core.keepers.shelfAt(keeper);
+  storeIdAt(keeper: PeerId): string | undefined {
+    return this.#core.keepers.storeIdAt(keeper);
   }
 
-  get kept(): Keep {
-    return this.#core.kept;
+  get retention(): Retention {
+    return this.#core.retention;
   }
 
   /** What the app has saved under keys that begin like this. */
@@ -309,7 +313,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /** First comes all that there is. Fails when the group can no longer be read. */
-  readonly news$: Observable<News> = defer(() => merge(of(this.#core.all), this.#news));
+  readonly updates$: Observable<GroupUpdate> = defer(() => merge(of(this.#core.snapshot), this.#updates));
 
   /** Runs the batched commands now. */
   flush(): void {
@@ -318,8 +322,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
 
   async close(): Promise<void> {
     this.flush();
-    this.#news.complete();
-    this.#noFriends();
+    this.#updates.complete();
+    this.#stopFindingKeepers();
     this.#keepers.end();
     await Promise.all([this.#port.close(this.name), this.earlier?.close()]);
   }
@@ -327,12 +331,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   // For the topic.
 
   neighbourUp(peer: PeerId): void {
-    this.#do((core) => core.met(peer));
+    this.#runEvent((core) => core.met(peer));
     this.onMet?.(peer);
   }
 
   neighbourDown(peer: PeerId): void {
-    this.#do((core) => core.left(peer));
+    this.#runEvent((core) => core.left(peer));
     this.#receipts.left(peer);
   }
 
@@ -342,7 +346,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     const sealed = viewBytes(payload);
     let travels = false;
     if (sealed !== undefined)
-      this.#do((core) => void (travels = core.heard(mark, sealed, from)), undefined, mark === 'said');
+      this.#runEvent((core) => void (travels = core.receiveBroadcast(mark, sealed, from)), undefined, mark === 'said');
     return travels;
   }
 
@@ -369,7 +373,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       }
       const run = all.slice(from, to).map(({ payload }) => viewBytes(payload));
       let travels: readonly boolean[] = [];
-      this.#do((core) => void (travels = core.broadcasts.heardRun(run)), undefined, true);
+      this.#runEvent((core) => void (travels = core.broadcasts.receiveBatch(run)), undefined, true);
       for (const i of run.keys()) verdicts.push(travels[i] === true);
     }
     return verdicts;
@@ -377,8 +381,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
 
   receivedReceipt(from: PeerId, content: Uint8Array): void {
     // The neighbour does not learn of a failure. A new greeting brings its version vector, which is a receipt, too.
-    const answer: Answer = (refused) => refused !== undefined && this.#core.refused(from);
-    this.#do((core) => core.heardReceipt(from, dataIn(content)), answer);
+    const answer: CommitCallback = (refused) => refused !== undefined && this.#core.refused(from);
+    this.#runEvent((core) => core.receiveReceipt(from, dataIn(content)), answer);
   }
 
   receivedUnicast(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
@@ -387,8 +391,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
     // They need not know why.
-    const told: Answer = (refused) => answer(refused && 'forbidden');
-    this.#do((core) => core.received(from, sealed), told, true);
+    const told: CommitCallback = (refused) => answer(refused && 'forbidden');
+    this.#runEvent((core) => core.received(from, sealed), told, true);
   }
 
   // For the disk.
@@ -399,10 +403,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   gaveUp(error: Error): void {
-    this.#news.error(error);
+    this.#updates.error(error);
   }
 
-  #makeCore(keep: Keep): GroupCore {
+  #makeCore(keep: Retention): GroupCore {
     const { our, limits, clock, newSecret, sign } = this.#port;
     const { saved } = this.#values;
     const device = { our, saved, limits, sign };
@@ -413,18 +417,18 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
 
   /** @param isFull if there was no room for the messages of others: it makes some, or it would ask for them for ever */
   #restart(isFull: boolean): void {
-    this.#core = this.#makeCore(this.#core.kept);
+    this.#core = this.#makeCore(this.#core.retention);
     this.#keepers.end();
     this.#befriend();
-    if (isFull) this.#do((core) => core.makeRoom());
+    if (isFull) this.#runEvent((core) => core.makeRoom());
     for (const peer of this.topic.neighbours) this.neighbourUp(peer);
-    this.#news.next(this.#core.all);
+    this.#updates.next(this.#core.snapshot);
   }
 
   /** Runs one event, after the commands that wait. @param isTaking it brings messages of others */
-  #do(run: (core: GroupCore) => void, answer: Answer = () => undefined, isTaking = false): void {
+  #runEvent(run: (core: GroupCore) => void, answer: CommitCallback = () => undefined, isTaking = false): void {
     this.#batched.flush();
-    const failure = this.#try(run, answer, 1, isTaking);
+    const failure = this.#tryEvent(run, answer, 1, isTaking);
     if (failure !== undefined) answer(...failure);
   }
 
@@ -433,12 +437,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
    * @param count the commands that share it
    * @returns why it failed before its commit. Then `answer` is not called
    */
-  #try(
+  #tryEvent(
     run: (core: GroupCore) => void,
-    answer: Answer,
+    answer: CommitCallback,
     count: number,
     isTaking = false,
-  ): Parameters<Answer> | undefined {
+  ): Parameters<CommitCallback> | undefined {
     let hasBegun = false;
     try {
       this.#values.expectRoom(count);
@@ -459,13 +463,13 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       return void this.#values.commit(this.#toWrite(outcome.saves), done, count, outcome.isErasure);
     } catch (error) {
       // Mostly, the app gave us something that cannot be sent, and nothing has changed.
-      if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isForRoom(error));
+      if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isOutOfSpace(error));
       return ['failed', error as Error];
     }
   }
 
   /** Coalesces an event's writes: the last value of each key, and no delete of a key that was never stored. */
-  #toWrite(saves: Outcome['saves']): readonly ValueChange[] {
+  #toWrite(saves: EventOutcome['saves']): readonly ValueChange[] {
     const changes: ValueChange[] = [];
     for (const [key, value] of saves.length > 1 ? new Map(saves) : saves)
       if (value !== undefined) changes.push({ key, value: encodePayload(value, Infinity) });
@@ -478,10 +482,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return { id, ...(name !== undefined && { name }), hasAll };
   }
 
-  #perform({ news, published, told, wishes }: Outcome): void {
+  #perform({ news, published, told, wishes }: EventOutcome): void {
     for (const one of news) {
       if (one.type === 'people') this.#keepers.membersChanged();
-      this.#news.next(one.type === 'keepers' ? { ...one, keepers: one.keepers.map((each) => this.#named(each)) } : one);
+      this.#updates.next(
+        one.type === 'keepers' ? { ...one, keepers: one.keepers.map((each) => this.#named(each)) } : one,
+      );
     }
     for (const [mark, sealed, isRoutine = false] of published)
       this.topic.publish(mark, encodePayload(sealed), isRoutine && this.#reachesAll ? 0 : undefined);
@@ -489,7 +495,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       this.topic.unicast(to, SYNC, encodePayload(sealed), (refused) => {
         if (refused === 'unreachable') return this.neighbourDown(to);
         if (refused !== undefined) this.#core.refused(to);
-        if (isGift) this.#do((core) => core.delivered(to));
+        if (isGift) this.#runEvent((core) => core.delivered(to));
       });
     for (const wish of wishes) this.#keepers.perform(wish);
     if (this.#core.keepers.needsCode) this.#loadKeepers();
@@ -511,6 +517,6 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
 }
 
 /** Whether there was no room for what an event would have saved. */
-function isForRoom(error: unknown): boolean {
+function isOutOfSpace(error: unknown): boolean {
   return error instanceof HearsayError && error.code === 'HEARSAY_TOO_LARGE' && error.field === 'save';
 }

@@ -8,7 +8,7 @@ import type { Blocks } from '../messages/blocks.ts';
 import type { Entry, MessageLog } from '../messages/log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { SavedEntry } from '../messages/saved-entry.ts';
-import type { SavedPlace } from '../messages/saved-entry.ts';
+import type { SavedRun } from '../messages/saved-entry.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { MessageCodec } from '../messages/wire.ts';
 
@@ -22,13 +22,13 @@ export const DISCARDED_FILES = 'discarded/';
 export const UNREDACTED = 'keeper-erased/';
 /** Where the core saves single numbers. */
 export const NEXT_NUMBER = 'next';
-export const LAST_PASSING = 'passing';
+export const LAST_EPHEMERAL = 'passing';
 /** The secret of this device's key for letters. */
-export const LETTERS = 'letters';
+export const MAILBOX_SECRET = 'letters';
 /** Where the core notes since when the group uses its secrets. */
-export const RENEWAL = 'renewal';
+export const KEY_ROTATION = 'renewal';
 /** Where the core notes that some message has a form that the first version cannot read. */
-export const HAS_LATER = 'later';
+export const HAS_EXTENDED = 'later';
 
 /** Saved for each author who has app entries: the indexes of the blocks that hold nothing else. */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
@@ -39,15 +39,15 @@ export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${auth
 type Found = Entry | ClosedBlock<Entry>;
 
 /** A block, or a message that lies alone. */
-interface Place extends SavedPlace {
+interface StoredRun extends SavedRun {
   readonly first: number;
   readonly count: number;
 }
 
 /** All entries of an author share one string as its id, which makes them fast to compare. */
-interface Line {
+interface AuthorRuns {
   readonly author: PeerId;
-  readonly places: Place[];
+  readonly runs: StoredRun[];
 }
 
 /** What is on disk, by key. It may know how many bytes the values have without reading them. */
@@ -75,10 +75,10 @@ export function restore(
     if (entry !== undefined) return Object.assign(entry, { seenAt });
     return { author, number, at: 0, order: 0, seenAt, data: undefined, link: '', signed, isUnreadable: true };
   };
-  const authors = new Map<string, Line>();
-  const lineOf = (by: string): Line =>
-    authors.get(by) ?? authors.set(by, { author: by as PeerId, places: [] }).get(by)!;
-  let [line, prefix]: [Line | undefined, string] = [undefined, ''];
+  const authors = new Map<string, AuthorRuns>();
+  const lineOf = (by: string): AuthorRuns =>
+    authors.get(by) ?? authors.set(by, { author: by as PeerId, runs: [] }).get(by)!;
+  let [line, prefix]: [AuthorRuns | undefined, string] = [undefined, ''];
   for (const [key, length] of saved.lengths?.() ?? lengthsIn(saved)) {
     // The messages of one author are side by side. This is half of what an app waits for when it starts.
     if (line === undefined || !key.startsWith(prefix)) {
@@ -86,7 +86,7 @@ export function restore(
       if (kind === 'floor') log.restoreFloor(name as PeerId, saved.get(key) as number);
       if (kind === 'map') map.push(saved.get(key) as Uint8Array);
       if (kind === 'block') {
-        const { author, places } = lineOf(name);
+        const { author, runs: places } = lineOf(name);
         blocks.foundBlock(author, Number(index));
         places.push({ author, size: Math.ceil(length / BLOCK), read, first: Number(index) * BLOCK + 1, count: BLOCK });
       }
@@ -96,12 +96,12 @@ export function restore(
     }
     const first = Number(key.slice(prefix.length));
     blocks.found(line.author, first, length);
-    line.places.push({ author: line.author, size: length, read, first, count: 1 });
+    line.runs.push({ author: line.author, size: length, read, first, count: 1 });
   }
-  for (const { author, places } of authors.values()) {
+  for (const { author, runs: places } of authors.values()) {
     const closed = new Set(saved.get(closedBlocksKey(author)) as readonly number[] | undefined);
     const all = foundIn(places, closed, members.members.get(author)?.upTo ?? 0);
-    log.restore(author, all, saved.has(HAS_LATER), appTestOf(saved, author, all.at(-1)!));
+    log.restore(author, all, saved.has(HAS_EXTENDED), appTestOf(saved, author, all.at(-1)!));
   }
   return map;
 }
@@ -110,7 +110,7 @@ export function restore(
  * Lists an author's entries by number. It sorts places and not entries, since a full group has 40 and 10,000.
  * @param closed the indexes of the blocks that may stay closed @param upTo the author's last number that counts
  */
-function foundIn(places: Place[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
+function foundIn(places: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
   const all: Found[] = [];
   for (const place of places.sort((a, b) => a.first - b.first)) {
     const { first, count, size } = place;
@@ -121,7 +121,7 @@ function foundIn(places: Place[], closed: ReadonlySet<number>, upTo: number): re
   return all;
 }
 
-function openInto<List extends Found[]>(list: List, place: Place): List {
+function openInto<List extends Found[]>(list: List, place: StoredRun): List {
   for (let i = 0; i < place.count; i += 1) list.push(new SavedEntry(place, place.first + i));
   return list;
 }

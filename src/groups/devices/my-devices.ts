@@ -7,7 +7,7 @@ import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from '
 import type { Observable, Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { backoff } from '../../base/util/backoff.ts';
-import { after } from '../api/after.ts';
+import { after } from '../api/timer.ts';
 import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/credentials.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
@@ -15,7 +15,7 @@ import type { Directory } from '../invites/directory.ts';
 import { GroupHandle } from '../api/group-handle.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
 import { runGroup } from '../core/group-shell.ts';
-import type { KnownPerson, News } from '../core/news.ts';
+import type { KnownPerson, GroupUpdate } from '../core/updates.ts';
 import type { OwnDevices, RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isPersonName } from '../../marks/names.ts';
@@ -134,7 +134,7 @@ export class MyDevices implements OwnDevices {
       deviceList: () => signedDeviceList(group, shell.statements),
       isCurrent: this.inside.every((device) => shell.members.isIn(device)),
     }));
-    this.#subscriptions = shell.news$.subscribe({ next: (news) => this.#onUpdate(news), error: () => undefined });
+    this.#subscriptions = shell.updates$.subscribe({ next: (news) => this.#onUpdate(news), error: () => undefined });
     this.#subscriptions.add(
       handle.online$.subscribe((online) => {
         this.#online = online;
@@ -168,7 +168,7 @@ export class MyDevices implements OwnDevices {
       [...this.#map.all(FOLLOWS)].some(
         ([id, known]) => id !== our && Array.isArray(known) && known.includes(short(our)),
       );
-    const answers$ = this.#handle.shell!.news$.pipe(
+    const answers$ = this.#handle.shell!.updates$.pipe(
       startWith(undefined),
       filter(isAnswered),
       defaultIfEmpty(undefined),
@@ -281,7 +281,7 @@ export class MyDevices implements OwnDevices {
     await this.close();
   }
 
-  #onUpdate(news: News): void {
+  #onUpdate(news: GroupUpdate): void {
     if (news.type === 'all' || news.type === 'people') this.#known = news.people;
     if (news.type === 'people') this.#groups.devicesChanged();
     if (news.type === 'all' || news.type === 'map') this.#map.update(news.map);

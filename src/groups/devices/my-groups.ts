@@ -5,11 +5,11 @@
 import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { HearsayError } from '../../base/errors.ts';
-import { after } from '../api/after.ts';
+import { after } from '../api/timer.ts';
 import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import type { Directory } from '../invites/directory.ts';
-import { DEFAULT_KEEP } from '../api/group-options.ts';
+import { DEFAULT_RETENTION } from '../api/group-options.ts';
 import { INVITED } from '../sync/group-map.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -270,7 +270,7 @@ export class MyGroups {
       // Our user may have accepted a link to it meanwhile.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
-        (await running.replace(name, group, DEFAULT_KEEP)).release();
+        (await running.replace(name, group, DEFAULT_RETENTION)).release();
         await this.#map.write(withoutGroup(idOfGroup(same!)));
         return true;
       }
@@ -303,7 +303,7 @@ export class MyGroups {
     if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
     return running.visit(other, async (shell) => {
-      const known$ = shell.news$.pipe(
+      const known$ = shell.updates$.pipe(
         filter(
           (news) =>
             shell.members.isIn(our) &&

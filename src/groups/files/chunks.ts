@@ -8,7 +8,7 @@ export const HASH_BYTES = 32;
 export const HASHES = -1;
 
 /** A part of a chunk. */
-export interface Part {
+export interface ChunkRange {
   readonly file: string;
   readonly chunk: number;
   readonly at: number;

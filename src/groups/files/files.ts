@@ -24,23 +24,23 @@ import { giveBack } from '../../base/util/buffer-pool.ts';
 import { safeName, safeType, sizeOf } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { CHUNK_BYTES, HASH_BYTES, HASHES } from './chunks.ts';
-import type { Part } from './chunks.ts';
-import { bytesOfOthers, SOMEBODY, surplus, US } from './storage/fair-room.ts';
+import type { ChunkRange } from './chunks.ts';
+import { bytesOfOthers, SOMEBODY, filesToEvict, US } from './storage/file-eviction.ts';
 import { closed, gone } from './file-errors.ts';
 import { notDeleted, notRead, notSaved, stopped } from './io-errors.ts';
-import { Loading } from './loading.ts';
-import type { FileProgress, FilesPort } from './port.ts';
-import { BUSY, encodeQuestion, LACKS, readQuestion } from './question.ts';
-import { chunksIn, HashList } from './reading.ts';
-import { formHere, KEY_BYTES, open, seal, TAG_BYTES } from './sealing.ts';
+import { DownloadScheduler } from './download-scheduler.ts';
+import type { FileProgress, FilesPort } from './file-types.ts';
+import { BUSY, encodeChunkRequest, LACKS, readChunkRequest } from './chunk-request.ts';
+import { chunksIn, HashList } from './source-reader.ts';
+import { preferredCipher, KEY_BYTES, open, seal, TAG_BYTES } from './transfer-encryption.ts';
 import type { FileSource, FileStore } from './storage/file-store.ts';
 
 const TICK_MS = 1_000;
 /** When to ask friends who keep for the group: after the members, and how soon again, in ms (our choice). */
 const KEEPERS_MS = 2_000;
-const KEEPERS_AGAIN_MS = 60_000;
+const KEEPERS_RETRY_MS = 60_000;
 /** What we read from the disk for one member at the same time: as much as an honest one asks for. */
-const MAX_GIVING_BYTES: number = 4 * CHUNK_BYTES;
+const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
 /** Attachments of this run that we remember (our choice: more than anybody picks before sending). */
 const MAX_ATTACHED = 1_024;
 
@@ -58,7 +58,7 @@ interface Load {
   /** The keepers did not have it the last time. */
   isNotKept: boolean;
   /** The calls that asked for it, without those that were aborted. */
-  wishes: number;
+  callers: number;
 }
 
 /** @param group names its place on the disk @throws HearsayError `HEARSAY_STORE_FAILED` */
@@ -69,10 +69,10 @@ export async function openFiles(dir: string, group: string, port: FilesPort): Pr
 export class Files {
   readonly #store: FileStore;
   readonly #port: FilesPort;
-  readonly #loading: Loading;
+  readonly #scheduler: DownloadScheduler;
   readonly #loads = new Map<string, Load>();
   /** Bytes that we read for members now. */
-  readonly #giving = new Map<PeerId, number>();
+  readonly #servingBytes = new Map<PeerId, number>();
   /** The key of the last attachment that this run made of each file. */
   readonly #attached = new Map<string, string>();
   /** Rejects each call of `take` that is still reading its source. */
@@ -91,7 +91,7 @@ export class Files {
     this.#store = store;
     this.#port = port;
     this.#takenBytes = bytesOfOthers(store.files);
-    this.#loading = new Loading({
+    this.#scheduler = new DownloadScheduler({
       ask: (peer, part) => this.#ask(peer, part),
       forget: (question) => port.parcels.forget(question),
       arrived: (...chunk) => void this.#arrived(...chunk),
@@ -173,7 +173,7 @@ export class Files {
   /** Loads a file that is not here. @param by the person who sent it @returns its progress */
   load(file: string, by?: PeerId): Observable<FileProgress> {
     const load = this.#of(file);
-    load.wishes += 1;
+    load.callers += 1;
     if (!load.hasBegun) {
       load.hasBegun = true;
       void this.#port.copy(file);
@@ -189,7 +189,7 @@ export class Files {
   }
 
   /** Goes on with files up to this size that still loaded when the node ended. */
-  goOn(maxBytes: number): void {
+  resume(maxBytes: number): void {
     if (paysForData()) return;
     for (const [file, { by, isWhole }] of [...this.#store.files])
       if (!isWhole && sizeOf(file) <= maxBytes) this.load(file, by as PeerId);
@@ -199,11 +199,11 @@ export class Files {
   async whole(file: string, signal?: AbortSignal): Promise<FileStore> {
     if (this.isWhole(file)) await this.#check(file);
     signal?.throwIfAborted();
-    this.#loading.hurry(file);
+    this.#scheduler.hurry(file);
     const loaded = this.load(file).pipe(takeUntil(aborted$(signal)));
     const load = this.#loads.get(file);
     await lastValueFrom(loaded, { defaultValue: undefined });
-    if (signal?.aborted === true && load !== undefined && this.#loads.get(file) === load && (load.wishes -= 1) === 0)
+    if (signal?.aborted === true && load !== undefined && this.#loads.get(file) === load && (load.callers -= 1) === 0)
       this.stop(file);
     signal?.throwIfAborted();
     return this.#store;
@@ -234,8 +234,8 @@ export class Files {
     const at = place % CHUNK_BYTES;
     if (this.isWhole(file)) await this.#check(file);
     if (!this.#has(file, chunk)) {
-      this.#loading.hurry(file);
-      this.#loading.read(file, chunk, this.#nowMs);
+      this.#scheduler.hurry(file);
+      this.#scheduler.read(file, chunk, this.#nowMs);
       const here = this.load(file).pipe(skipWhile(() => !this.#has(file, chunk)));
       await firstValueFrom(here, { defaultValue: undefined });
     }
@@ -252,25 +252,25 @@ export class Files {
   }
 
   /** Asks those who are online now. */
-  look(): void {
+  peersChanged(): void {
     const { online, parcels } = this.#port;
-    if (this.#loading.isEmpty) return;
+    if (this.#scheduler.isEmpty) return;
     const peers = online().map((peer) => ({ peer, isCarried: parcels.isCarried(peer) }));
-    this.#loading.setPeers(peers, this.#nowMs);
+    this.#scheduler.setPeers(peers, this.#nowMs);
   }
 
   /** A member asks for a part of a file. */
   async asked(from: PeerId, payload: Uint8Array, answer: (refused?: string) => void): Promise<void> {
-    const question = readQuestion(payload);
+    const question = readChunkRequest(payload);
     if (question === undefined || !this.#port.isMember(from)) return answer('forbidden');
     const { file, chunk, at, bytes, number, form, key } = question;
     // Each transfer begins with the hashes. If the disk fails, reading says so below.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
     if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
-    const giving = this.#giving.get(from) ?? 0;
-    if (giving + bytes > MAX_GIVING_BYTES || this.#port.parcels.isFull(from)) return answer(BUSY);
-    this.#giving.set(from, giving + bytes);
+    const giving = this.#servingBytes.get(from) ?? 0;
+    if (giving + bytes > MAX_SERVING_BYTES || this.#port.parcels.isFull(from)) return answer(BUSY);
+    this.#servingBytes.set(from, giving + bytes);
     try {
       const found = await this.#store.read(file, chunk, at, bytes);
       if (found === undefined) return answer(LACKS);
@@ -282,16 +282,16 @@ export class Files {
     } catch {
       answer(LACKS);
     } finally {
-      const rest = this.#giving.get(from)! - bytes;
-      if (rest > 0) this.#giving.set(from, rest);
-      else this.#giving.delete(from);
+      const rest = this.#servingBytes.get(from)! - bytes;
+      if (rest > 0) this.#servingBytes.set(from, rest);
+      else this.#servingBytes.delete(from);
     }
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const file of [...this.#loads.keys()]) this.stop(file);
-    this.#loading.setPeers([], this.#nowMs);
+    this.#scheduler.setPeers([], this.#nowMs);
     this.#cancelTick?.();
     await this.#store.close();
     for (const reject of this.#taking) reject(closed());
@@ -316,7 +316,7 @@ export class Files {
   }
 
   #has(file: string, chunk: number): boolean {
-    return this.isWhole(file) || this.#loading.has(file, chunk);
+    return this.isWhole(file) || this.#scheduler.has(file, chunk);
   }
 
   /** @returns why we do not give it. If a part was here when we last ended, we go on with it. */
@@ -337,7 +337,7 @@ export class Files {
       hashes: undefined,
       keepersMs: Infinity,
       isNotKept: false,
-      wishes: 0,
+      callers: 0,
     };
     this.#loads.set(file, load);
     if (load.hasBegun) this.#complete(load, 0);
@@ -353,38 +353,38 @@ export class Files {
     if (this.#loads.get(file) !== load) return;
     load.hashes = found?.hashes;
     load.keepersMs = this.#nowMs + KEEPERS_MS;
-    this.#loading.begin(file, found === undefined ? [] : [HASHES, ...found.chunks], this.#nowMs);
-    this.look();
-    this.#tell(load);
+    this.#scheduler.begin(file, found === undefined ? [] : [HASHES, ...found.chunks], this.#nowMs);
+    this.peersChanged();
+    this.#reportProgress(load);
     this.#cancelTick ??= this.#port.clock.after(TICK_MS, () => this.#tick());
   }
 
   #tick(): void {
-    this.look();
-    this.#loading.tick(this.#nowMs);
+    this.peersChanged();
+    this.#scheduler.tick(this.#nowMs);
     // Members may have gone.
     for (const load of this.#loads.values()) {
-      this.#tell(load);
+      this.#reportProgress(load);
       this.#askKeepers(load).catch((cause: unknown) => this.#fail(load.file, cause));
     }
-    this.#cancelTick = this.#loading.isEmpty ? undefined : this.#port.clock.after(TICK_MS, () => this.#tick());
+    this.#cancelTick = this.#scheduler.isEmpty ? undefined : this.#port.clock.after(TICK_MS, () => this.#tick());
   }
 
-  #tell(load: Load): void {
+  #reportProgress(load: Load): void {
     const { file, progress } = load;
-    const state = this.#loading.progress(file);
+    const state = this.#scheduler.progress(file);
     if (state === undefined) return;
     if (state.left === 0) return this.#finish(load, state.from);
     const loadedBytes = Math.max(0, sizeOf(file) - state.left * CHUNK_BYTES);
-    const isUnavailable = load.isNotKept && this.#loading.isLackedByAll(file);
+    const isUnavailable = load.isNotKept && this.#scheduler.isLackedByAll(file);
     progress.next({ loadedBytes, from: state.from, ...(isUnavailable && { isUnavailable }) });
   }
 
   /** If no member who is online has it. */
   async #askKeepers(load: Load): Promise<void> {
     const { file, by } = load;
-    if (this.#loading.progress(file)?.from !== 0 || this.#nowMs < load.keepersMs) return;
-    load.keepersMs = this.#nowMs + KEEPERS_AGAIN_MS;
+    if (this.#scheduler.progress(file)?.from !== 0 || this.#nowMs < load.keepersMs) return;
+    load.keepersMs = this.#nowMs + KEEPERS_RETRY_MS;
     const content = await this.#port.kept(file);
     load.isNotKept = content === undefined;
     if (content === undefined) return;
@@ -413,7 +413,7 @@ export class Files {
 
   #complete({ file, progress }: Load, from: number): void {
     this.#loads.delete(file);
-    this.#loading.end(file);
+    this.#scheduler.end(file);
     progress.next({ loadedBytes: sizeOf(file), from });
     progress.complete();
   }
@@ -421,7 +421,7 @@ export class Files {
   #end(file: string, why: HearsayError): void {
     const load = this.#loads.get(file);
     this.#loads.delete(file);
-    this.#loading.end(file);
+    this.#scheduler.end(file);
     load?.progress.error(why);
   }
 
@@ -439,9 +439,9 @@ export class Files {
   async #makeRoom(): Promise<void> {
     const maxBytes = this.#port.keptBytes() ?? (await affordedBytes());
     if (this.#takenBytes <= maxBytes) return;
-    for (const file of surplus(this.#store.files, maxBytes, this.#newest)) {
+    for (const file of filesToEvict(this.#store.files, maxBytes, this.#newest)) {
       // The app asked for it.
-      if (this.#loading.isAwaited(file)) continue;
+      if (this.#scheduler.isAwaited(file)) continue;
       if (this.#loads.has(file)) this.#leaveOut(file);
       await this.#store.remove(file);
     }
@@ -458,23 +458,23 @@ export class Files {
     this.#isFull = true;
   }
 
-  #ask(peer: PeerId, part: Part): number {
+  #ask(peer: PeerId, part: ChunkRange): number {
     const { parcels } = this.#port;
     const key = primitives().randomBytes(KEY_BYTES);
     const pieces: Uint8Array[] = [];
     const ended = (mayHaveIt: boolean, isForbidden?: boolean): void =>
-      this.#loading.refused(number, mayHaveIt, this.#nowMs, isForbidden);
+      this.#scheduler.refused(number, mayHaveIt, this.#nowMs, isForbidden);
     const number = parcels.expect(peer, (piece, leftBytes, form) => {
       if (pieces.length === 0 && piece.length + leftBytes !== part.bytes + TAG_BYTES) return ended(false);
       pieces.push(piece);
-      this.#loading.heard(number, this.#nowMs);
+      this.#scheduler.receivedPiece(number, this.#nowMs);
       if (leftBytes > 0) return;
       parcels.forget(number);
       void open(form, key, pieces).then((opened) =>
-        opened === undefined ? ended(false) : this.#loading.gave(number, opened, this.#nowMs),
+        opened === undefined ? ended(false) : this.#scheduler.receivedAll(number, opened, this.#nowMs),
       );
     });
-    const question = encodeQuestion({ ...part, number, key, form: formHere() });
+    const question = encodeChunkRequest({ ...part, number, key, form: preferredCipher() });
     // The answer may come at once, and Loading does not know the number yet.
     this.#port.tell(peer, question, (refused) => {
       if (refused !== undefined)
@@ -490,24 +490,24 @@ export class Files {
       const expected = chunk === HASHES ? file : readHex(load.hashes!, chunk * HASH_BYTES);
       if (!expected.startsWith(name)) {
         this.#port.warn('bad-file', 'sent something else than the file', from);
-        return this.#loading.bad(file, chunk, from, this.#nowMs);
+        return this.#scheduler.bad(file, chunk, from, this.#nowMs);
       }
       // Somebody may have stopped or attached it.
-      if (this.#loads.get(file) === load) await this.#keep(load, chunk, pieces);
+      if (this.#loads.get(file) === load) await this.#writeChunk(load, chunk, pieces);
     } catch (cause) {
       this.#fail(file, cause);
     }
-    this.#loading.kept(file, chunk, this.#nowMs);
-    if (this.#loads.get(file) === load) this.#tell(load);
+    this.#scheduler.written(file, chunk, this.#nowMs);
+    if (this.#loads.get(file) === load) this.#reportProgress(load);
   }
 
-  async #keep(load: Load, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
+  async #writeChunk(load: Load, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
     if (chunk !== HASHES) return this.#store.write(load.file, chunk, pieces);
     const hashes = concat(pieces);
     this.#takenBytes += sizeOf(load.file);
     await this.#store.begin(load.file, load.by, hashes);
     load.hashes = hashes;
-    if (this.#loading.isAwaited(load.file)) return;
+    if (this.#scheduler.isAwaited(load.file)) return;
     this.#newest = load.file;
     this.#makeRoom().catch((cause: unknown) => this.#warnNotSaved(cause));
   }

@@ -10,9 +10,9 @@ import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { closed, gone, takenBack } from './file-errors.ts';
 import type { Files } from './files.ts';
-import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './port.ts';
+import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './file-types.ts';
 import type { FileSource } from './storage/file-store.ts';
-import { sourceOf } from './source.ts';
+import { sourceOf } from './attach-source.ts';
 
 /** Files to delete, because their messages were taken back. */
 export interface Erasure {
@@ -52,7 +52,7 @@ const LOADED_BYTES: number = 16 * 2 ** 20;
 const loadCode = /* @__PURE__ */ lazily(() => import('./files.ts'));
 
 /** Names the files of a group on the disk. The group keeps its name when it moves to another topic. */
-export function placeOf(group: string): string {
+export function folderNameOf(group: string): string {
   return primitives().sha256Hex(new TextEncoder().encode(group)).slice(0, 32);
 }
 
@@ -65,7 +65,7 @@ export class GroupFiles {
   /** Only the app opens them again. */
   #isClosed = false;
   /** The app has opened the group, and something may still load from the last time. */
-  #mayGoOn = false;
+  #mayResume = false;
   /** The group has closed, or was left. */
   protected hasEnded = false;
 
@@ -75,9 +75,9 @@ export class GroupFiles {
 
   use({ keep, ...limits }: FilesLimits): void {
     this.#limits = { ...this.#limits, ...(keep !== undefined && { quota: keep }), ...limits };
-    this.#mayGoOn = true;
+    this.#mayResume = true;
     // The group has its messages a moment later.
-    void Promise.resolve().then(() => this.look());
+    void Promise.resolve().then(() => this.peersChanged());
   }
 
   async attach(
@@ -134,7 +134,7 @@ export class GroupFiles {
   }
 
   /** A new message came with files. Small ones spread at once, so that they are there when their author is not. */
-  heard(data: unknown, by: PeerId): void {
+  received(data: unknown, by: PeerId): void {
     const small = attachmentsIn(data)
       .filter(({ size }) => size <= this.#loadedBytes)
       .slice(0, MAX_IN_MESSAGE);
@@ -236,13 +236,13 @@ export class GroupFiles {
   }
 
   /** Somebody came or went. */
-  look(): void {
+  peersChanged(): void {
     const { dir, online, hasFiles } = this.#port;
-    if (this.#mayGoOn && dir !== undefined && !this.#isClosed && online().length > 0) {
-      this.#mayGoOn = false;
+    if (this.#mayResume && dir !== undefined && !this.#isClosed && online().length > 0) {
+      this.#mayResume = false;
       if (this.#files === undefined && hasFiles()) this.#open().catch(() => undefined);
     }
-    this.#files?.then((files) => files.look()).catch(() => undefined);
+    this.#files?.then((files) => files.peersChanged()).catch(() => undefined);
   }
 
   async close(): Promise<void> {
@@ -276,7 +276,7 @@ export class GroupFiles {
     this.#isClosed = false;
     this.#port.opened();
     opening.then(
-      (files) => files.goOn(this.#loadedBytes),
+      (files) => files.resume(this.#loadedBytes),
       // The next call tries again.
       () => this.#files === opening && (this.#files = undefined),
     );

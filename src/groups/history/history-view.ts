@@ -4,7 +4,7 @@ import type { Observable } from 'rxjs';
 import { expectCount } from '../api/group-options.ts';
 import type { GroupOptions, Message } from '../group.ts';
 import type { History } from './history.ts';
-import type { Passing } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
 
 /** Messages that `showOlder` shows (our choice: a few screens). */
 const OLDER = 100;
@@ -54,8 +54,8 @@ export class HistoryView<T> {
   }
 
   /** Emits a message with `ephemeral: true`, which enters no list. */
-  showEphemeral(passing: Passing, nowMs: number): void {
-    const message = this.history.passing(passing, nowMs);
+  showEphemeral(passing: EphemeralMessage, nowMs: number): void {
+    const message = this.history.ephemeral(passing, nowMs);
     if (message !== undefined) this.#new.next(message);
   }
 

@@ -8,23 +8,23 @@ import type { CheckedToSend } from '../../marks/outgoing-data.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { validate } from '../../marks/schema.ts';
 import type { Validated } from '../../marks/schema.ts';
-import { Changes, isFinal } from '../messages/changes.ts';
+import { ChangeIndex, isFinal } from '../messages/change-index.ts';
 import { appliesTo, Copies, forkOrigin } from '../messages/copies.ts';
 import type { GroupEvent, Message } from '../group.ts';
 import { idOf } from '../messages/log.ts';
-import type { Change, Entry } from '../messages/log.ts';
+import type { MessageChange, Entry } from '../messages/log.ts';
 import { isUpgradeNotice } from '../lifecycle/upgrade-notice.ts';
-import type { KnownPerson } from '../core/news.ts';
+import type { KnownPerson } from '../core/updates.ts';
 import { OlderMessages } from './older-messages.ts';
-import { Order, timeOfTie } from '../messages/order.ts';
+import { CausalOrder, timeOfTie } from '../messages/message-order.ts';
 import { Receipts } from '../messages/receipts.ts';
-import type { Numbers } from '../messages/receipts.ts';
+import type { ReceiptNumbers } from '../messages/receipts.ts';
 import { schemaCode } from '../api/schema-loader.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
-import type { Passing } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
 
 /** Something that we wrote alone, before we joined the group. It waits until we can say it here. */
-export interface Waiting {
+export interface PendingMessage {
   readonly key: string;
   readonly data: unknown;
   readonly at: number;
@@ -39,7 +39,7 @@ interface Stored<T> {
   readonly id: string;
   readonly entry: Entry;
   readonly isNew: boolean;
-  /** See {@link Order.rankOf}. */
+  /** See {@link CausalOrder.rankOf}. */
   rank: number;
   /** The app has got it. */
   isShown: boolean;
@@ -67,19 +67,19 @@ export class History<T> {
   #senders: ReadonlyMap<PeerId, Sender> = new Map();
   #muted: ReadonlySet<PeerId> = new Set();
   #schema: StandardSchemaV1<unknown, T> | undefined;
-  #order = new Order();
+  #order = new CausalOrder();
   /** What the app may see, in order, and some dropped ones. */
   #list: Stored<T>[] = [];
   #droppedInList = 0;
   /** A copy for the app, made when it looks. */
   #shown: readonly Message<T>[] | undefined;
-  readonly #changes = new Changes();
+  readonly #changes = new ChangeIndex();
   #receipts = new Receipts(undefined);
   readonly #copies = new Copies((one, other) => this.#people.get(one) === this.#people.get(other));
   /** The highest number of each author that has come, shown or not. */
   readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
   /** In order. */
-  #waiting: Stored<T>[] = [];
+  #pending: Stored<T>[] = [];
   readonly #older = new OlderMessages();
   /** Came later than those around them, which nobody has looked at yet. They show when somebody does. */
   #early: Stored<T>[] = [];
@@ -112,9 +112,9 @@ export class History<T> {
     return this.messages.filter(({ from }, i) => !from.me && fits(this.#list[i]!.entry));
   }
 
-  /** Whether something of {@link wait} is still to be said. */
-  get isWaiting(): boolean {
-    return this.#waiting.length > 0;
+  /** Whether something of {@link setPending} is still to be said. */
+  get hasPending(): boolean {
+    return this.#pending.length > 0;
   }
 
   get hasMessages(): boolean {
@@ -133,10 +133,10 @@ export class History<T> {
     const shown = [...this.#stored.values()].filter(({ isShown }) => isShown);
     this.#seen = new Set(hasMoved ? shown.map(({ id }) => id) : []);
     this.#stored.clear();
-    this.#order = new Order();
+    this.#order = new CausalOrder();
     this.#list = [];
     this.#droppedInList = 0;
-    this.#waiting = [];
+    this.#pending = [];
     this.#older.clear();
     this.#changes.clear();
     this.#copies.clear();
@@ -198,9 +198,9 @@ export class History<T> {
   }
 
   /** The app has seen these messages of ours, so they stay in sight until {@link add} brings each of them. */
-  wait(waiting: readonly Waiting[]): void {
-    this.#drop(this.#waiting.splice(0));
-    this.#waiting = waiting.map(({ key, data, at, origin, changes }) => {
+  setPending(waiting: readonly PendingMessage[]): void {
+    this.#drop(this.#pending.splice(0));
+    this.#pending = waiting.map(({ key, data, at, origin, changes }) => {
       const entry: Entry = {
         author: this.#our,
         number: 0,
@@ -214,7 +214,7 @@ export class History<T> {
       };
       return this.#store(key, entry, false, true);
     });
-    this.#insert(this.#waiting.filter((stored) => this.#read(stored)));
+    this.#insert(this.#pending.filter((stored) => this.#read(stored)));
   }
 
   /** @returns messages that can be shown for the first time, in order */
@@ -226,7 +226,7 @@ export class History<T> {
     for (const entry of entries) {
       const id = idOf(entry.author, entry.number);
       if (this.#stored.has(id)) continue;
-      const wasShown = this.#waiting.length > 0 && this.#isAwaited(entry);
+      const wasShown = this.#pending.length > 0 && this.#isAwaited(entry);
       haveMoved = this.#order.add(entry) || haveMoved;
       const stored = this.#store(id, entry, isNew && !wasShown, wasShown);
       added.push(id);
@@ -240,7 +240,7 @@ export class History<T> {
   }
 
   /** How an edit or a take-back names a message. `undefined` unless our user wrote it, and it shows. */
-  targetOf(id: string): Omit<Change, 'isTakenBack'> | undefined {
+  targetOf(id: string): Omit<MessageChange, 'isTakenBack'> | undefined {
     const stored = this.#stored.get(id);
     if (stored?.message?.from.me !== true) return undefined;
     const { number, origin, signed } = stored.entry;
@@ -249,22 +249,22 @@ export class History<T> {
     return { id, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
   }
 
-  /** What the disk has of {@link got}. */
+  /** What the disk has of {@link addReceipt}. */
   restoreReceipts(saved: unknown): void {
     this.#receipts = new Receipts(saved);
   }
 
   /** All receipts, as plain data. */
-  get receipts(): Readonly<Record<PeerId, Numbers>> {
+  get receipts(): Readonly<Record<PeerId, ReceiptNumbers>> {
     return this.#receipts.all;
   }
 
   /** A person has our user's messages up to these numbers. @returns whether that is news */
-  got(id: PeerId, numbers: Numbers): boolean {
+  addReceipt(id: PeerId, numbers: ReceiptNumbers): boolean {
     const person = this.#people.get(id);
     if (person === undefined || person.devices.includes(this.#our)) return false;
     const ours = Object.entries(numbers).filter(([author]) => this.#senders.get(author as PeerId)?.me === true);
-    const news = this.#receipts.heard(person.id, Object.fromEntries(ours));
+    const news = this.#receipts.add(person.id, Object.fromEntries(ours));
     for (const [author, after, upTo] of news) {
       // The range has gaps, such as the entries of apps, and after a restore it can be far longer than the history.
       const ids =
@@ -308,7 +308,7 @@ export class History<T> {
   }
 
   /** A message that nobody keeps; `undefined` if it is not to be shown. */
-  passing({ author, number, data }: Passing, at: number): Message<T> | undefined {
+  ephemeral({ author, number, data }: EphemeralMessage, at: number): Message<T> | undefined {
     const from = this.#senders.get(author);
     const value = from && this.#validated(data, from.id);
     return value && { id: `${author}/now/${number}`, from: from!, data: value.data, at, isNew: true, kept: false };
@@ -335,7 +335,7 @@ export class History<T> {
     this.#stored.set(id, stored);
     this.#copies.add(entry);
     if (entry.origin !== undefined && this.#senders.get(entry.author)?.me === true)
-      stored.isShown ||= this.#waiting.some((one) => one.entry.origin === entry.origin);
+      stored.isShown ||= this.#pending.some((one) => one.entry.origin === entry.origin);
     // The app has had it, as another copy or as the original of a fork.
     stored.isShown ||= this.#copies.affectedBy(id, entry).some((other) => {
       const known = this.#stored.get(other);
@@ -359,9 +359,9 @@ export class History<T> {
 
   #refreshCopies(ids: readonly string[]): void {
     // Another device of ours may have said what waits here.
-    if (this.#waiting.length > 0) {
+    if (this.#pending.length > 0) {
       const origins = new Set<string | undefined>(ids.map((id) => this.#stored.get(id)?.entry.origin ?? id));
-      for (const { id, entry } of this.#waiting) if (origins.has(entry.origin)) this.#refresh(id);
+      for (const { id, entry } of this.#pending) if (origins.has(entry.origin)) this.#refresh(id);
     }
     for (const id of ids)
       for (const other of this.#copies.affectedBy(id, this.#stored.get(id)?.entry)) this.#refresh(other);
@@ -460,12 +460,12 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** Whether it is the next message that {@link wait} has shown already. */
+  /** Whether it is the next message that {@link setPending} has shown already. */
   #isAwaited({ author, data, origin }: Entry): boolean {
     const isCopy = ({ entry }: Stored<T>, i: number): boolean =>
       origin === undefined ? i === 0 && isSame(entry.data, data) : origin === entry.origin;
-    const place = author === this.#our ? this.#waiting.findIndex(isCopy) : -1;
-    if (place >= 0) this.#drop(this.#waiting.splice(place, 1));
+    const place = author === this.#our ? this.#pending.findIndex(isCopy) : -1;
+    if (place >= 0) this.#drop(this.#pending.splice(place, 1));
     return place >= 0;
   }
 

@@ -1,7 +1,7 @@
 /** Stored messages that nobody has looked at yet. Whoever scrolls up gets the newest of them first. Pure. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from '../messages/log.ts';
-import { timeOfTie } from '../messages/order.ts';
+import { timeOfTie } from '../messages/message-order.ts';
 
 export class OlderMessages {
   /** By number. Each author's messages are in the order of the group, too. */

@@ -4,7 +4,7 @@ import { isName } from '../../marks/names.ts';
 import { credentialsOf, idOfGroup, versionOf } from '../keys/credentials.ts';
 import type { GroupWelcome } from './directory-agent.ts';
 import type { Directory } from './directory.ts';
-import type { Keep } from '../messages/kept-messages.ts';
+import type { Retention } from '../messages/message-store.ts';
 import type { JoinRoute } from './inviter-client.ts';
 import type { AnyHandle } from '../lifecycle/open-groups.ts';
 import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
@@ -28,7 +28,7 @@ export class GroupJoiner {
   }
 
   /** @param as our name for the group. By default, it is the inviter's */
-  async join(inviter: JoinRoute, as: string | undefined, keep: Keep): Promise<AnyHandle> {
+  async join(inviter: JoinRoute, as: string | undefined, keep: Retention): Promise<AnyHandle> {
     const wasHere = as !== undefined && this.#directory.groups.has(as);
     await this.#expectFreeNameFor(inviter, as);
     await inviter.redeem();
@@ -83,7 +83,7 @@ export class GroupJoiner {
     welcome: GroupWelcome,
     { hash: invite, asHost }: JoinRoute,
     as: string | undefined,
-    keep: Keep,
+    keep: Retention,
     wasHere: boolean,
   ): Promise<AnyHandle> {
     const { person } = welcome;

@@ -14,7 +14,7 @@ import { memberHash } from '../../pals/invite-table.ts';
 import { refusalError } from '../../pals/invites.ts';
 import type { Invites } from '../../pals/invites.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
-import { after } from '../api/after.ts';
+import { after } from '../api/timer.ts';
 import { isSpoken } from '../keys/credentials.ts';
 import { groupPath, welcomePath } from './directory-agent.ts';
 import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './directory-agent.ts';

@@ -13,7 +13,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
 import { sealedBoxTagOf, secretDigitsOf, tagOf } from './credentials.ts';
-import type { SealedShelf } from '../keepers/client/shelf.ts';
+import type { KeeperStoreKeys } from '../keepers/client/store-state.ts';
 import { storeKeysAt } from './keeper-store-keys.ts';
 
 /** What the sealed bytes are for. Those for one use are nothing for another. */
@@ -205,12 +205,12 @@ export class Keyring {
   }
 
   /** The group's place at a keeper. `undefined` while we lack a secret */
-  storeAtKeeper(keeper: PeerId): SealedShelf | undefined {
+  storeAtKeeper(keeper: PeerId): KeeperStoreKeys | undefined {
     return this.#current && storeKeysAt(keeper, this.#current.secret);
   }
 
   /** The group's place at a member. It never changes, since members let nobody else use it. */
-  storeAtMember(member: PeerId): SealedShelf {
+  storeAtMember(member: PeerId): KeeperStoreKeys {
     return storeKeysAt(member, this.#syncKey.secret);
   }
 

@@ -6,7 +6,7 @@ import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { SealedChain, SealedShelf } from '../keepers/client/shelf.ts';
+import type { ChainKeys, KeeperStoreKeys } from '../keepers/client/store-state.ts';
 
 const NONCE_BYTES = 12;
 const encoder = new TextEncoder();
@@ -14,12 +14,12 @@ const encoder = new TextEncoder();
 const USE: Uint8Array = encoder.encode('keeper');
 
 /** @param secret of the group now. Whoever was removed does not have it */
-export function storeKeysAt(keeper: PeerId, secret: Uint8Array): SealedShelf {
+export function storeKeysAt(keeper: PeerId, secret: Uint8Array): KeeperStoreKeys {
   const key = keyFor('shelf', secret, keeper);
   return { id: nameOf(key, 16), chain: (name) => chainWith(keyFor('chain', key, name)) };
 }
 
-export function chainWith(key: Uint8Array): SealedChain {
+export function chainWith(key: Uint8Array): ChainKeys {
   const forMarks = keyFor('mark', key, '');
   return {
     id: nameOf(key, 8),

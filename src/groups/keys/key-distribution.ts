@@ -10,7 +10,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
-import { MAX_LETTER_BYTES } from '../keepers/server/wire.ts';
+import { MAX_MAILBOX_ITEM_BYTES } from '../keepers/server/wire.ts';
 import type { Post } from '../keepers/server/wire.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { BOX_OVERHEAD_BYTES, sealBox } from './sealed-box.ts';
@@ -247,7 +247,7 @@ function partsOf(statements: readonly Uint8Array[], secrets: readonly Uint8Array
 
 function fits(letter: readonly Uint8Array[]): boolean {
   const bytes = letter.reduce((sum, { length }) => sum + HEAD_BYTES + length, HEAD_BYTES + BOX_OVERHEAD_BYTES);
-  return bytes <= MAX_LETTER_BYTES;
+  return bytes <= MAX_MAILBOX_ITEM_BYTES;
 }
 
 /**

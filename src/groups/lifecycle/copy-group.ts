@@ -1,12 +1,12 @@
 /** Copies a group into the one that takes its name. `say-waiting.ts` says the copied messages there. */
 import { firstValueFrom } from 'rxjs';
 import { PENDING_COPY_PREFIX, pendingCopiesIn } from './pending-copies.ts';
-import { Changes, isFinal } from '../messages/changes.ts';
+import { ChangeIndex, isFinal } from '../messages/change-index.ts';
 import { discardFiles } from '../attachments/discarded-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { idOf } from '../history/history.ts';
-import type { Waiting } from '../history/history.ts';
-import type { News } from '../core/news.ts';
+import type { PendingMessage } from '../history/history.ts';
+import type { GroupUpdate } from '../core/updates.ts';
 import { protocolOf } from '../protocol.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
@@ -24,13 +24,13 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     await Promise.all([from.command((core) => core.unshareAll()), from.commandEarlier((core) => core.unshareAll())]);
   }
   if (isCopied || to.succeeds(from)) return;
-  const news = (await firstValueFrom(from.news$)) as Extract<News, { type: 'all' }>;
+  const news = (await firstValueFrom(from.updates$)) as Extract<GroupUpdate, { type: 'all' }>;
   // Decoded anew, since the app may have changed the objects in its history.
   const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);
   const entries = stored.sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
-  const changes = new Changes();
+  const changes = new ChangeIndex();
   for (const entry of entries) changes.add(entry);
-  const texts = entries.flatMap<Omit<Waiting, 'key'>>(
+  const texts = entries.flatMap<Omit<PendingMessage, 'key'>>(
     ({ author, number, data, at, changes: changed, signed, takeBack, origin = hashOfMessage(signed) }) => {
       const last = changes.latest([idOf(author, number), origin], () => true);
       if (changed !== undefined) return [];

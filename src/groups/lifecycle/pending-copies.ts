@@ -4,14 +4,16 @@
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Waiting } from '../history/history.ts';
+import type { PendingMessage } from '../history/history.ts';
 
 /** The keys of the messages that wait begin like this. */
 export const PENDING_COPY_PREFIX = 'waiting/';
 
 /** The messages that still wait, in order. */
-export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly Waiting[] {
-  const values = Object.entries(group.saved(PENDING_COPY_PREFIX) as Readonly<Record<string, Omit<Waiting, 'key'>>>);
+export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly PendingMessage[] {
+  const values = Object.entries(
+    group.saved(PENDING_COPY_PREFIX) as Readonly<Record<string, Omit<PendingMessage, 'key'>>>,
+  );
   return values.sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, waiting]) => ({ ...waiting, key }));
 }
 

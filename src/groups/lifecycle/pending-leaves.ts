@@ -6,7 +6,7 @@ import { filter, firstValueFrom, merge, ReplaySubject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { after } from '../api/after.ts';
+import { after } from '../api/timer.ts';
 import { idOfGroup } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/directory-agent.ts';
 import type { Directory } from '../invites/directory.ts';
@@ -83,7 +83,7 @@ export class PendingLeaves {
       let end = await endOf('member', 'keeper');
       if (end === 'keeper') {
         // The members may never ask that keeper, so the goodbye stays.
-        await shell.command((core) => core.keep({ messages: 0, bytes: 0 }));
+        await shell.command((core) => core.setRetention({ messages: 0, bytes: 0 }));
         end = await endOf('member');
       }
       if (end === false) return;

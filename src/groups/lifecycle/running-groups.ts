@@ -4,7 +4,7 @@ import { Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Agent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import type { FilesPlace } from '../files/port.ts';
+import type { FilesContext } from '../files/file-types.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { Invites } from '../../pals/invites.ts';
@@ -16,17 +16,17 @@ import type { PendingLeaves } from './pending-leaves.ts';
 import type { Person } from '../group.ts';
 import type { RunningAgent } from '../invites/running-agent.ts';
 import type { LinkOptions } from '../api/handle-port.ts';
-import type { Keep } from '../messages/kept-messages.ts';
+import type { Retention } from '../messages/message-store.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
 import { OpenGroups } from './open-groups.ts';
 import type { AnyHandle } from './open-groups.ts';
-import { noGroupError } from '../api/refusals.ts';
+import { noGroupError } from '../api/refusal-errors.ts';
 
 /** Load this before changing anything, since a page's host may be unreachable. */
 const load = /* @__PURE__ */ lazily(async () => {
   const code = await import('../group-chunk.ts');
   // Where it costs no download, leaving and removing never wait for their code.
-  if (isCodeLocal) await code.loadChangeCode();
+  if (isCodeLocal) await code.loadRareCalls();
   return code;
 });
 const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-chunk.ts'));
@@ -38,7 +38,7 @@ export interface RunningPort extends GroupShellPort {
   /** The protocol version of the groups that this node creates. */
   readonly groupProtocol: number;
   readonly invites: Invites;
-  readonly files: FilesPlace;
+  readonly files: FilesContext;
   run(name: string, agent: Agent): Promise<RunningAgent>;
 }
 
@@ -147,7 +147,7 @@ export class RunningGroups {
   readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
 
   /** For a group that the app has not opened: it loses no messages that the app may want. */
-  get #fullRetention(): Keep {
+  get #fullRetention(): Retention {
     return { messages: Number.MAX_SAFE_INTEGER, bytes: Math.floor(this.#port.limits.maxSavedBytes / 2) };
   }
 
@@ -165,12 +165,12 @@ export class RunningGroups {
    * Opens a group for the app, or makes it. Another caller may close it meanwhile: see {@link isEnding}.
    * @param isKeepGiven whether the app chose `keep` itself
    */
-  async open(name: string, keep: Keep, isKeepGiven: boolean): Promise<AnyHandle> {
+  async open(name: string, keep: Retention, isKeepGiven: boolean): Promise<AnyHandle> {
     if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
     const handle = await this.#open.get(name, () => this.#start(name, keep));
     if (this.isEnding(handle)) return handle;
     if (this.#directory.groups.get(name)?.isHidden === true) await this.#directory.change(name, { isHidden: false });
-    if (this.#unclaimed.delete(handle) || isKeepGiven) await handle.command((core) => core.keep(keep));
+    if (this.#unclaimed.delete(handle) || isKeepGiven) await handle.command((core) => core.setRetention(keep));
     return handle;
   }
 
@@ -193,7 +193,7 @@ export class RunningGroups {
    * Gives the name to a friend's group. A group of ours that has the name, and that nobody else was ever in, comes
    * along: the same line of code may have made it before the link was there.
    */
-  async replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
+  async replace(name: string, group: SavedGroup, keep: Retention): Promise<AnyHandle> {
     await (this.#directory.groups.has(name) ? loadEnding() : load());
     if (this.#directory.groups.has(name)) await this.own?.merges(name);
     return this.#replace(name, group, keep);
@@ -218,11 +218,11 @@ export class RunningGroups {
       const group = due();
       // A group that is being left has its goodbye in this topic. One that is closing moves at its next start.
       if (group === undefined || handle.isEnding) return;
-      (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.kept)).release();
+      (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.retention)).release();
     }
   }
 
-  async #replace(name: string, group: SavedGroup, keep: Keep): Promise<AnyHandle> {
+  async #replace(name: string, group: SavedGroup, keep: Retention): Promise<AnyHandle> {
     const code = await load();
     const old = this.#directory.groups.get(name);
     const early = old && (await this.openForFriends(name));
@@ -269,7 +269,7 @@ export class RunningGroups {
     await Promise.all(this.#open.handles.map((handle) => handle.end()));
   }
 
-  async #start(name: string, keep: Keep, mayCreate: boolean = true): Promise<AnyHandle> {
+  async #start(name: string, keep: Retention, mayCreate: boolean = true): Promise<AnyHandle> {
     const code = await load();
     // The group may have been left while the caller waited.
     if (!mayCreate && !this.#directory.groups.has(name)) throw noGroupError(name);
@@ -303,7 +303,7 @@ export class RunningGroups {
   }
 
   /** Connects a handle to the group that is saved under its name. First, all of the one before it comes along. */
-  async #follow(handle: AnyHandle, keep: Keep): Promise<AnyHandle> {
+  async #follow(handle: AnyHandle, keep: Retention): Promise<AnyHandle> {
     const { runGroup } = await load();
     const { name } = handle;
     const group = this.#directory.groups.get(name)!;

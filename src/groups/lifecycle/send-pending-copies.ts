@@ -2,7 +2,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { pendingCopiesIn } from './pending-copies.ts';
-import { isFinal } from '../messages/changes.ts';
+import { isFinal } from '../messages/change-index.ts';
 import { discardFiles } from '../attachments/discarded-files.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -29,10 +29,10 @@ export async function sayWaiting(group: GroupShell, our: PeerId): Promise<void> 
       for (const { key, data, origin, changes, editedBy } of next) {
         const said = { data: copyData(data), changes, origin: core.protocol.hasOrigins ? origin : undefined };
         const copy = copies.get(origin);
-        if (origin === undefined || copy === undefined) core.say(said);
+        if (origin === undefined || copy === undefined) core.append(said);
         // The device that said the copy had not heard of our edit.
         else if (editedBy === our && copy.changes === undefined && !isSame(copy.data, data))
-          core.say({ data: said.data, changes: { id: origin, isTakenBack: false } });
+          core.append({ data: said.data, changes: { id: origin, isTakenBack: false } });
         core.save({ [key]: undefined });
         if (copy !== undefined && isFinal(copy)) core.purge();
       }
@@ -43,7 +43,10 @@ export async function sayWaiting(group: GroupShell, our: PeerId): Promise<void> 
 }
 
 /** By origin: the copy that a device of our user has said already, or else its take-back. */
-function copiesIn({ all, members: { members } }: GroupCore, our: PeerId): ReadonlyMap<string | undefined, Entry> {
+function copiesIn(
+  { snapshot: all, members: { members } }: GroupCore,
+  our: PeerId,
+): ReadonlyMap<string | undefined, Entry> {
   const entries = all.type === 'all' ? all.entries : [];
   const ours = entries.filter(({ author }) => members.get(author)?.person === members.get(our)?.person);
   const takeBacks = ours.flatMap((entry) =>

@@ -6,7 +6,7 @@ import { filter, firstValueFrom, ignoreElements } from 'rxjs';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/log.ts';
-import type { News } from '../core/news.ts';
+import type { GroupUpdate } from '../core/updates.ts';
 import { protocolOf } from '../protocol.ts';
 import { APP_VALUES } from '../core/saved-group.ts';
 
@@ -15,12 +15,12 @@ import { APP_VALUES } from '../core/saved-group.ts';
  * Resolves when the old topic can be deleted. Rejects if the successor closes before.
  */
 export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell): Promise<void> {
-  const brings = old.news$.subscribe({ next: (news) => forward(news, old, successor), error: () => undefined });
+  const brings = old.updates$.subscribe({ next: (news) => forward(news, old, successor), error: () => undefined });
   // Members who are not pals have only the overlay of the old topic, and would never meet in the successor's.
   old.onMet = (peer) => successor.topic.seek(peer);
   old.topic.neighbours.forEach(old.onMet);
   try {
-    await firstValueFrom(successor.news$.pipe(filter(() => hasEverybody(successor))));
+    await firstValueFrom(successor.updates$.pipe(filter(() => hasEverybody(successor))));
     if (protocolOf(old).isUpgradable) await remainForBackups(old, successor);
   } finally {
     brings.unsubscribe();
@@ -28,7 +28,7 @@ export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell):
   }
 }
 
-function forward(news: News, old: GroupShell, successor: GroupShell): void {
+function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): void {
   const run = (shell: GroupShell, work: (core: GroupCore) => void): void =>
     // The next start brings everything again.
     void shell.command(work).catch(() => undefined);
@@ -42,7 +42,7 @@ function forward(news: News, old: GroupShell, successor: GroupShell): void {
   if (hasStatements && old.members.isUpgraded === false) run(old, (core) => core.membership.announceUpgrade());
 }
 
-function entriesIn(news: News, old: GroupShell): readonly Entry[] {
+function entriesIn(news: GroupUpdate, old: GroupShell): readonly Entry[] {
   if (news.type === 'all') return [...news.entries, ...old.apps.log.entries];
   return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
 }
@@ -59,9 +59,9 @@ function hasEverybody({ members }: GroupShell): boolean {
 async function remainForBackups(old: GroupShell, successor: GroupShell): Promise<void> {
   await old
     .command((core) => {
-      core.keep({ messages: 0, bytes: 0 });
+      core.setRetention({ messages: 0, bytes: 0 });
       core.wipe(APP_VALUES);
     })
     .catch(() => undefined);
-  await firstValueFrom(successor.news$.pipe(ignoreElements()));
+  await firstValueFrom(successor.updates$.pipe(ignoreElements()));
 }

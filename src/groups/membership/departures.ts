@@ -11,7 +11,7 @@ import type { GroupEvent, Keeper, Person } from '../group.ts';
 import type { HandlePort } from '../api/handle-port.ts';
 import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
 import type { PastMembership } from './membership-log.ts';
-import { refusalOf } from '../api/refusals.ts';
+import { refusalOf } from '../api/refusal-errors.ts';
 import { RoleChanges } from '../roles/role-changes.ts';
 
 /** The part of a group's handle that departures need. */

@@ -9,13 +9,13 @@ import type { GroupEvent } from '../group.ts';
 import { boxPublicKeyOf, openBox } from '../keys/sealed-box.ts';
 import type { Entry } from '../messages/log.ts';
 import type { Member, MembershipLog, OwnProfile } from './membership-log.ts';
-import type { Outcome } from '../core/outcome.ts';
+import type { EventOutcome } from '../core/event-outcome.ts';
 import { peopleIn } from './people.ts';
 import { RotationSchedule } from '../keys/rotation-schedule.ts';
 import type { EpochStart } from '../keys/rotation-schedule.ts';
-import { LETTERS, RENEWAL } from '../core/saved-group.ts';
+import { MAILBOX_SECRET, KEY_ROTATION } from '../core/saved-group.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
-import type { Sync } from '../sync/sync.ts';
+import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import { listOf } from '../messages/wire.ts';
 
 export interface GroupMembersPort {
@@ -24,11 +24,11 @@ export interface GroupMembersPort {
   readonly saved: ReadonlyMap<string, unknown>;
   readonly members: MembershipLog;
   readonly ring: Keyring;
-  readonly sync: Pick<Sync, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
   readonly keepers: GroupKeepers;
   now(): number;
   /** Collects the effects of the current event. */
-  outcome(): Outcome;
+  outcome(): EventOutcome;
   sign(body: unknown): Uint8Array;
   isGenuine(signed: Uint8Array): boolean;
   newSecret(): Uint8Array;
@@ -56,8 +56,8 @@ export class GroupMembers {
   constructor(port: GroupMembersPort) {
     this.#port = port;
     this.#members = port.members;
-    this.#boxSecretKey = port.saved.get(LETTERS) as Uint8Array | undefined;
-    this.#rotation = new RotationSchedule(port.our, port.saved.get(RENEWAL) as EpochStart | undefined);
+    this.#boxSecretKey = port.saved.get(MAILBOX_SECRET) as Uint8Array | undefined;
+    this.#rotation = new RotationSchedule(port.our, port.saved.get(KEY_ROTATION) as EpochStart | undefined);
     this.isIn = this.#isActive(port.our);
   }
 
@@ -278,7 +278,7 @@ export class GroupMembers {
     const { ring, sync, keepers, now } = this.#port;
     const { secrets, members } = this.#members;
     const since = this.#rotation.observe(secrets.join(), now());
-    if (since !== undefined) this.#save(RENEWAL, since);
+    if (since !== undefined) this.#save(KEY_ROTATION, since);
     const isShared = [...members.values()].filter(({ isIn }) => isIn).length > 1;
     if (!isShared || !this.isIn) return;
     if (this.#rotation.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
@@ -290,7 +290,7 @@ export class GroupMembers {
     // Each device has a key for letters of its own, and says so first of all.
     const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
     const key = (): Uint8Array => {
-      if (this.#boxSecretKey === undefined) this.#save(LETTERS, (this.#boxSecretKey = newSecret()));
+      if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));
       return (this.#boxPublicKey ??= boxPublicKeyOf(this.#boxSecretKey));
     };
     if (this.publish(this.#members.introduce(profile, now(), key))) this.#port.introduced();

@@ -9,8 +9,8 @@ import { keepNewest } from '../../base/util/keep-newest.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { MembershipLog } from './membership-log.ts';
 import { idsOf } from '../sync/replicas.ts';
-import { partsOf } from '../sync/sync.ts';
-import type { SyncMessage } from '../sync/sync.ts';
+import { partsOf } from '../sync/anti-entropy.ts';
+import type { SyncMessage } from '../sync/anti-entropy.ts';
 
 /** Under this name, everybody gets statements about members. */
 export const MEMBERSHIP_REPLICA = 'roll';

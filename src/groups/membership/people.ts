@@ -1,7 +1,7 @@
 /** Puts the devices of a group together to people. Pure. */
 import type { PeerId } from '../../base/ids.ts';
 import { claimantOf, isUnanswered } from './grants.ts';
-import type { KnownPerson } from '../core/news.ts';
+import type { KnownPerson } from '../core/updates.ts';
 import type { MembershipLog, MemberRole } from './membership-log.ts';
 
 /** The roles, from the highest. */

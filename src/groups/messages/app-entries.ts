@@ -5,12 +5,12 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { AppLog } from './app-log.ts';
 import { numbersOf } from './blocks.ts';
-import { placeOf } from './by-number.ts';
-import type { Entry, MessageLog, Said } from './log.ts';
-import type { Outcome } from '../core/outcome.ts';
+import { lowerBound } from './sorted-entries.ts';
+import type { Entry, MessageLog, MessageFields } from './log.ts';
+import type { EventOutcome } from '../core/event-outcome.ts';
 import type { VoidQuota } from '../roles/void-quota.ts';
 import { appBlocksKey, closedBlocksKey } from '../core/saved-group.ts';
-import type { AskedReplica, Sync } from '../sync/sync.ts';
+import type { AskedReplica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';
 
 /** The name of the replica that fills holes. */
@@ -38,7 +38,7 @@ export interface AppEntriesPort {
   voids(): VoidQuota | undefined;
   /** The entries with valid signatures among these. */
   read(list: readonly Uint8Array[]): readonly Entry[];
-  outcome(): Outcome;
+  outcome(): EventOutcome;
 }
 
 /** An author's app entries after one number, up to and including another. */
@@ -49,7 +49,7 @@ export class AppEntries {
   /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;
   /** At least the size of our entries that wait for the next event, in bytes. */
-  unsaidBytes = 0;
+  pendingBytes = 0;
   readonly #port: AppEntriesPort;
   /** Lists of blocks, by their saved key. The saved values show a change only after its event. */
   readonly #blocks = new Map<string, readonly number[]>();
@@ -95,7 +95,7 @@ export class AppEntries {
   }
 
   /** Adds the number of our last app entry to whatever we say. */
-  linked(said: Said): Said {
+  linked(said: MessageFields): MessageFields {
     const previousApp = this.log.lines.get(this.#port.our)?.at(-1)?.number;
     return previousApp === undefined ? said : Object.assign({}, said, { previousApp });
   }
@@ -127,9 +127,9 @@ export class AppEntries {
   }
 
   /** Call it at the end of each event. */
-  tell(): void {
+  flush(): void {
     const { isComplete } = this;
-    this.unsaidBytes = 0;
+    this.pendingBytes = 0;
     if (this.#added.length + this.#revoked.length > 0 || isComplete !== (this.#wasComplete ?? true)) {
       const added = this.#added.splice(0).filter((entry) => this.log.get(entry.author, entry.number) === entry);
       this.#port.outcome().news.push({ type: 'apps', added, revoked: this.#revoked });
@@ -139,7 +139,7 @@ export class AppEntries {
   }
 
   /** Call it at each tick. A repair waits until anti-entropy has nothing more to bring. */
-  isRepairDue({ isCaughtUp, neighbours }: Pick<Sync, 'isCaughtUp' | 'neighbours'>): boolean {
+  isRepairDue({ isCaughtUp, neighbours }: Pick<AntiEntropy, 'isCaughtUp' | 'neighbours'>): boolean {
     const wanted = this.#wanted;
     if (wanted.length === 0 || !isCaughtUp) return false;
     const request = [...wanted, ...neighbours.toSorted()].join();
@@ -156,14 +156,14 @@ export class AppEntries {
     return {
       summary: () => undefined,
       lacks: () => false,
-      wish: () => this.#wanted,
+      request: () => this.#wanted,
       missing: (wish, maxBytes) => {
         // The newest part of each span, so that its first entry names the next hole.
         const list: Uint8Array[] = [];
         let room = maxBytes;
         for (const [author, after, upTo] of (Array.isArray(wish) ? wish : []).slice(0, MAX_ASKED).filter(isSpan)) {
           const line = this.log.by(author, after);
-          for (let at = placeOf(line, upTo + 1) - 1; room > 0 && (line[at]?.number ?? after) > after; at -= 1) {
+          for (let at = lowerBound(line, upTo + 1) - 1; room > 0 && (line[at]?.number ?? after) > after; at -= 1) {
             list.push(line[at]!.signed);
             room -= line[at]!.signed.length;
           }
@@ -178,7 +178,7 @@ export class AppEntries {
     if (!this.#hasRoom || this.#port.isFull()) return [];
     return this.#holes.slice(0, MAX_ASKED).map(([author, hole]) => {
       const line = this.log.by(author);
-      return [author, line[placeOf(line, hole) - 1]?.number ?? 0, hole];
+      return [author, line[lowerBound(line, hole) - 1]?.number ?? 0, hole];
     });
   }
 

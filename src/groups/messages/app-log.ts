@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { BLOCK } from './blocks.ts';
-import { placeOf, withNumber } from './by-number.ts';
+import { lowerBound, withNumber } from './sorted-entries.ts';
 
 /** An app entry claims to edit a message whose id begins with this. No message has such an id. */
 export const APP_ENTRY = '~';
@@ -54,7 +54,7 @@ export class AppLog<E extends Logged> {
   /** An author's entries after a number. */
   by(author: PeerId, after: number = 0): readonly E[] {
     const line = this.#open(author, after + 1, Infinity);
-    return line.slice(placeOf(line, after + 1));
+    return line.slice(lowerBound(line, after + 1));
   }
 
   get(author: PeerId, number: number): E | undefined {
@@ -63,13 +63,13 @@ export class AppLog<E extends Logged> {
 
   /** How many entries of the author come before this number. */
   countBefore(author: PeerId, number: number): number {
-    return placeOf(this.#open(author, number), number) + placeOf(this.#closed.get(author) ?? [], number) * BLOCK;
+    return lowerBound(this.#open(author, number), number) + lowerBound(this.#closed.get(author) ?? [], number) * BLOCK;
   }
 
   add(entry: E): void {
     const line = this.lines.get(entry.author);
     if (line === undefined) this.lines.set(entry.author, [entry]);
-    else line.splice(placeOf(line, entry.number), 0, entry);
+    else line.splice(lowerBound(line, entry.number), 0, entry);
     this.bytes += bytesOf(entry);
   }
 
@@ -97,7 +97,7 @@ export class AppLog<E extends Logged> {
   dropAfter(author: PeerId, last: number): readonly E[] {
     for (const hole of this.holes.get(author) ?? []) if (hole > last) this.fill(author, hole);
     const line = this.#open(author, 1, Infinity);
-    const gone = line.splice(placeOf(line, last + 1));
+    const gone = line.splice(lowerBound(line, last + 1));
     for (const entry of gone) this.bytes -= bytesOf(entry);
     if (line.length === 0) this.lines.delete(author);
     return gone;
@@ -107,10 +107,10 @@ export class AppLog<E extends Logged> {
   #open(author: PeerId, from: number, to: number = from): E[] {
     const line = this.lines.get(author) ?? [];
     const blocks = this.#closed.get(author) ?? [];
-    const first = placeOf(blocks, from - BLOCK + 1);
+    const first = lowerBound(blocks, from - BLOCK + 1);
     while (first < blocks.length && blocks[first]!.number <= to) {
       const block = blocks.splice(first, 1)[0]!;
-      line.splice(placeOf(line, block.number), 0, ...block.open());
+      line.splice(lowerBound(line, block.number), 0, ...block.open());
     }
     return line;
   }

@@ -9,10 +9,10 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { forkedIdOf, forkOrigin, partsOfOrigin } from './copies.ts';
 import { idOf } from './log.ts';
-import type { Entry, MessageLog, Said } from './log.ts';
+import type { Entry, MessageLog, MessageFields } from './log.ts';
 import { isLinkTo, shortHashOfMessage } from '../keys/group-crypto.ts';
 import { isRecord } from '../sync/summaries.ts';
-import type { AskedReplica } from '../sync/sync.ts';
+import type { AskedReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';
 import type { MessageCodec } from './wire.ts';
 
@@ -24,7 +24,7 @@ export const brokenKey = (author: PeerId): string => `broken/${author}`;
 const MAX_COMPARED = 512;
 
 /** A message of the neighbour, as this device has it. */
-export type Tip = readonly [number: number, hash: string];
+export type ForkTip = readonly [number: number, hash: string];
 
 export interface ForksPort {
   readonly our: PeerId;
@@ -35,7 +35,7 @@ export interface ForksPort {
   read(list: readonly Uint8Array[]): readonly Entry[];
   /** Numbers that members may have seen must not be used again. */
   forked(): void;
-  say(said: Said): void;
+  append(said: MessageFields): void;
   /** Asks the neighbours for {@link FORK}. */
   ask(): void;
 }
@@ -54,7 +54,7 @@ export class Forks implements AskedReplica {
   }
 
   /** The messages of a neighbour by which it can see a fork: its last one, and one before a broken link. */
-  tipsOf(peer: PeerId): readonly Tip[] {
+  tipsOf(peer: PeerId): readonly ForkTip[] {
     const { log, saved } = this.#port;
     const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined];
     return numbers.flatMap((number) => {
@@ -102,7 +102,7 @@ export class Forks implements AskedReplica {
     return false;
   }
 
-  wish(): unknown {
+  request(): unknown {
     const ours = this.#ours.filter(({ number }) => number <= this.#upTo).slice(-MAX_COMPARED);
     const known = [...ours.map(({ signed }) => shortHashOfMessage(signed)), ...this.#copied.slice(-MAX_COMPARED)];
     return { author: this.#port.our, from: ours[0]?.number ?? 1, to: this.#upTo, known };
@@ -165,11 +165,11 @@ export class Forks implements AskedReplica {
     }
   }
 
-  #copy(entry: Entry, changes: Said['changes'] = entry.changes): void {
+  #copy(entry: Entry, changes: MessageFields['changes'] = entry.changes): void {
     // Decoded anew, since the app may have changed the object in its history.
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
     // An erased message has nothing to say again. Its take-back notes that it is dealt with.
-    this.#port.say({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
+    this.#port.append({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
   }
 
   /** Whether the hash chain in our log leads from an entry back to an earlier one. */

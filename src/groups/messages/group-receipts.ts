@@ -2,22 +2,22 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog } from './log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { MAX_TELLERS, numbersIn } from './receipts.ts';
-import type { Numbers } from './receipts.ts';
-import type { Sync, SyncMessage } from '../sync/sync.ts';
+import { MAX_RECEIPT_DEVICES, numbersIn } from './receipts.ts';
+import type { ReceiptNumbers } from './receipts.ts';
+import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
 
 interface DirectPort {
   readonly our: PeerId;
   readonly members: MembershipLog;
   readonly log: Pick<MessageLog, 'summary' | 'lineOf'>;
-  readonly sync: Pick<Sync, 'versionOf'>;
+  readonly sync: Pick<AntiEntropy, 'versionOf'>;
 }
 
 export interface ReceiptsPort extends DirectPort {
   /** Sends to one neighbour. */
-  tell(to: PeerId, message: SyncMessage): void;
+  send(to: PeerId, message: SyncMessage): void;
   /** Signs it, and sends it to all members who are online. */
-  broadcast(numbers: Numbers): void;
+  broadcast(numbers: ReceiptNumbers): void;
 }
 
 /**
@@ -31,19 +31,19 @@ export function directReceipt({ our, members, log, sync }: DirectPort, author: P
   for (const member of members.members.values()) {
     if (!member.isIn) continue;
     devices += 1;
-    if (devices > MAX_TELLERS || (member.person === person && member.device !== author)) return undefined;
+    if (devices > MAX_RECEIPT_DEVICES || (member.person === person && member.device !== author)) return undefined;
   }
   return log.lineOf(author);
 }
 
 /** Tells these authors, if they are online, which of their messages we have. */
 export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): void {
-  if ([...port.members.members.values()].filter(({ isIn }) => isIn).length > MAX_TELLERS) return;
+  if ([...port.members.members.values()].filter(({ isIn }) => isIn).length > MAX_RECEIPT_DEVICES) return;
   const far: PeerId[] = [];
   for (const author of authors) {
     const line = directReceipt(port, author);
     if (line === undefined) far.push(author);
-    else port.tell(author, { type: 'have', summaries: { log: { [author]: line } } });
+    else port.send(author, { type: 'have', summaries: { log: { [author]: line } } });
   }
   if (far.length > 0) port.broadcast(numbersIn(port.log.summary(), far));
 }
@@ -54,7 +54,7 @@ export function receiptIn(
   our: PeerId,
   { members }: MembershipLog,
   log: MessageLog,
-): Numbers | undefined {
+): ReceiptNumbers | undefined {
   const ours = [...members.values()].filter(({ person }) => person === members.get(our)?.person);
   const numbers = numbersIn(summary, [our, ...ours.map(({ device }) => device)], (author, from, to) =>
     log.hasAny(author, from, to),

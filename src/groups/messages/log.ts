@@ -9,10 +9,10 @@ import { maxBy } from '../../base/util/largest-owner.ts';
 import { AppLog, isOfApp } from './app-log.ts';
 import type { ClosedBlock } from './app-log.ts';
 import { BLOCK } from './blocks.ts';
-import { merged, placeOf, withNumber } from './by-number.ts';
+import { merged, lowerBound, withNumber } from './sorted-entries.ts';
 
 /** An edit or a take-back of an earlier message of the same person. */
-export interface Change {
+export interface MessageChange {
   readonly id: string;
   readonly isTakenBack: boolean;
   /** The hash of that message, or its start. */
@@ -22,9 +22,9 @@ export interface Change {
 }
 
 /** What an author says. A new field belongs here, and into the two functions below. */
-export interface Said {
+export interface MessageFields {
   readonly data: unknown;
-  readonly changes?: Change | undefined;
+  readonly changes?: MessageChange | undefined;
   /** Names the message that this is a copy of. Of one person's copies with the same origin, one shows. */
   readonly origin?: string | undefined;
   /** The number of the author's last app entry before this one, if there is any. See `app-log.ts`. */
@@ -39,7 +39,7 @@ export function bodyOf(
   number: number,
   at: number,
   content: unknown,
-  { changes, origin, previousApp }: Said,
+  { changes, origin, previousApp }: MessageFields,
   link: Uint8Array,
   ...order: readonly number[]
 ): readonly unknown[] {
@@ -49,7 +49,10 @@ export function bodyOf(
   return [number, at, content, link, ...order, ...more];
 }
 
-export function saidIn([number, , , , , change, origin, previous]: readonly unknown[], data: unknown): Said {
+export function messageFieldsIn(
+  [number, , , , , change, origin, previous]: readonly unknown[],
+  data: unknown,
+): MessageFields {
   const changes = Array.isArray(change) ? changeIn(change) : undefined;
   const plain = changes === undefined ? { data } : { data, changes };
   const isLinked =
@@ -58,23 +61,23 @@ export function saidIn([number, , , , , change, origin, previous]: readonly unkn
   return typeof origin === 'string' && origin !== '' ? { ...said, origin } : said;
 }
 
-function fieldsOf({ id, isTakenBack, hash, origin }: Change): readonly unknown[] {
+function fieldsOf({ id, isTakenBack, hash, origin }: MessageChange): readonly unknown[] {
   if (origin !== undefined) return [id, isTakenBack, hash ?? null, origin];
   return hash === undefined ? [id, isTakenBack] : [id, isTakenBack, hash];
 }
 
-function changeIn([id, isTakenBack, hash, origin]: readonly unknown[]): Change | undefined {
+function changeIn([id, isTakenBack, hash, origin]: readonly unknown[]): MessageChange | undefined {
   if (typeof id !== 'string') return undefined;
   const change = { id, isTakenBack: isTakenBack === true, ...(typeof hash === 'string' && { hash }) };
   return typeof origin === 'string' && origin !== '' ? { ...change, origin } : change;
 }
 
-export function isTakeBack(said: Pick<Said, 'changes'>): boolean {
+export function isTakeBack(said: Pick<MessageFields, 'changes'>): boolean {
   return said.changes?.isTakenBack === true && !isOfApp(said);
 }
 
 /** A message as this device stores it. */
-export interface Entry extends Said {
+export interface Entry extends MessageFields {
   readonly author: PeerId;
   /** 1, 2, 3 … for each author. */
   readonly number: number;
@@ -97,7 +100,7 @@ export interface Entry extends Said {
   /** What it takes on disk, in bytes, if it was there before. */
   readonly size?: number;
   /** The first version cannot read it. */
-  readonly isLater?: boolean;
+  readonly isExtended?: boolean;
   /** Neither can we. We only store it and pass it on. */
   readonly isUnreadable?: boolean;
 }
@@ -126,7 +129,7 @@ interface StoredLine extends Line {
 }
 
 /** A log in short, as plain data. By author: floor, high, and from and to of each gap. */
-export type LogSummary = Readonly<Record<string, readonly number[]>>;
+export type VersionVector = Readonly<Record<string, readonly number[]>>;
 
 /** Our choice. Past it we give up the oldest gap of that author. */
 const MAX_GAPS = 64;
@@ -143,7 +146,7 @@ export class MessageLog {
   bytes = 0;
   #last = 0;
   /** Members with the first version lack something for good. */
-  hasLater = false;
+  hasExtended = false;
   /** How many of an author's missing messages only wait for their take-back. Each may be a gap beyond the limit. */
   blanksOf: (author: PeerId) => number = () => 0;
 
@@ -153,7 +156,7 @@ export class MessageLog {
   }
 
   /** The last place in the order that a message has, of those up to `max`. */
-  lastPlace(max: number): number {
+  lastTimestamp(max: number): number {
     if (this.#last <= max) return this.#last;
     // A clock was wrong: that of somebody else, or our own until now.
     let latest = 0;
@@ -175,7 +178,7 @@ export class MessageLog {
   /** Whether a message of the author with a number in this range is stored. */
   hasAny(author: PeerId, from: number, to: number): boolean {
     const entries = this.#lines.get(author)?.entries ?? [];
-    return (entries[placeOf(entries, from)]?.number ?? Infinity) <= to;
+    return (entries[lowerBound(entries, from)]?.number ?? Infinity) <= to;
   }
 
   /** One author's messages without app entries, by number. {@link replace} may run while a caller iterates. */
@@ -186,7 +189,7 @@ export class MessageLog {
   /** One author's messages and app entries after a number, by number. */
   entriesBy(author: PeerId, after: number = 0): readonly Entry[] {
     const chat = this.#lines.get(author)?.entries ?? [];
-    return merged(chat.slice(placeOf(chat, after + 1)), this.apps.by(author, after));
+    return merged(chat.slice(lowerBound(chat, after + 1)), this.apps.by(author, after));
   }
 
   /** The author's last number that we know of. */
@@ -214,12 +217,12 @@ export class MessageLog {
     else if (number > line.high + 1) line.gaps = [...line.gaps, [line.high + 1, number - 1]];
     line.high = Math.max(line.high, number);
     this.#limitGaps(author, line);
-    this.hasLater ||= entry.isLater === true;
+    this.hasExtended ||= entry.isExtended === true;
     this.#last = Math.max(this.#last, entry.order);
     this.apps.fill(author, number);
     this.#witness(entry);
     if (!isApp) {
-      line.entries.splice(placeOf(line.entries, number), 0, entry);
+      line.entries.splice(lowerBound(line.entries, number), 0, entry);
       this.#resize(line, 1, bytesOf(entry));
     } else if (hasRoom) this.apps.add(entry);
     else this.apps.lack(author, number);
@@ -229,14 +232,14 @@ export class MessageLog {
   /** Stores another form of a stored message in its place. */
   replace(entry: Entry): void {
     const line = this.#lines.get(entry.author)!;
-    const [before] = line.entries.splice(placeOf(line.entries, entry.number), 1, entry);
+    const [before] = line.entries.splice(lowerBound(line.entries, entry.number), 1, entry);
     this.#resize(line, 0, bytesOf(entry) - bytesOf(before!));
   }
 
   /** Makes a gap of a stored message, so that others can give it again. */
   remove({ author, number }: Entry): void {
     const line = this.#lines.get(author)!;
-    this.#resize(line, -1, -bytesOf(line.entries.splice(placeOf(line.entries, number), 1)[0]!));
+    this.#resize(line, -1, -bytesOf(line.entries.splice(lowerBound(line.entries, number), 1)[0]!));
     if (number > line.floor) line.gaps = joined([...line.gaps, [number, number]]);
     this.#limitGaps(author, line);
   }
@@ -292,7 +295,7 @@ export class MessageLog {
     this.#resize(line, line.entries.length, bytes);
     line.gaps = gaps;
     if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
-    this.hasLater ||= hasLater;
+    this.hasExtended ||= hasLater;
     // Between gaps, those of an author are in order.
     this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
     if (line.high > 0) this.#lines.set(author, line);
@@ -343,7 +346,7 @@ export class MessageLog {
   dropUpTo(author: PeerId, number: number): readonly Entry[] {
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     this.#lines.set(author, line);
-    const gone = line.entries.splice(0, placeOf(line.entries, number + 1));
+    const gone = line.entries.splice(0, lowerBound(line.entries, number + 1));
     for (const entry of gone) this.#resize(line, -1, -bytesOf(entry));
     line.high = Math.max(line.high, number);
     raise(line, Math.max(line.floor, number));
@@ -365,7 +368,7 @@ export class MessageLog {
     for (const [author, line] of this.#lines) {
       const last = this.#countsUpTo(author);
       if (line.high <= last) continue;
-      const gone = line.entries.splice(placeOf(line.entries, last + 1));
+      const gone = line.entries.splice(lowerBound(line.entries, last + 1));
       for (const entry of gone) this.#resize(line, -1, -bytesOf(entry));
       line.high = last;
       line.floor = Math.min(line.floor, last);
@@ -376,11 +379,11 @@ export class MessageLog {
   }
 
   /** @param isFirst for a member with the first version: messages that it cannot read are gaps */
-  summary(isFirst: boolean = false): LogSummary {
+  summary(isFirst: boolean = false): VersionVector {
     let room = MAX_SUMMARY_GAPS;
     return Object.fromEntries(
       [...this.#lines].map(([author, line]) => {
-        const gaps = isFirst ? gapsForFirst(line) : line.gaps;
+        const gaps = isFirst ? gapsForLegacy(line) : line.gaps;
         const count = Math.min(gaps.length, room, MAX_GAPS);
         room -= count;
         return [author, summaryOf(line, gaps, count)];
@@ -419,7 +422,7 @@ export class MessageLog {
       const line = lines.get(author) ?? NOTHING;
       // Goes over our own messages, never over a range that somebody names.
       for (const entry of this.entriesBy(author, Math.min(line.high, ...line.gaps.map(([from]) => from - 1)))) {
-        if (has(line, entry.number) || (isFirst && entry.isLater === true)) continue;
+        if (has(line, entry.number) || (isFirst && entry.isExtended === true)) continue;
         bytes += entry.signed.length;
         if (bytes > maxBytes && found.length > 0) {
           const end = 1 + found.findLastIndex((one) => one.author === author && one.number % BLOCK === 0);
@@ -432,7 +435,7 @@ export class MessageLog {
   }
 
   /** Our summary without the messages that {@link missing} leaves out. `undefined` if it leaves out none. */
-  summaryAfter(theirs: unknown, maxBytes: number): LogSummary | undefined {
+  summaryAfter(theirs: unknown, maxBytes: number): VersionVector | undefined {
     const rest = this.missing(theirs, Infinity).slice(this.missing(theirs, maxBytes).length);
     if (rest.length === 0) return undefined;
     const summary = { ...this.summary() };
@@ -478,8 +481,10 @@ function has({ floor, high, gaps }: Line, number: number): boolean {
 }
 
 /** The gaps of a line without the messages of later versions. */
-function gapsForFirst({ gaps, entries }: StoredLine): readonly Range[] {
-  const hidden = entries.flatMap(({ number, isLater }): Range[] => (isLater === true ? [[number, number]] : []));
+function gapsForLegacy({ gaps, entries }: StoredLine): readonly Range[] {
+  const hidden = entries.flatMap(({ number, isExtended: isLater }): Range[] =>
+    isLater === true ? [[number, number]] : [],
+  );
   return joined([...gaps, ...hidden]);
 }
 

@@ -7,7 +7,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { RECEIPT_MS } from '../../runtime/broadcast/flooder.ts';
 import type { Broadcast } from '../../runtime/broadcast/broadcast.ts';
-import type { News } from '../core/news.ts';
+import type { GroupUpdate } from '../core/updates.ts';
 
 /** Authors whose messages come within this time, in ms, share one `got` (our choice). */
 const GATHER_MS = 300;
@@ -19,7 +19,7 @@ export interface ReceiptSenderPort {
   /** See `directReceipt`. */
   lineFor(author: PeerId): readonly number[] | undefined;
   /** Has the core send its receipts to these authors. */
-  got(authors: readonly PeerId[]): void;
+  sendReceipts(authors: readonly PeerId[]): void;
 }
 
 /** By author: its line of our version vector, if it takes that as a receipt. */
@@ -27,7 +27,7 @@ export type DueReceipts = ReadonlyMap<PeerId, readonly number[] | undefined>;
 
 export class ReceiptSender {
   readonly #port: ReceiptSenderPort;
-  /** Authors who wait for {@link ReceiptSenderPort.got}. */
+  /** Authors who wait for {@link ReceiptSenderPort.sendReceipts}. */
   readonly #waiting = new Set<PeerId>();
   /** When the topic took the last Receipt for each neighbour. */
   readonly #handedMs = new Map<PeerId, number>();
@@ -37,7 +37,7 @@ export class ReceiptSender {
   }
 
   /** Call it right after an event: by the time that it is on disk, the log may hold messages that are not. */
-  dueFor(news: readonly News[]): DueReceipts {
+  dueFor(news: readonly GroupUpdate[]): DueReceipts {
     const due = new Map<PeerId, readonly number[] | undefined>();
     for (const one of news)
       if (one.type === 'messages')
@@ -75,6 +75,6 @@ export class ReceiptSender {
   #sendGathered(): void {
     const authors = [...this.#waiting];
     this.#waiting.clear();
-    if (authors.length > 0) this.#port.got(authors);
+    if (authors.length > 0) this.#port.sendReceipts(authors);
   }
 }

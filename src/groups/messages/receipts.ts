@@ -4,17 +4,17 @@ import type { PeerId } from '../../base/ids.ts';
 import { isRecord } from '../sync/summaries.ts';
 
 /** What members tell each other: the last number that they have of each author. */
-export type Numbers = Readonly<Record<PeerId, number>>;
+export type ReceiptNumbers = Readonly<Record<PeerId, number>>;
 
 /** Devices in a group that tells so. In larger ones, everybody would talk about each message (our choice). */
-export const MAX_TELLERS = 16;
+export const MAX_RECEIPT_DEVICES = 16;
 
 /** Reads what a member said. */
-export function numbersOf(data: unknown): Numbers {
+export function numbersOf(data: unknown): ReceiptNumbers {
   const entries = isRecord(data) ? Object.entries(data) : [];
   return Object.fromEntries(
     entries.filter(([author, number]) => isPeerId(author) && Number.isSafeInteger(number)),
-  ) as Numbers;
+  ) as ReceiptNumbers;
 }
 
 /**
@@ -25,7 +25,7 @@ export function numbersIn(
   summary: unknown,
   authors: readonly PeerId[],
   matters: (author: PeerId, from: number, to: number) => boolean = () => true,
-): Numbers {
+): ReceiptNumbers {
   const lines = isRecord(summary) ? summary : {};
   const numberOf = (author: PeerId, line: unknown): number => {
     if (!Array.isArray(line) || !line.every((one) => typeof one === 'number')) return 0;
@@ -38,34 +38,34 @@ export function numbersIn(
 
 export class Receipts {
   /** By person. */
-  readonly #got: Map<PeerId, Numbers>;
+  readonly #byPerson: Map<PeerId, ReceiptNumbers>;
   /** For the message that was asked for last. Those around it have the same. */
   #last: readonly PeerId[] = [];
 
   constructor(saved: unknown) {
-    this.#got = new Map(Object.entries(isRecord(saved) ? saved : {}) as [PeerId, Numbers][]);
+    this.#byPerson = new Map(Object.entries(isRecord(saved) ? saved : {}) as [PeerId, ReceiptNumbers][]);
   }
 
   /** For the disk. */
-  get all(): Readonly<Record<PeerId, Numbers>> {
-    return Object.fromEntries(this.#got);
+  get all(): Readonly<Record<PeerId, ReceiptNumbers>> {
+    return Object.fromEntries(this.#byPerson);
   }
 
   /** @returns what this person did not have before: of each author, after the first number up to the last */
-  heard(person: PeerId, numbers: Numbers): readonly (readonly [author: PeerId, after: number, upTo: number])[] {
-    const before = this.#got.get(person) ?? {};
+  add(person: PeerId, numbers: ReceiptNumbers): readonly (readonly [author: PeerId, after: number, upTo: number])[] {
+    const before = this.#byPerson.get(person) ?? {};
     const news = (Object.entries(numbers) as [PeerId, number][])
       .map(([author, upTo]) => [author, before[author] ?? 0, upTo] as const)
       .filter(([, after, upTo]) => upTo > after);
     if (news.length > 0)
-      this.#got.set(person, { ...before, ...Object.fromEntries(news.map(([author, , upTo]) => [author, upTo])) });
+      this.#byPerson.set(person, { ...before, ...Object.fromEntries(news.map(([author, , upTo]) => [author, upTo])) });
     return news;
   }
 
   /** The people who have that message of ours. */
   of(author: PeerId, number: number): readonly PeerId[] {
     const people: PeerId[] = [];
-    for (const [person, numbers] of this.#got) if ((numbers[author] ?? 0) >= number) people.push(person);
+    for (const [person, numbers] of this.#byPerson) if ((numbers[author] ?? 0) >= number) people.push(person);
     if (people.length !== this.#last.length || people.some((person, i) => person !== this.#last[i]))
       this.#last = people;
     return this.#last;

@@ -2,7 +2,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from './log.ts';
 
 /** Messages of one author that are saved together, or a single one. */
-export interface SavedPlace {
+export interface SavedRun {
   readonly author: PeerId;
   /** Of each message. */
   readonly size: number;
@@ -12,24 +12,24 @@ export interface SavedPlace {
 /** A message on disk, which is read when somebody looks at it: a group has thousands that nobody scrolls to. */
 export class SavedEntry implements Entry {
   readonly number: number;
-  readonly #place: SavedPlace;
+  readonly #run: SavedRun;
   #entry: Entry | undefined;
 
-  constructor(place: SavedPlace, number: number) {
+  constructor(place: SavedRun, number: number) {
     this.number = number;
-    this.#place = place;
+    this.#run = place;
   }
 
   get author(): PeerId {
-    return this.#place.author;
+    return this.#run.author;
   }
 
   get size(): number {
-    return this.#place.size;
+    return this.#run.size;
   }
 
   get #all(): Entry {
-    return (this.#entry ??= this.#place.read(this.author, this.number));
+    return (this.#entry ??= this.#run.read(this.author, this.number));
   }
 
   get at(): number {
@@ -72,8 +72,8 @@ export class SavedEntry implements Entry {
     return this.#all.takeBack;
   }
 
-  get isLater(): boolean {
-    return this.#all.isLater === true;
+  get isExtended(): boolean {
+    return this.#all.isExtended === true;
   }
 
   get isUnreadable(): boolean {

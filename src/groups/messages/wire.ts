@@ -2,18 +2,18 @@
  * Reads what members sign and send to each other. A bad one is `undefined`; nothing here throws.
  *
  * Members have different versions. So fields that we do not know do no harm, and whatever a member signed stays as it
- * is. Release 8aa7245 is stricter: it refuses what has another field. {@link Entry.isLater} marks what it cannot read.
+ * is. Release 8aa7245 is stricter: it refuses what has another field. {@link Entry.isExtended} marks what it cannot read.
  */
 import * as z from 'zod/mini';
 import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
-import { bodyOf as messageBody, saidIn } from './log.ts';
-import type { Entry, Said } from './log.ts';
+import { bodyOf as messageBody, messageFieldsIn } from './log.ts';
+import type { Entry, MessageFields } from './log.ts';
 import { authorOf, bodyOf, hasValidSignature, isLinkTo, LINK_BYTES, linkTo } from '../keys/group-crypto.ts';
 import { isRecord } from '../sync/summaries.ts';
-import type { SyncMessage } from '../sync/sync.ts';
+import type { SyncMessage } from '../sync/anti-entropy.ts';
 
 export const natural: z.ZodMiniType<number> = z.int().check(z.minimum(0));
 const HASH = /^[0-9a-f]{32}$/;
@@ -58,7 +58,7 @@ export interface MessageCodec {
    */
   entriesIn(list: readonly Uint8Array[], contexts: readonly Uint8Array[]): readonly Entry[];
   /** Signs a new message. */
-  signed(position: Position, said: Said, sign: (body: unknown) => Uint8Array): Entry;
+  signed(position: Position, said: MessageFields, sign: (body: unknown) => Uint8Array): Entry;
 }
 
 /** The format of group protocol v1: number, time, data and link. The time is also the place in the order. */
@@ -68,7 +68,7 @@ export const TIMED_MESSAGES: MessageCodec = {
   signed: (position, said, sign) => inlineEntry({ ...position, at: position.order }, said, sign),
 };
 
-/** The format of v2, which adds a Lamport timestamp and the optional fields of {@link Said}. It also reads v1's. */
+/** The format of v2, which adds a Lamport timestamp and the optional fields of {@link MessageFields}. It also reads v1's. */
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
@@ -79,7 +79,7 @@ function timedEntryOf(signed: Uint8Array): Entry | undefined {
   const body = bodyOf(signed);
   if (!Array.isArray(body)) return undefined;
   const entry = entryIn(body, body[2], signed, LINK_BYTES);
-  return entry === undefined || body.length === 4 ? entry : { ...entry, order: entry.at, isLater: true };
+  return entry === undefined || body.length === 4 ? entry : { ...entry, order: entry.at, isExtended: true };
 }
 
 function countedEntryOf(signed: Uint8Array): Entry | undefined {
@@ -101,7 +101,7 @@ export function entryIn(
   if (!isNatural(number) || number === 0) return undefined;
   const author = authorOf(signed);
   if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
-    return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isLater: true, isUnreadable: true };
+    return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
   // Somebody who counts too far cannot be the last one for ever: from there on, the time decides.
   const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
   // Somebody may have said it under v1, and the group has moved since.
@@ -116,25 +116,30 @@ export function entryIn(
     signed,
     follows: undefined,
   };
-  return body.length > 5 ? Object.assign(entry, saidIn(body, data)) : entry;
+  return body.length > 5 ? Object.assign(entry, messageFieldsIn(body, data)) : entry;
 }
 
 /** Signs a message whose data are among its signed fields. */
-function inlineEntry(position: Position, said: Said, sign: (body: unknown) => Uint8Array, ...count: number[]): Entry {
+function inlineEntry(
+  position: Position,
+  said: MessageFields,
+  sign: (body: unknown) => Uint8Array,
+  ...count: number[]
+): Entry {
   const { number, at, before } = position;
   const link = linkTo(before?.signed);
   return ownEntry(position, said, link, sign(messageBody(number, at, said.data, said, link, ...count)));
 }
 
 /** The entry of a message that this device has just signed. A spread of `said` would take V8's slow path. */
-export function ownEntry(position: Position, said: Said, link: Uint8Array, signed: Uint8Array): Entry {
+export function ownEntry(position: Position, said: MessageFields, link: Uint8Array, signed: Uint8Array): Entry {
   const { author, number, order, at, before } = position;
   const fields = { author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
   return Object.assign({}, said, fields);
 }
 
 /** A change of v2 has only the start of its target's hash, and not the target's origin. */
-function withShortChange(said: Said): Said {
+function withShortChange(said: MessageFields): MessageFields {
   if (said.changes === undefined) return said;
   const { id, isTakenBack, hash } = said.changes;
   return {
@@ -165,7 +170,7 @@ export function provenIn(
  * Something that a member says to those who are online: a message that nobody keeps, a sign of life, a change of shared
  * data.
  */
-export interface Passing {
+export interface EphemeralMessage {
   readonly author: PeerId;
   readonly kind: string;
   /** Rises with each one of its author. */
@@ -176,7 +181,7 @@ export interface Passing {
 }
 
 /** Reads its kind, its number and its data. Check the signature as well. */
-export function passingOf(signed: Uint8Array): Passing | undefined {
+export function ephemeralOf(signed: Uint8Array): EphemeralMessage | undefined {
   const body = bodyOf(signed);
   if (!Array.isArray(body) || body.length < 3) return undefined;
   const [kind, number, data] = body as readonly unknown[];

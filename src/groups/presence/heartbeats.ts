@@ -5,14 +5,14 @@
 import { firstValueFrom } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
-import { Attendance } from './attendance.ts';
-import type { Now } from './attendance.ts';
+import { PeopleList } from './people-list.ts';
+import type { PresenceSnapshot } from './people-list.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { HandlePort } from '../api/handle-port.ts';
 import { OwnStatus } from './own-status.ts';
 import { ANSWER_MS, isArrival, Presence } from './presence.ts';
-import type { Standing } from '../api/standing.ts';
-import type { Passing } from '../messages/wire.ts';
+import type { ReportedState } from '../api/reported-state.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
 
 /** The kinds of ephemeral messages that say who is online: from the device itself, or from a neighbour. */
 export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
@@ -26,21 +26,21 @@ export interface HeartbeatsHost {
 }
 
 export class Heartbeats {
-  readonly attendance: Attendance = new Attendance();
+  readonly peopleList: PeopleList = new PeopleList();
   readonly presence: Presence;
   readonly status: OwnStatus;
   readonly #group: HeartbeatsHost;
   readonly #port: Pick<HandlePort, 'our' | 'clock'>;
-  readonly #standing: Standing;
+  readonly #reported: ReportedState;
 
-  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, standing: Standing) {
+  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, standing: ReportedState) {
     this.#group = group;
     this.#port = port;
-    this.#standing = standing;
+    this.#reported = standing;
     this.presence = new Presence(port.our);
     this.status = new OwnStatus({
       clock: port.clock,
-      tell: (isLate) => (isLate && group.isClosed ? undefined : this.#send(false)),
+      send: (isLate) => (isLate && group.isClosed ? undefined : this.#send(false)),
       changed: () => this.listPeople(),
     });
   }
@@ -51,16 +51,16 @@ export class Heartbeats {
   }
 
   isDue(nowMs: number): boolean {
-    return this.#standing.hasNeighbours && this.presence.isDue(nowMs);
+    return this.#reported.hasNeighbours && this.presence.isDue(nowMs);
   }
 
   /** Notes a heartbeat, a greeting or a goodbye: one of {@link PRESENCE_KINDS}. */
-  heard({ author, kind, data }: Passing, nowMs: number): void {
+  receive({ author, kind, data }: EphemeralMessage, nowMs: number): void {
     const { presence } = this;
     if (kind === 'here') {
       // It started anew, or had lost us all. Whatever it showed then is over.
       if (isArrival(data)) this.#listOnline(author);
-      if (presence.heard(author, data, nowMs)) this.beat();
+      if (presence.receive(author, data, nowMs)) this.beat();
     } else if (kind === 'hello') presence.met(author, (data as { readonly status: unknown }).status, nowMs);
     else if (kind === 'told') presence.came(author, data, nowMs);
     else presence.left(author);
@@ -76,23 +76,23 @@ export class Heartbeats {
   }
 
   listPeople(): void {
-    this.attendance.list(this.#standing.people, this.#group.personal.muted, this.status.shown, this.#now);
+    this.peopleList.list(this.#reported.people, this.#group.personal.muted, this.status.shown, this.#snapshot);
   }
 
   #send(isNew: boolean): Promise<void> {
     const plan = this.presence.next(isNew, this.#port.clock.now());
-    const said = this.#group.command((core) => core.here(this.status.current, plan));
+    const said = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
     // The others forget what we showed, so it is shown again.
     if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
     return said;
   }
 
   #listOnline(but?: PeerId): void {
-    this.attendance.listOnline(this.#now, but);
+    this.peopleList.listOnline(this.#snapshot, but);
   }
 
-  get #now(): Now {
+  get #snapshot(): PresenceSnapshot {
     const { our, clock } = this.#port;
-    return { our, nowMs: clock.now(), presence: this.presence, hasNeighbours: this.#standing.hasNeighbours };
+    return { our, nowMs: clock.now(), presence: this.presence, hasNeighbours: this.#reported.hasNeighbours };
   }
 }

@@ -12,7 +12,7 @@ const HEARTBEAT_DEPTH = 2;
 export interface OwnStatusPort {
   readonly clock: Clock;
   /** Sends a heartbeat with the current status. @param isLate it has waited, so a close meanwhile is no error */
-  tell(isLate: boolean): Promise<void> | undefined;
+  send(isLate: boolean): Promise<void> | undefined;
   changed(): void;
 }
 
@@ -22,7 +22,7 @@ export class OwnStatus {
   /** A copy of the current status for `people`, where the app may change it. */
   shown: unknown = null;
   /** The last status that left the device. */
-  #told: unknown = null;
+  #sent: unknown = null;
   /** Settles when the pause after a heartbeat is over, and whatever was shown meanwhile has left. */
   #pause: Promise<void> | undefined;
 
@@ -43,18 +43,18 @@ export class OwnStatus {
     if (this.#pause !== undefined) return this.#pause;
     this.#pause = new Promise<void>((resolve) => this.#port.clock.after(SHOW_MS, resolve)).then(() => {
       this.#pause = undefined;
-      return this.#current === status || this.#current === this.#told ? undefined : this.#tell(true);
+      return this.#current === status || this.#current === this.#sent ? undefined : this.#send(true);
     });
-    return this.#tell(false);
+    return this.#send(false);
   }
 
-  async #tell(isLate: boolean): Promise<void> {
+  async #send(isLate: boolean): Promise<void> {
     const status = this.#current;
     try {
-      await this.#port.tell(isLate);
-      this.#told = status;
+      await this.#port.send(isLate);
+      this.#sent = status;
     } catch (error) {
-      if (this.#current === status) this.#set(this.#told);
+      if (this.#current === status) this.#set(this.#sent);
       throw error;
     }
   }

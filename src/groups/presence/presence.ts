@@ -11,11 +11,11 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 
 /** How often a device says that it is there, in ms, in a small group and among members of the first version. */
-const SIGN_MS = 10_000;
+const HEARTBEAT_MS = 10_000;
 /** How often to look whether a sign is due, in ms. */
-export const TICK_MS: number = SIGN_MS / 2;
+export const TICK_MS: number = HEARTBEAT_MS / 2;
 /** Without a sign for this long, a device with the first version counts as offline, in ms: two may get lost. */
-const FIRST_ALIVE_MS: number = 2.5 * SIGN_MS;
+const LEGACY_ALIVE_MS: number = 2.5 * HEARTBEAT_MS;
 /** In a large group, signs come about this far apart, from all devices together, in ms (our choice: 10 KB a minute). */
 const APART_MS = 2_000;
 /** Nobody may count as online for longer without a sign, in ms: 256 devices take 8.5 minutes. */
@@ -34,7 +34,7 @@ const MAX_ANSWERS = 8;
 const MAX_DEVICES = 1_024;
 
 /** What a sign says besides the status. */
-export interface Plan {
+export interface HeartbeatPlan {
   /** The next one comes within this time, in ms. */
   readonly nextMs: number;
   /** Devices that are late. Each answers with a sign. */
@@ -48,7 +48,7 @@ export interface Plan {
   readonly isRoutine?: boolean;
 }
 
-interface Sign {
+interface LastHeartbeat {
   atMs: number;
   readonly status: unknown;
   /** `undefined` if the device does not say: it has the first version. */
@@ -62,10 +62,10 @@ interface Sign {
 export class Presence {
   readonly #our: PeerId;
   /** Of the others. */
-  readonly #signs = new Map<PeerId, Sign>();
+  readonly #heartbeats = new Map<PeerId, LastHeartbeat>();
   /** When we gave the last sign, and within what time the next one has to follow. */
-  #saidMs: number | undefined;
-  #nextMs: number = SIGN_MS;
+  #sentMs: number | undefined;
+  #nextMs: number = HEARTBEAT_MS;
   /** A device has asked for our next heartbeat. */
   #isAsked = false;
   #wasRoutine = false;
@@ -80,132 +80,134 @@ export class Presence {
    * A device gives a sign of life.
    * @returns whether to answer with one of ours
    */
-  heard(device: PeerId, said: unknown, nowMs: number): boolean {
+  receive(device: PeerId, said: unknown, nowMs: number): boolean {
     const wasAway = !this.isOnline(device, nowMs);
     const { nextMs } = this.came(device, said, nowMs);
     // Nobody tells a newcomer with the first version who else is there.
-    const isWaiting = wasAway && nextMs === undefined && this.#signs.size <= MAX_ANSWERS;
+    const isWaiting = wasAway && nextMs === undefined && this.#heartbeats.size <= MAX_ANSWERS;
     const { asks } = fieldsOf(said);
     if (!Array.isArray(asks)) return isWaiting;
     const asked = asks.slice(0, MAX_ASKED) as readonly PeerId[];
     this.#ask(asked, nowMs);
-    const isAnswered = !this.#wasRoutine && this.#saidMs !== undefined && Math.abs(nowMs - this.#saidMs) < JITTER_MS;
+    const isAnswered = !this.#wasRoutine && this.#sentMs !== undefined && Math.abs(nowMs - this.#sentMs) < JITTER_MS;
     const mustAnswer = asked.includes(this.#our) && !isAnswered;
     this.#isAsked ||= mustAnswer;
     return isWaiting || mustAnswer;
   }
 
   /** A device is there, as it says itself, or somebody who has its last sign. */
-  came(device: PeerId, said: unknown, nowMs: number): Sign {
-    this.#follow(nowMs);
+  came(device: PeerId, said: unknown, nowMs: number): LastHeartbeat {
+    this.#followClock(nowMs);
     const { status = null, nextMs } = fieldsOf(said);
-    const isPlanned = typeof nextMs === 'number' && nextMs >= SIGN_MS && nextMs <= MAX_NEXT_MS;
-    const sign: Sign = {
+    const isPlanned = typeof nextMs === 'number' && nextMs >= HEARTBEAT_MS && nextMs <= MAX_NEXT_MS;
+    const sign: LastHeartbeat = {
       atMs: nowMs,
       status,
       nextMs: isPlanned ? nextMs : undefined,
-      lateMs: nowMs + (isPlanned ? nextMs : SIGN_MS) + LATE_MS,
+      lateMs: nowMs + (isPlanned ? nextMs : HEARTBEAT_MS) + LATE_MS,
       askedMs: undefined,
     };
-    this.#signs.delete(device);
-    if (device !== this.#our) this.#signs.set(device, sign);
-    keepNewest(this.#signs, MAX_DEVICES);
+    this.#heartbeats.delete(device);
+    if (device !== this.#our) this.#heartbeats.set(device, sign);
+    keepNewest(this.#heartbeats, MAX_DEVICES);
     return sign;
   }
 
   /** A new neighbour shows this, and does not say when its next sign comes. */
   met(device: PeerId, status: unknown, nowMs: number): void {
-    this.came(device, { status, nextMs: this.#signs.get(device)?.nextMs ?? SIGN_MS }, nowMs);
+    this.came(device, { status, nextMs: this.#heartbeats.get(device)?.nextMs ?? HEARTBEAT_MS }, nowMs);
   }
 
   /** The link to a device has ended. Perhaps it is still there, so the next sign asks for it. */
   lost(device: PeerId, nowMs: number): void {
-    this.#follow(nowMs);
-    const sign = this.#signs.get(device);
+    this.#followClock(nowMs);
+    const sign = this.#heartbeats.get(device);
     if (sign !== undefined) sign.lateMs = Math.min(sign.lateMs, nowMs);
   }
 
   /** We have no link any more. Those whom we do not hear again soon are offline for us. */
   alone(nowMs: number): void {
-    this.#follow(nowMs);
-    this.#ask([...this.#signs.keys()], nowMs);
+    this.#followClock(nowMs);
+    this.#ask([...this.#heartbeats.keys()], nowMs);
   }
 
   left(device: PeerId): void {
-    this.#signs.delete(device);
+    this.#heartbeats.delete(device);
   }
 
   /** Whether it is time for our next sign. */
   isDue(nowMs: number): boolean {
-    this.#follow(nowMs);
-    if (this.#saidMs === undefined || this.#late(nowMs).length > 0) return true;
-    return nowMs + TICK_MS > this.#saidMs + Math.min(this.#nextMs, this.#intervalMs(nowMs)) + JITTER_MS;
+    this.#followClock(nowMs);
+    if (this.#sentMs === undefined || this.#late(nowMs).length > 0) return true;
+    return nowMs + TICK_MS > this.#sentMs + Math.min(this.#nextMs, this.#intervalMs(nowMs)) + JITTER_MS;
   }
 
   /** Begins our next sign. @param isNew whether we have yet to learn who is there */
-  next(isNew: boolean, nowMs: number): Plan {
-    this.#follow(nowMs);
+  next(isNew: boolean, nowMs: number): HeartbeatPlan {
+    this.#followClock(nowMs);
     const late = this.#late(nowMs);
     this.#ask(late, nowMs);
     const wasAway = late.length > MAX_ASKED;
     // Whatever is new is said again soon, and then less and less often: some may have missed it.
-    const sinceMs = isNew || this.#saidMs === undefined ? 0 : nowMs - this.#saidMs;
-    this.#nextMs = Math.max(SIGN_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
-    this.#saidMs = nowMs;
-    this.#wasRoutine = sinceMs >= TICK_MS && late.length === 0 && !this.#isAsked && !this.hasFirst(nowMs);
+    const sinceMs = isNew || this.#sentMs === undefined ? 0 : nowMs - this.#sentMs;
+    this.#nextMs = Math.max(HEARTBEAT_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
+    this.#sentMs = nowMs;
+    this.#wasRoutine = sinceMs >= TICK_MS && late.length === 0 && !this.#isAsked && !this.hasLegacy(nowMs);
     this.#isAsked = false;
     return { nextMs: this.#nextMs, asks: wasAway ? [] : late, isNew: isNew || wasAway, isRoutine: this.#wasRoutine };
   }
 
   isOnline(device: PeerId, nowMs: number): boolean {
-    this.#follow(nowMs);
-    const sign = this.#signs.get(device);
+    this.#followClock(nowMs);
+    const sign = this.#heartbeats.get(device);
     if (sign === undefined) return false;
-    if (sign.nextMs === undefined) return nowMs < sign.atMs + FIRST_ALIVE_MS;
+    if (sign.nextMs === undefined) return nowMs < sign.atMs + LEGACY_ALIVE_MS;
     return sign.askedMs === undefined || nowMs < sign.askedMs + ANSWER_MS;
   }
 
   /** Whether a device with the first version is there. It forgets what it does not hear again and again. */
-  hasFirst(nowMs: number): boolean {
-    return [...this.#signs].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
+  hasLegacy(nowMs: number): boolean {
+    return [...this.#heartbeats].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
   }
 
   /** The last status of somebody with these devices; `undefined` if all of them are offline. */
   statusOf(devices: readonly PeerId[], nowMs: number): { readonly status: unknown } | undefined {
-    const signs = devices.filter((device) => this.isOnline(device, nowMs)).map((device) => this.#signs.get(device)!);
+    const signs = devices
+      .filter((device) => this.isOnline(device, nowMs))
+      .map((device) => this.#heartbeats.get(device)!);
     return signs.sort((a, b) => a.atMs - b.atMs).at(-1);
   }
 
   /** How long we may be silent, in ms. */
   #intervalMs(nowMs: number): number {
-    if (this.hasFirst(nowMs)) return SIGN_MS;
-    const online = [...this.#signs.keys()].filter((device) => this.isOnline(device, nowMs));
-    return Math.max(SIGN_MS, APART_MS * (online.length + 1));
+    if (this.hasLegacy(nowMs)) return HEARTBEAT_MS;
+    const online = [...this.#heartbeats.keys()].filter((device) => this.isOnline(device, nowMs));
+    return Math.max(HEARTBEAT_MS, APART_MS * (online.length + 1));
   }
 
   #ask(devices: readonly PeerId[], nowMs: number): void {
     for (const device of devices) {
-      const sign = this.#signs.get(device);
+      const sign = this.#heartbeats.get(device);
       if (sign !== undefined) sign.askedMs ??= nowMs;
     }
   }
 
   /** Devices that should have given a sign, and were not asked yet. */
   #late(nowMs: number): readonly PeerId[] {
-    return [...this.#signs].flatMap(([device, { nextMs, lateMs, askedMs }]) =>
+    return [...this.#heartbeats].flatMap(([device, { nextMs, lateMs, askedMs }]) =>
       nextMs !== undefined && askedMs === undefined && nowMs >= lateMs ? [device] : [],
     );
   }
 
   /** When the wall clock is set back, all stored times move with it. Otherwise no timeout would end for as long. */
-  #follow(nowMs: number): void {
+  #followClock(nowMs: number): void {
     const backMs = this.#nowMs - nowMs;
     this.#nowMs = nowMs;
     if (backMs <= 0) return;
     // Nobody knows how much time has passed, so a sign is due, and it asks for all.
     const isJump = backMs > JITTER_MS;
-    this.#saidMs = isJump || this.#saidMs === undefined ? undefined : this.#saidMs - backMs;
-    for (const sign of this.#signs.values()) {
+    this.#sentMs = isJump || this.#sentMs === undefined ? undefined : this.#sentMs - backMs;
+    for (const sign of this.#heartbeats.values()) {
       sign.atMs -= backMs;
       sign.lateMs = isJump ? nowMs : sign.lateMs - backMs;
       if (sign.askedMs !== undefined) sign.askedMs -= backMs;

@@ -3,9 +3,9 @@
  * `role-changes.ts` builds this device's own changes on it.
  */
 import type { PeerId } from '../../base/ids.ts';
-import type { MessageLog, Said } from '../messages/log.ts';
+import type { MessageLog, MessageFields } from '../messages/log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
-import type { News } from '../core/news.ts';
+import type { GroupUpdate } from '../core/updates.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
 import { VoidFilter } from './void-filter.ts';
@@ -18,7 +18,7 @@ export interface CoreRolesPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly kept: { voids: VoidQuota | undefined };
-  readonly event: { readonly nowMs: number; tell(news: News): void; refuse(reason: string): void };
+  readonly event: { readonly nowMs: number; notify(news: GroupUpdate): void; refuse(reason: string): void };
   readonly membership: { readonly isIn: boolean; publish(statements: Iterable<object>): boolean; introduce(): void };
   readonly keepers: { run(work: (keeping: { hurry(nowMs: number, name: string): void }) => void): void };
   readonly author: { readonly numbers: { next(order: number): { readonly number: number } } };
@@ -51,11 +51,11 @@ export class CoreRoles {
     if (membership.isIn) this.releaseOfficer();
     [this.#state, this.#lastOwner] = [stateOf(members), this.#owner];
     if (membership.isIn)
-      for (const one of eventsBetween(before, this.#state)) event.tell({ type: 'event', event: one });
+      for (const one of eventsBetween(before, this.#state)) event.notify({ type: 'event', event: one });
   }
 
   /** Refuses the current event if members would hide this message. @param said `undefined` for an ephemeral one */
-  refusesToWrite(said?: Said): boolean {
+  refusesToWrite(said?: MessageFields): boolean {
     const { our, members, author } = this.port;
     const voids = voidsOf(members);
     if (!voids.ranges.has(our) || !members.isIn(our) || said?.changes?.isTakenBack === true) return false;

@@ -5,9 +5,9 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { Inviters } from '../group.ts';
 import type { MemberRole, Roles } from '../membership/membership-log.ts';
-import type { KnownPerson } from '../core/news.ts';
+import type { KnownPerson } from '../core/updates.ts';
 import { peopleIn } from '../membership/people.ts';
-import type { Refusals } from '../api/refusals.ts';
+import type { Refusals } from '../api/refusal-errors.ts';
 import { RoleStatements } from '../membership/v3/role-statements.ts';
 import type { CoreRoles } from './core-roles.ts';
 import { openProposalsOf } from './proposals.ts';

@@ -1,5 +1,5 @@
 /** The refusals that only groups with roles have, and those that have other causes there. */
-import type { Refusals } from '../api/refusals.ts';
+import type { Refusals } from '../api/refusal-errors.ts';
 
 export const REFUSALS: Refusals = {
   reader: ['HEARSAY_REFUSED', 'You can only read in "$". Ask the owner or an admin to make you a member.'],

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
 import type { Entry, MessageLog } from '../messages/log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { News } from '../core/news.ts';
+import type { GroupUpdate } from '../core/updates.ts';
 import { voidsOf } from './void-ranges.ts';
 import type { VoidRanges } from './void-ranges.ts';
 
@@ -26,7 +26,7 @@ export class VoidFilter {
   }
 
   /** Rewrites the news of one event. Call it once, when they are complete. */
-  filter(news: News[]): void {
+  filter(news: GroupUpdate[]): void {
     const [before, now] = [this.#voids, voidsOf(this.#members)];
     this.#voids = now;
     if (before.ranges.size + now.ranges.size === 0) return;
@@ -39,7 +39,7 @@ export class VoidFilter {
     news.push(...newsOf(this.visible(changed), revoked), ...this.#reports(revoked));
   }
 
-  #filtered(news: News, before: VoidRanges): News | readonly News[] {
+  #filtered(news: GroupUpdate, before: VoidRanges): GroupUpdate | readonly GroupUpdate[] {
     if (news.type === 'now')
       return news.passing.kind === 'message' && this.#voids.silences(news.passing.author) ? [] : news;
     if (news.type === 'apps')
@@ -59,7 +59,7 @@ export class VoidFilter {
     });
   }
 
-  #reports(revoked: readonly Entry[]): readonly News[] {
+  #reports(revoked: readonly Entry[]): readonly GroupUpdate[] {
     const counts = new Map<PeerId, number>();
     for (const { author } of revoked) {
       const person = this.#members.members.get(author)?.person ?? author;
@@ -72,13 +72,13 @@ export class VoidFilter {
   }
 }
 
-function entriesAddedBy(news: News): readonly Entry[] {
+function entriesAddedBy(news: GroupUpdate): readonly Entry[] {
   return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
 }
 
-function newsOf(added: readonly Entry[], revoked: readonly Entry[]): readonly News[] {
+function newsOf(added: readonly Entry[], revoked: readonly Entry[]): readonly GroupUpdate[] {
   const isChat = (entry: Entry): boolean => !isOfApp(entry) && entry.isUnreadable !== true;
-  const news: News[] = [];
+  const news: GroupUpdate[] = [];
   if (revoked.some(isChat)) news.push({ type: 'dropped', entries: revoked.filter(isChat) });
   if (added.some(isChat)) news.push({ type: 'messages', entries: added.filter(isChat) });
   if (added.some(isOfApp) || revoked.some(isOfApp))

@@ -2,7 +2,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { Outcome } from '../core/outcome.ts';
+import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { SharedMap } from './shared-map.ts';
 import type { MapEntry, MapPort } from './shared-map.ts';
@@ -14,7 +14,7 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
   /** When this device was restored from a backup, if ever. */
   restored(): number | undefined;
   /** What follows from the current event. */
-  outcome(): Outcome;
+  outcome(): EventOutcome;
   /** We wrote something, and the others should get it. */
   wrote(): void;
   /** These keys may have other values now. */

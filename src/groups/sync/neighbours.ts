@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
-import type { Author } from '../core/author.ts';
+import type { LocalAuthor } from '../core/local-author.ts';
 import type { Broadcasts } from '../core/broadcasts.ts';
 import type { CurrentEvent } from '../core/current-event.ts';
 import type { Forks } from '../messages/forks.ts';
@@ -14,17 +14,17 @@ import type { GroupMembers } from '../membership/group-members.ts';
 import { receiptIn } from '../messages/group-receipts.ts';
 import type { MessageLog } from '../messages/log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { SyncState } from '../core/news.ts';
-import { SIGNS } from '../presence/now.ts';
-import type { Now } from '../presence/now.ts';
+import type { SyncState } from '../core/updates.ts';
+import { HEARTBEATS } from '../presence/ephemeral-messages.ts';
+import type { EphemeralMessages } from '../presence/ephemeral-messages.ts';
 import { NonMembers, MEMBERSHIP_REPLICA } from '../membership/non-members.ts';
 import { Packets } from './packets.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import { SHARED } from './shared-data.ts';
-import { Sync } from './sync.ts';
-import type { SyncMessage, SyncPort } from './sync.ts';
+import { AntiEntropy } from './anti-entropy.ts';
+import type { SyncMessage, AntiEntropyPort } from './anti-entropy.ts';
 import { listOf, syncMessagesOf } from '../messages/wire.ts';
 
 const TOO_LARGE = ' has more than 4 MiB, so members who lack it do not get it';
@@ -41,12 +41,12 @@ export interface NeighboursPort {
   readonly membership: Pick<GroupMembers, 'isIn' | 'keyChanges'>;
   readonly forks: Pick<Forks, 'tipsOf' | 'compare'>;
   readonly broadcasts: Pick<Broadcasts, 'isBehind'>;
-  readonly ephemeral: Pick<Now, 'told'>;
-  readonly author: Pick<Author, 'status' | 'numbers'>;
+  readonly ephemeral: Pick<EphemeralMessages, 'receiveForwarded'>;
+  readonly author: Pick<LocalAuthor, 'status' | 'numbers'>;
 }
 
 export class Neighbours {
-  readonly sync: Sync;
+  readonly sync: AntiEntropy;
   /** Collects the messages for each neighbour until the event ends. */
   readonly packets: Packets;
   /** The state that the app was last told. */
@@ -67,13 +67,13 @@ export class Neighbours {
       forget: (peer) => this.sync.left(peer, event.nowMs),
     });
     this.packets = new Packets({
-      isFirst: (peer) => this.sync.versionOf(peer) === 1,
-      tell: (to, content, isGift) => {
+      isLegacy: (peer) => this.sync.versionOf(peer) === 1,
+      send: (to, content, isGift) => {
         const sealed = ring.seal('sync', content);
         return sealed !== undefined && event.outcome.told.push({ to, sealed, isGift }) > 0;
       },
     });
-    this.sync = new Sync(this.#syncPort(), protocol.firstReplicas);
+    this.sync = new AntiEntropy(this.#syncPort(), protocol.firstReplicas);
   }
 
   /** For a device that is out: who has all that it sent. A member may also have shown that no grant waits. */
@@ -90,7 +90,7 @@ export class Neighbours {
     this.#goodbye.lost(peer);
     this.#outsiders.left(peer);
     this.sync.left(peer, event.nowMs);
-    event.tell({ type: 'lost', device: peer });
+    event.notify({ type: 'lost', device: peer });
   }
 
   refused(peer: PeerId): void {
@@ -107,13 +107,13 @@ export class Neighbours {
     const bytes = this.#port.ring.open('sync', sealed);
     if (bytes === undefined) return this.#port.event.refuse('forbidden');
     // Of a later version, there may be none. Members do not break a rule with it.
-    for (const message of syncMessagesOf(bytes)) this.#hear(from, message);
+    for (const message of syncMessagesOf(bytes)) this.#onMessage(from, message);
   }
 
   /** Reads a Receipt record: our line of a neighbour's version vector. It is not encrypted, so only members count. */
-  heardReceipt(from: PeerId, line: unknown): void {
+  receiveReceipt(from: PeerId, line: unknown): void {
     const { our, members } = this.#port;
-    if (members.isIn(from)) this.#hear(from, { type: 'have', summaries: { log: { [our]: line } } });
+    if (members.isIn(from)) this.#onMessage(from, { type: 'have', summaries: { log: { [our]: line } } });
   }
 
   /** Asks for messages that came before we could read them. @param isMissing true if a heartbeat showed a loss */
@@ -154,7 +154,7 @@ export class Neighbours {
     const isSame = isCaughtUp === before.isCaughtUp && isDelivered === before.isDelivered;
     if (isSame && hasNeighbours === before.hasNeighbours) return;
     this.state = { hasNeighbours, isCaughtUp, isDelivered };
-    event.tell({ type: 'sync', ...this.state });
+    event.notify({ type: 'sync', ...this.state });
   }
 
   /** The last step of each event: notes what keepers have, and encrypts the packets. */
@@ -163,13 +163,14 @@ export class Neighbours {
     for (const peer of this.packets.waiting.keys()) this.packets.send(peer);
   }
 
-  #hear(from: PeerId, message: SyncMessage): void {
+  #onMessage(from: PeerId, message: SyncMessage): void {
     const { event, members, membership, forks, ephemeral, author } = this.#port;
     // Others saw no status of ours. They get it as the answer to their first `here`. A newcomer does not know the
     // members yet.
     if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
-      this.#tell(from, 'hello', { status: message.status });
-    if (message.type === 'give' && message.name === SIGNS) return ephemeral.told(listOf(message.bytes), event.nowMs);
+      this.#notify(from, 'hello', { status: message.status });
+    if (message.type === 'give' && message.name === HEARTBEATS)
+      return ephemeral.receiveForwarded(listOf(message.bytes), event.nowMs);
     if (message.type === 'have') author.numbers.recall(message.summaries['log']);
     const { keyChanges } = membership;
     const heard = this.#outsiders.receive(from, message);
@@ -183,17 +184,17 @@ export class Neighbours {
     const { our, event, members, log } = this.#port;
     const wasPending = this.#goodbye.isPending;
     this.#goodbye.onSummary(from, roll);
-    if (wasPending && !this.#goodbye.isPending) event.tell({ type: 'sync', ...this.state });
+    if (wasPending && !this.#goodbye.isPending) event.notify({ type: 'sync', ...this.state });
     const data = vector !== undefined && members.isIn(from) ? receiptIn(vector, our, members, log) : undefined;
-    if (data !== undefined) this.#tell(from, 'got', data);
+    if (data !== undefined) this.#notify(from, 'got', data);
   }
 
   /** Hands the app a neighbour's unsigned word in the shape of an ephemeral message. */
-  #tell(author: PeerId, kind: string, data: unknown): void {
-    this.#port.event.tell({ type: 'now', passing: { author, kind, number: 0, data } });
+  #notify(author: PeerId, kind: string, data: unknown): void {
+    this.#port.event.notify({ type: 'now', passing: { author, kind, number: 0, data } });
   }
 
-  #syncPort(): SyncPort {
+  #syncPort(): AntiEntropyPort {
     const port = this.#port;
     const { protocol, event, members } = port;
     return {
@@ -210,7 +211,7 @@ export class Neighbours {
       learned: (peer, summaries) => this.#learned(peer, summaries),
       reviewed: () => port.keepers.reviewSoon('neighbours'),
       tooLarge: (name) =>
-        event.tell({ type: 'event', event: { name: 'too-large', reason: name.replace(SHARED, '') + TOO_LARGE } }),
+        event.notify({ type: 'event', event: { name: 'too-large', reason: name.replace(SHARED, '') + TOO_LARGE } }),
     };
   }
 }

@@ -2,31 +2,31 @@
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PART_BYTES } from './summaries.ts';
-import type { SyncMessage } from './sync.ts';
+import type { SyncMessage } from './anti-entropy.ts';
 import { packetOf } from '../messages/wire.ts';
 
 export interface PacketsPort {
   /** A neighbour with the first version reads one message at a time. */
-  isFirst(peer: PeerId): boolean;
+  isLegacy(peer: PeerId): boolean;
   /** @param isGift call {@link Packets.delivered} once it is there */
-  tell(to: PeerId, content: Uint8Array, isGift: boolean): boolean;
+  send(to: PeerId, content: Uint8Array, isGift: boolean): boolean;
 }
 
 interface Packet {
   readonly messages: Uint8Array[];
   bytes: number;
-  gifts: number;
+  parts: number;
 }
 
 /** Room for everything around a message. */
-const AROUND_BYTES = 64;
+const OVERHEAD_BYTES = 64;
 
 export class Packets {
   readonly #port: PacketsPort;
   /** Call {@link send} for each at the end of an event. */
   readonly waiting: Map<PeerId, Packet> = new Map<PeerId, Packet>();
   /** How many differences are in each packet that is on its way. */
-  readonly #gifts = new Map<PeerId, number[]>();
+  readonly #partsInFlight = new Map<PeerId, number[]>();
 
   constructor(port: PacketsPort) {
     this.#port = port;
@@ -36,27 +36,27 @@ export class Packets {
     const bytes = encodePayload(message);
     const before = this.waiting.get(to);
     if (before !== undefined && before.bytes + bytes.length > PART_BYTES) this.send(to);
-    const next = this.waiting.get(to) ?? { messages: [], bytes: 0, gifts: 0 };
+    const next = this.waiting.get(to) ?? { messages: [], bytes: 0, parts: 0 };
     this.waiting.set(to, next);
     next.messages.push(bytes);
-    next.bytes += bytes.length + AROUND_BYTES;
-    if (isGift) next.gifts += 1;
-    if (this.#port.isFirst(to)) this.send(to);
+    next.bytes += bytes.length + OVERHEAD_BYTES;
+    if (isGift) next.parts += 1;
+    if (this.#port.isLegacy(to)) this.send(to);
   }
 
   /** @returns how many differences have arrived */
   delivered(to: PeerId): number {
-    return this.#gifts.get(to)?.shift() ?? 1;
+    return this.#partsInFlight.get(to)?.shift() ?? 1;
   }
 
   left(peer: PeerId): void {
-    this.#gifts.delete(peer);
+    this.#partsInFlight.delete(peer);
   }
 
   send(to: PeerId): void {
-    const { messages, gifts } = this.waiting.get(to)!;
+    const { messages, parts: gifts } = this.waiting.get(to)!;
     this.waiting.delete(to);
-    const isSent = this.#port.tell(to, packetOf(messages), gifts > 0);
-    if (isSent && gifts > 0) this.#gifts.set(to, [...(this.#gifts.get(to) ?? []), gifts]);
+    const isSent = this.#port.send(to, packetOf(messages), gifts > 0);
+    if (isSent && gifts > 0) this.#partsInFlight.set(to, [...(this.#partsInFlight.get(to) ?? []), gifts]);
   }
 }

@@ -9,7 +9,7 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { AUTHOR_BYTES, hasValidSignature } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import { isRecord } from './summaries.ts';
-import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './sync.ts';
+import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './anti-entropy.ts';
 import { listOf } from '../messages/wire.ts';
 
 /** Statements in one difference: more than 256 devices need. Each costs a signature check. */
@@ -22,7 +22,7 @@ const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
  * know. So it never asks for them.
  * @param merge adds statements, and says whether anything changed
  */
-export function rollReplicas(
+export function membershipReplicas(
   members: MembershipLog,
   contexts: readonly Uint8Array[],
   merge: (signed: readonly Uint8Array[]) => boolean,
@@ -81,8 +81,8 @@ export function logReplica(
     summary: () => log.summary(),
     lacks: (theirs) => log.lacks(theirs),
     missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes))),
-    forFirst: () =>
-      log.hasLater
+    forLegacy: () =>
+      log.hasExtended
         ? {
             summary: () => log.summary(true),
             missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes, true))),

@@ -2,14 +2,14 @@
 import type { CurrentEvent } from '../core/current-event.ts';
 import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
 import type { GroupMembers } from '../membership/group-members.ts';
-import type { Replica, Sync } from './sync.ts';
+import type { Replica, AntiEntropy } from './anti-entropy.ts';
 
 /** The prefix that keeps the app's names apart from the group's own replicas. */
 export const SHARED = 'shared/';
 
 export interface SharedDataPort {
   readonly event: Pick<CurrentEvent, 'nowMs'>;
-  readonly sync: Pick<Sync, 'add' | 'remove' | 'changed' | 'missed'>;
+  readonly sync: Pick<AntiEntropy, 'add' | 'remove' | 'changed' | 'missed'>;
   readonly keepers: Pick<GroupKeepers, 'add' | 'remove' | 'run'>;
   readonly membership: Pick<GroupMembers, 'rotateIfStale'>;
 }
@@ -54,7 +54,7 @@ export class SharedData {
   }
 
   /** An ephemeral message whose kind names a replica carries a change of it, which keepers do not get that way. */
-  passed(kind: string): void {
+  sentEphemeral(kind: string): void {
     if (this.names.has(SHARED + kind)) this.#port.keepers.run((keeping) => keeping.changed(SHARED + kind));
   }
 }

@@ -9,7 +9,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { authorOf, bodyOf, shortHash } from '../keys/group-crypto.ts';
 import { isRecord } from './summaries.ts';
-import type { Replica } from './sync.ts';
+import type { Replica } from './anti-entropy.ts';
 import { listOf } from '../messages/wire.ts';
 
 export interface MapEntry {

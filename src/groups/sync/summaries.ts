@@ -81,7 +81,7 @@ export function pick(
 }
 
 /** The fields that changed. Of anything but a record: all of it. */
-export function newsIn(before: unknown, now: unknown): unknown {
+export function changedFields(before: unknown, now: unknown): unknown {
   if (!isRecord(before) || !isRecord(now)) return now;
   return Object.fromEntries(Object.entries(now).filter(([field, value]) => !isSame(before[field], value)));
 }

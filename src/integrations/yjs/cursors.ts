@@ -11,7 +11,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { GroupEvent, Person } from '../../groups/group.ts';
 import type { Companion } from '../../groups/api/handle-port.ts';
-import type { Passing } from '../../groups/messages/wire.ts';
+import type { EphemeralMessage } from '../../groups/messages/wire.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { kindOf } from './kind.ts';
@@ -70,11 +70,11 @@ export class Cursors {
     };
     // Yjs renews every state every 15 s. Only members with version 0.1.0 need that, and those who saw us hide.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
-      if (!this.#isShown || group.isForgetful) changed(changes, origin);
+      if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
     };
     awareness.on('change', changed);
     awareness.on('update', renewed);
-    const heard = group.passing$.subscribe((passing) => this.#heard(passing));
+    const heard = group.ephemeral$.subscribe((passing) => this.#heard(passing));
     const seen = group.people$.subscribe((people) => this.#saw(people));
     const there = group.online$.subscribe((online) => this.#sawOnline(online));
     const tab = globalThis as unknown as Partial<EventTarget>;
@@ -158,7 +158,7 @@ export class Cursors {
 
   async #pass(data: Uint8Array | typeof ASK): Promise<void> {
     try {
-      await this.#group.command((core) => core.pass(this.#kind, data));
+      await this.#group.command((core) => core.sendEphemeral(this.#kind, data));
     } catch (error) {
       const code = error instanceof HearsayError ? error.code : undefined;
       if (this.#stops.length === 0 || data === ASK) return;
@@ -168,7 +168,7 @@ export class Cursors {
     }
   }
 
-  #heard({ author, kind, data }: Passing): void {
+  #heard({ author, kind, data }: EphemeralMessage): void {
     if (kind !== this.#kind) return;
     const isNew = !this.#clients.has(author);
     if (data === ASK) this.#clients.set(author, this.#clients.get(author));

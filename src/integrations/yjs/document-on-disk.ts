@@ -1,7 +1,7 @@
 /** One document on this device's disk: a chain of changes (groups/keepers/client/chain.ts), of which this is the only writer. */
 import type { HearsayError } from '../../base/errors.ts';
 import { readChain, readItem, writeItem } from '../../groups/keepers/client/chain.ts';
-import type { Item } from '../../groups/keepers/client/chain.ts';
+import type { ChainItem } from '../../groups/keepers/client/chain.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
 
@@ -60,7 +60,7 @@ export class DocumentOnDisk {
     const pieces = Object.entries(this.#group.saved(`${this.#name}/`)).filter(([key]) =>
       OLD_PIECE.test(key.slice(this.#name.length + 1)),
     );
-    const items = new Map<string, Item>();
+    const items = new Map<string, ChainItem>();
     for (const [key, bytes] of Object.entries(this.#group.saved(this.#prefix))) {
       const item = readItem(bytes as Uint8Array);
       if (item !== undefined) items.set(key.slice(this.#prefix.length), item);
@@ -145,7 +145,7 @@ export class DocumentOnDisk {
   }
 
   /** One commit, also if the item takes the place of all others. */
-  async #add(item: Item): Promise<void> {
+  async #add(item: ChainItem): Promise<void> {
     const bytes = writeItem(item);
     const hash = shortHash(bytes);
     const old = item.isWhole ? [...this.#keys] : [];
@@ -157,7 +157,7 @@ export class DocumentOnDisk {
     this.#count(item);
   }
 
-  #count({ isWhole, content }: Item): void {
+  #count({ isWhole, content }: ChainItem): void {
     if (isWhole) [this.#wholeBytes, this.#changedBytes] = [content.length, 0];
     else this.#changedBytes += content.length + AROUND_BYTES;
   }

@@ -9,8 +9,8 @@ import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/handle-port.ts';
 import type { Shared } from '../../groups/group.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
-import type { Replica } from '../../groups/sync/sync.ts';
-import type { Passing } from '../../groups/messages/wire.ts';
+import type { Replica } from '../../groups/sync/anti-entropy.ts';
+import type { EphemeralMessage } from '../../groups/messages/wire.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { ourYjs, yjsOf } from './copy-of-yjs.ts';
 import type { Yjs } from './copy-of-yjs.ts';
@@ -108,7 +108,7 @@ export class SharedDocument implements Companion {
       merged: (changes) => mergeChanges(this.#content!.yjs, changes),
       found: (changes) => this.#found(changes),
     });
-    this.#heard = group.passing$.subscribe((passing) => this.#hear(passing));
+    this.#heard = group.ephemeral$.subscribe((passing) => this.#hear(passing));
   }
 
   /**
@@ -313,7 +313,7 @@ export class SharedDocument implements Companion {
     const isLive =
       data.length < MAX_LIVE_BYTES &&
       (await this.#group
-        .command((core) => core.pass(this.#name, data))
+        .command((core) => core.sendEphemeral(this.#name, data))
         .then(
           () => true,
           () => false,
@@ -321,7 +321,7 @@ export class SharedDocument implements Companion {
     if (!isLive) this.#shared?.changed();
   }
 
-  #hear({ kind, data }: Passing): void {
+  #hear({ kind, data }: EphemeralMessage): void {
     if (kind !== this.#name || !isBytes(data) || !this.#isOpen) return;
     try {
       this.#apply(data);

@@ -67,7 +67,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.whenSynced.catch(() => undefined);
     void this.#tellState();
     doc.once('destroy', () => this.destroy());
-    this.#closed = this.#group.passing$.subscribe({ complete: () => this.destroy() });
+    this.#closed = this.#group.ephemeral$.subscribe({ complete: () => this.destroy() });
     if (isWatched !== false) void this.awareness;
   }
 

@@ -1,7 +1,7 @@
 /** What the control socket needs of its node. */
 import type { App } from '../app.ts';
 import type { SavedGroup } from '../../groups/invites/directory-agent.ts';
-import type { Kept } from '../../groups/keepers/server/wire.ts';
+import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { PalLinkStatus } from '../../network/peers/connections/pal-status.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-config.ts';
@@ -41,7 +41,7 @@ export interface ControlPort {
   /** What the node does next to have a link to each pal, or a better one. */
   readonly outlook: () => readonly PalOutlook[];
   /** What the node keeps for groups of its user's friends. `undefined` if it does not. */
-  readonly kept: () => Kept | undefined;
+  readonly kept: () => KeeperUsage | undefined;
   /** For the config of agents on other nodes. */
   readonly remote: RemotePort;
   /** Requests wait for this. */

@@ -6,7 +6,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { topicOf } from '../../groups/keys/credentials.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { Kept } from '../../groups/keepers/server/wire.ts';
+import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { Link, NodeMetrics } from '../../base/metrics.ts';
 import { jsonOf } from '../../base/util/payload-text.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
@@ -41,7 +41,7 @@ export interface NodeStatus {
   /** The names of connected friends, by peer id. A node of an earlier release sends none. */
   readonly names?: Readonly<Record<string, string>>;
   /** What the node keeps for groups of its user's friends. */
-  readonly kept?: Kept;
+  readonly kept?: KeeperUsage;
   readonly links: readonly Link[];
   readonly metrics: NodeMetrics;
   /** The config of each app that gossips. `group`: the user's name for it, if it is a group. */

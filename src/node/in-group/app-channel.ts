@@ -7,7 +7,7 @@ import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupShell } from '../../groups/core/group-shell.ts';
 import type { Entry } from '../../groups/messages/log.ts';
 import { protocolOf } from '../../groups/protocol.ts';
-import { refusalOf } from '../../groups/api/refusals.ts';
+import { refusalOf } from '../../groups/api/refusal-errors.ts';
 import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
@@ -132,7 +132,7 @@ export class AppChannel {
    */
   expectWritable(data: unknown, bytes: number): void {
     const before = this.#shell.apps;
-    if (before.log.bytes + before.unsaidBytes + bytes + ENTRY_OVERHEAD_BYTES > before.maxBytes) this.flush();
+    if (before.log.bytes + before.pendingBytes + bytes + ENTRY_OVERHEAD_BYTES > before.maxBytes) this.flush();
     const [group, { apps, members }] = [this.#group, this.#shell];
     if (!group.isJoining && !members.isIn(this.our)) throw refusalOf('not-a-member', group.name);
     if (group.isReader) throw group.refusal('reader');
@@ -148,7 +148,7 @@ export class AppChannel {
   /** As a rule the log has the message when this returns. Resolves once it is on disk. */
   append(message: AppMessage): Promise<void> {
     const group = this.#group;
-    const say = (): Promise<void> => group.say(entryContentOf(this.app, message));
+    const say = (): Promise<void> => group.append(entryContentOf(this.app, message));
     return group.isJoining ? group.admitted().then(say) : say();
   }
 
@@ -159,8 +159,8 @@ export class AppChannel {
    */
   appendBatched(message: AppMessage, bytes: number): Promise<void> {
     if (this.#group.isJoining) return this.append(message);
-    this.#shell.apps.unsaidBytes += bytes + ENTRY_OVERHEAD_BYTES;
-    return this.#group.say(entryContentOf(this.app, message), true);
+    this.#shell.apps.pendingBytes += bytes + ENTRY_OVERHEAD_BYTES;
+    return this.#group.append(entryContentOf(this.app, message), true);
   }
 
   /** Puts the batched messages into the log now. */

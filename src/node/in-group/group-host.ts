@@ -1,7 +1,7 @@
 /** Hosts a wrapped app in a group: it turns the news of the group into events of the app's agent. Shell. */
 import type { Agent, Bowl, Effects } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
-import type { News } from '../../groups/core/news.ts';
+import type { GroupUpdate } from '../../groups/core/updates.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { ruleOf } from '../../marks/define-marks.ts';
@@ -79,7 +79,7 @@ export class GroupHost {
     };
   }
 
-  onUpdate(news: News): void {
+  onUpdate(news: GroupUpdate): void {
     const { run } = this;
     if (run === undefined) return;
     if (news.type === 'apps' && news.revoked.length === 0) {

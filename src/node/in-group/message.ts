@@ -5,7 +5,7 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import { APP_ENTRY } from '../../groups/messages/app-log.ts';
-import type { Said } from '../../groups/messages/log.ts';
+import type { MessageFields } from '../../groups/messages/log.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
 import { checkToSend } from '../../marks/outgoing-data.ts';
 import { encodePayload, kindOf } from '../../marks/payload-encode.ts';
@@ -47,13 +47,13 @@ export function nameOf({ session, number }: Pick<AppMessage, 'session' | 'number
   return `${session}/${number}`;
 }
 
-export function entryContentOf(app: string, { session, number, mark, data, count }: AppMessage): Said {
+export function entryContentOf(app: string, { session, number, mark, data, count }: AppMessage): MessageFields {
   const body = data === undefined ? [mark, count] : [mark, count, data];
   return { data: body, changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
 }
 
 /** @returns `undefined` for an entry of another app, or a malformed one */
-export function messageIn(app: string, { data: body, changes }: Said): AppMessage | undefined {
+export function messageIn(app: string, { data: body, changes }: MessageFields): AppMessage | undefined {
   const id = ID.exec(changes?.id ?? '');
   if (id?.[3] !== app || !Array.isArray(body)) return undefined;
   const [mark, count, data] = body as readonly unknown[];

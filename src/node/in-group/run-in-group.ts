@@ -6,7 +6,7 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { implementationOf } from '../../base/util/facade.ts';
 import { GroupHandle } from '../../groups/api/group-handle.ts';
 import { APP_AGENTS } from '../../groups/core/group-shell.ts';
-import { closedError, refusalOf } from '../../groups/api/refusals.ts';
+import { closedError, refusalOf } from '../../groups/api/refusal-errors.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -75,7 +75,7 @@ async function start(
   expect(group.shell!.our === port.our, 'in', 'to be a group of this node', 'one of another node');
   const here = await agentName(port, name, group);
   const host = new GroupHost(port.host, group, port.our, name, here);
-  const news$ = group.news$.pipe(filter(({ type }) => type === 'all' || type === 'people' || type === 'apps'));
+  const news$ = group.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people' || type === 'apps'));
   const news = news$.subscribe((one) => host.onUpdate(one));
   const running = await port.run(here, host.around(agent)).catch((error: unknown) => {
     news.unsubscribe();

@@ -4,7 +4,7 @@
  */
 import type { PeerExplanation } from '../../base/delivery-explanation.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
-import type { FileProgress, GroupFile } from '../../groups/files/port.ts';
+import type { FileProgress, GroupFile } from '../../groups/files/file-types.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { Role } from '../../groups/group.ts';
 import type { Device, Me as User, Newcomer } from '../../groups/devices/me.ts';

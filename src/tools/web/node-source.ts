@@ -4,7 +4,7 @@ import type { Subscription } from 'rxjs';
 import { Buffer } from '#platform';
 import { HearsayError } from '../../base/errors.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
-import type { GroupFile } from '../../groups/files/port.ts';
+import type { GroupFile } from '../../groups/files/file-types.ts';
 import { shownGroupOf } from '../../groups/api/group-internals.ts';
 import type { Group } from '../../groups/group.ts';
 import { namesOthers } from '../../groups/invites/any-member/link-format.ts';

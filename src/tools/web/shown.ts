@@ -2,7 +2,7 @@
 import type { Subscription } from 'rxjs';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
-import type { GroupFile } from '../../groups/files/port.ts';
+import type { GroupFile } from '../../groups/files/file-types.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { Command, Reader, Source } from './lines.ts';
 import type { NodeSource } from './node-source.ts';

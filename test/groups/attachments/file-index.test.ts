@@ -2,14 +2,14 @@
 import { expect, test } from '@jest/globals';
 import { FileIndex } from '../../../src/groups/attachments/file-index.ts';
 import { idOf } from '../../../src/groups/history/history.ts';
-import type { Entry, Said } from '../../../src/groups/messages/log.ts';
+import type { Entry, MessageFields } from '../../../src/groups/messages/log.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 
 const [LAPTOP, PHONE, BOB] = ['a', 'b', 'c'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
 const photo = (digit: string) => ({ file: `${digit.repeat(64)}-9`, name: digit, type: '', key: 'k'.repeat(43) });
 const FILE = photo('1').file;
 
-function entry(author: PeerId, number: number, said: Said): Entry {
+function entry(author: PeerId, number: number, said: MessageFields): Entry {
   return { ...said, author, number, at: number, order: number, link: '', signed: new Uint8Array(0) };
 }
 

@@ -10,10 +10,10 @@ import { concat } from '../../../src/base/util/concat.ts';
 import type { Attachment } from '../../../src/groups/files/attachment.ts';
 import { CHUNK_BYTES, HASHES, lengthOf } from '../../../src/groups/files/chunks.ts';
 import { Files } from '../../../src/groups/files/files.ts';
-import { openFileStore } from '../../../src/groups/files/storage/folder.ts';
+import { openFileStore } from '../../../src/groups/files/storage/folder-store.ts';
 import { GroupFiles } from '../../../src/groups/files/group-files.ts';
-import type { FileProgress, FilesPort, GroupFile } from '../../../src/groups/files/port.ts';
-import { BUSY, readQuestion } from '../../../src/groups/files/question.ts';
+import type { FileProgress, FilesPort, GroupFile } from '../../../src/groups/files/file-types.ts';
+import { BUSY, readChunkRequest } from '../../../src/groups/files/chunk-request.ts';
 import { serveFile } from '../../../src/groups/files/streaming/serve-file.ts';
 import type { FileStore } from '../../../src/groups/files/storage/file-store.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
@@ -140,7 +140,7 @@ test('files that load by themselves and never end have no more room than others,
     ...member.port,
     parcels: { ...member.port.parcels, expect: (_from, take) => takes.push(take) },
     tell: (_to, question, answer) =>
-      givesAll || readQuestion(question)!.chunk === HASHES ? void ann.asked(ANN, question, answer) : answer(BUSY),
+      givesAll || readChunkRequest(question)!.chunk === HASHES ? void ann.asked(ANN, question, answer) : answer(BUSY),
     keptBytes: () => 700_000,
     warn: (name) => warned.push(name),
   });

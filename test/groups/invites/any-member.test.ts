@@ -28,7 +28,7 @@ const named = (group: Group<string>, ...all: string[]): Promise<unknown> =>
 
 /** Resolves once the membership log of a group is like that. */
 async function heard(group: Group<string>, fits: () => boolean): Promise<void> {
-  if (!fits()) await next(handleOf(group).news$, fits);
+  if (!fits()) await next(handleOf(group).updates$, fits);
 }
 
 /** Resolves once each of these members counts so many open keys. */
@@ -161,7 +161,7 @@ describe('another attempt', () => {
     await Promise.all([ann.close(), dan.close()]);
     const cat = await friends.node('Cat');
     // Bob's answer is lost: her node ends as soon as he has admitted her.
-    const closed = next(handleOf(atBob).news$, () => membersOf(atBob).isIn(cat.id)).then(() => cat.close());
+    const closed = next(handleOf(atBob).updates$, () => membersOf(atBob).isIn(cat.id)).then(() => cat.close());
     await expect(cat.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
     await Promise.all([closed, bob.close()]);
     const [, atDan] = await back(friends, dan, 'Dan');

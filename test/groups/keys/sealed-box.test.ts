@@ -17,14 +17,14 @@ function apart(...names: readonly string[]): { circle: LaterCircle; cat: Cat; me
 test('after a removal, a letter brings the new secret to members who were away, and not to the removed one', () => {
   const { cat, members } = apart('Ann', 'Bob', 'Dan');
   const [ann, bob, dan] = members as [Member, Member, Member];
-  cat.visit(ann, (core) => core.say({ data: 'all' }));
+  cat.visit(ann, (core) => core.append({ data: 'all' }));
   cat.visit(ann, (core) => {
     core.remove([dan.identity.id]);
-    core.say({ data: 'without Dan' });
+    core.append({ data: 'without Dan' });
   });
   expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id]);
-  cat.visit(dan, (core) => core.say({ data: 'I am still here' }));
-  cat.visit(bob, (core) => core.say({ data: 'also without Dan' }));
+  cat.visit(dan, (core) => core.append({ data: 'I am still here' }));
+  cat.visit(bob, (core) => core.append({ data: 'also without Dan' }));
   cat.visit(ann);
   cat.visit(dan);
   expect([ann, bob, dan].map(({ texts }) => texts)).toEqual([
@@ -66,8 +66,8 @@ test('the letter is enough, although the removed one had let in many, and its re
   circle.pass(20_000);
   for (const member of [ann, phone, mal]) member.disconnect();
   cat.visit(phone, (core) => core.remove([mal.identity.id]));
-  cat.visit(phone, (core) => core.say({ data: 'without Mal' }));
-  cat.visit(mal, (core) => core.say({ data: 'still here' }));
+  cat.visit(phone, (core) => core.append({ data: 'without Mal' }));
+  cat.visit(mal, (core) => core.append({ data: 'still here' }));
   cat.visit(bob);
   expect([bob.texts, mal.texts]).toEqual([['without Mal'], ['still here']]);
 });
@@ -75,12 +75,12 @@ test('the letter is enough, although the removed one had let in many, and its re
 test('a removed member cannot undo the removal at the keeper, whatever stands on the shelf that it knows', () => {
   const { cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
-  cat.visit(ann, (core) => core.say({ data: 'one' }));
+  cat.visit(ann, (core) => core.append({ data: 'one' }));
   cat.visit(ann, (core) => core.remove([mal.identity.id]));
   cat.visit(mal, (core) => core.remove([mal.identity.id]));
   for (let day = 1; day <= 3; day += 1) {
-    cat.visit(bob, (core) => core.say({ data: `Bob ${day}` }));
-    cat.visit(ann, (core) => core.say({ data: `Ann ${day}` }));
+    cat.visit(bob, (core) => core.append({ data: `Bob ${day}` }));
+    cat.visit(ann, (core) => core.append({ data: `Ann ${day}` }));
     cat.visit(mal);
   }
   cat.visit(bob);
@@ -91,16 +91,16 @@ test('a removed member cannot undo the removal at the keeper, whatever stands on
 test('once a month a member makes a new secret, which reaches those who are away, and an old copy opens nothing more', () => {
   const { circle, cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
-  cat.visit(ann, (core) => core.say({ data: 'one' }));
+  cat.visit(ann, (core) => core.append({ data: 'one' }));
   cat.visit(bob);
   const copy = new Map(bob.saved);
   circle.nowMs += 32 * DAY_MS;
   cat.visit(ann, (core) => core.tick());
-  cat.visit(ann, (core) => core.say({ data: 'two' }));
+  cat.visit(ann, (core) => core.append({ data: 'two' }));
   // After a month without a keeper, Ann also asks whether she has missed a secret.
   expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id, bob.identity.id]);
   cat.visit(bob, (core) => core.tick());
-  cat.visit(bob, (core) => core.say({ data: 'three' }));
+  cat.visit(bob, (core) => core.append({ data: 'three' }));
   cat.visit(ann);
   expect([ann.texts, bob.texts]).toEqual([
     ['one', 'two', 'three'],
@@ -117,17 +117,17 @@ test('a member who is no friend of the keeper can make a new secret, too, and it
   const { circle, cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
   cat.strangers.add(bob);
-  cat.visit(ann, (core) => core.say({ data: 'one' }));
+  cat.visit(ann, (core) => core.append({ data: 'one' }));
   // Bob learns from Ann where Cat is.
   for (const member of members) member.connect();
   for (const member of members) member.disconnect();
   cat.visit(bob);
   circle.nowMs += 32 * DAY_MS;
   cat.visit(bob, (core) => core.tick());
-  cat.visit(bob, (core) => core.say({ data: 'two' }));
+  cat.visit(bob, (core) => core.append({ data: 'two' }));
   // His request after a month without a keeper, and his secret.
   expect(cat.letters.map(({ to }) => to)).toEqual([ann.identity.id, ann.identity.id]);
-  cat.visit(ann, (core) => core.say({ data: 'three' }));
+  cat.visit(ann, (core) => core.append({ data: 'three' }));
   cat.visit(bob);
   cat.visit(ann);
   // Neither had read the other's, so their ids decide which comes first.
@@ -138,11 +138,11 @@ test('a member who is no friend of the keeper can make a new secret, too, and it
 function withBackup() {
   const { circle, cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
-  cat.visit(ann, (core) => core.say({ data: 'one' }));
+  cat.visit(ann, (core) => core.append({ data: 'one' }));
   const backup = new Map(ann.saved);
   circle.nowMs += 32 * DAY_MS;
   cat.visit(bob, (core) => core.tick());
-  cat.visit(bob, (core) => core.say({ data: 'two' }));
+  cat.visit(bob, (core) => core.append({ data: 'two' }));
   cat.visit(ann);
   expect(ann.texts).toEqual(['one', 'two']);
   cat.letters.length = 0;
@@ -159,7 +159,7 @@ test('a device from a backup asks by letter for the secrets that came later, and
   );
   for (const key of ['letters', 'next', 'passing']) next.saved.delete(key);
   cat.visit(next, (core) => core.tick());
-  cat.visit(next, (core) => core.say({ data: 'three' }));
+  cat.visit(next, (core) => core.append({ data: 'three' }));
   expect(next.texts).toEqual(['one', 'three']);
   cat.visit(bob, (core) => core.tick());
   expect(cat.letters.filter(({ to }) => to === next.identity.id)).toHaveLength(1);
@@ -181,7 +181,7 @@ test('so does a device on an old copy of its directory', () => {
 test('whoever leaves says so at the keeper, since nobody else may be online', () => {
   const { cat, members } = apart('Ann', 'Bob', 'Dan');
   const [ann, bob, dan] = members as [Member, Member, Member];
-  for (const member of members) cat.visit(member, (core) => core.say({ data: 'hello' }));
+  for (const member of members) cat.visit(member, (core) => core.append({ data: 'hello' }));
   cat.visit(dan, (core) => core.remove([dan.identity.id]));
   for (const member of [ann, bob]) {
     cat.visit(member);
@@ -192,9 +192,9 @@ test('whoever leaves says so at the keeper, since nobody else may be online', ()
 test('a member whose letter was lost finds the shelf closed, asks, and gets the secret', () => {
   const { circle, cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
-  for (const member of members) cat.visit(member, (core) => core.say({ data: 'hello' }));
+  for (const member of members) cat.visit(member, (core) => core.append({ data: 'hello' }));
   cat.visit(ann, (core) => core.remove([mal.identity.id]));
-  cat.visit(ann, (core) => core.say({ data: 'without Mal' }));
+  cat.visit(ann, (core) => core.append({ data: 'without Mal' }));
   cat.letters.length = 0;
   for (const member of [bob, mal])
     cat.visit(member, (core) => {
@@ -209,7 +209,7 @@ test('a member whose letter was lost finds the shelf closed, asks, and gets the 
 test('statements that fill more than one letter arrive in several, and their reader does not answer them', () => {
   const { circle, cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
-  cat.visit(bob, (core) => core.say({ data: 'hello' }));
+  cat.visit(bob, (core) => core.append({ data: 'hello' }));
   ann.connect();
   // Each device has let in the next one, so the last one needs a long chain of statements.
   let last = ann;
@@ -226,7 +226,7 @@ test('statements that fill more than one letter arrive in several, and their rea
   circle.pass(5_000);
   for (const member of [last, own]) member.disconnect();
   cat.visit(last, (core) => core.remove([own.identity.id]));
-  cat.visit(last, (core) => core.say({ data: 'from far below' }));
+  cat.visit(last, (core) => core.append({ data: 'from far below' }));
   const { length } = cat.letters;
   expect(cat.letters.filter(({ to }) => to === bob.identity.id).length).toBeGreaterThan(1);
   cat.visit(bob);
@@ -238,7 +238,7 @@ test('statements that fill more than one letter arrive in several, and their rea
 test('the last member reads what the other one wrote just before leaving', () => {
   const { cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
-  cat.visit(bob, (core) => core.say({ data: 'goodbye' }));
+  cat.visit(bob, (core) => core.append({ data: 'goodbye' }));
   cat.visit(bob, (core) => core.remove([bob.identity.id]));
   cat.visit(ann);
   expect([ann.people.filter(({ isIn }) => isIn).map(({ name }) => name), ann.texts]).toEqual([['Ann'], ['goodbye']]);
@@ -247,7 +247,7 @@ test('the last member reads what the other one wrote just before leaving', () =>
 test('a keeper that refuses the message of another member no longer has everything', () => {
   const { circle, cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
-  cat.visit(ann, (core) => core.say({ data: 'hello' }));
+  cat.visit(ann, (core) => core.append({ data: 'hello' }));
   expect(ann.core.keepers.hasAll).toBe(true);
   for (const member of members) member.connect();
   bob.say('for Ann alone');

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { MessageLog } from '../../../src/groups/messages/log.ts';
 import { Keyring, linkTo, shortHash } from '../../../src/groups/keys/group-crypto.ts';
-import { SignsOfLife } from '../../../src/groups/presence/signs-of-life.ts';
+import { HeartbeatTracker } from '../../../src/groups/presence/heartbeat-tracker.ts';
 import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';
 import { Circle, NOW } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';
@@ -36,7 +36,7 @@ test('a message that we cannot read is passed on, not shown, and nobody asks for
   circle.pass(60_000);
   expect(circle.traffic).toBe(0);
   cat.restart();
-  expect([cat.texts, cat.core.all]).toEqual([[], expect.objectContaining({ entries: [], isCaughtUp: true })]);
+  expect([cat.texts, cat.core.snapshot]).toEqual([[], expect.objectContaining({ entries: [], isCaughtUp: true })]);
 });
 
 test('messages between neighbours may have types and fields that we do not know', () => {
@@ -148,7 +148,7 @@ test('signs of life that are full of new statements are read every five seconds'
   const before = stored(ann).length;
   for (let i = 0; i < 100; i += 1) {
     const statements = Array.from({ length: 10 }, (_, n) => mal.sign({ type: 'spam', at: 10 * i + n }));
-    mal.publish('now', (core) => core.pass('here', { status: null, high: 0, version: 2, statements }));
+    mal.publish('now', (core) => core.sendEphemeral('here', { status: null, high: 0, version: 2, statements }));
   }
   expect(stored(ann)).toHaveLength(before + 4);
 });
@@ -156,16 +156,16 @@ test('signs of life that are full of new statements are read every five seconds'
 test('a member repeats what old ones do not pass on, once for everybody who comes', () => {
   const [ann, bob] = new Circle('Ann', 'Bob').members as [Member, Member];
   const members = { members: new Map(), newest: () => [Uint8Array.of(1)] };
-  const signs = new SignsOfLife({ high: () => 0 } as unknown as MessageLog, members);
+  const signs = new HeartbeatTracker({ high: () => 0 } as unknown as MessageLog, members);
   const sign = { author: bob.identity.id, kind: 'here', number: NOW, data: { version: 2 } };
   const hasStatements = (): boolean => {
     const said = signs.next(ann.identity.id, null);
-    signs.said();
+    signs.sent();
     return 'statements' in said;
   };
   expect([hasStatements(), hasStatements()]).toEqual([true, false]);
-  for (let i = 0; i < 2; i += 1) signs.heard(sign, NOW);
+  for (let i = 0; i < 2; i += 1) signs.receive(sign, NOW);
   expect([hasStatements(), hasStatements()]).toEqual([true, false]);
-  signs.heard(sign, NOW);
+  signs.receive(sign, NOW);
   expect(hasStatements()).toBe(false);
 });

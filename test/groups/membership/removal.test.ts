@@ -1,7 +1,7 @@
 /** What neighbours get who are not in a group, and how its secrets change. */
 import { expect, test } from '@jest/globals';
 import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
-import type { Replica, SyncMessage } from '../../../src/groups/sync/sync.ts';
+import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
 import { syncMessagesOf } from '../../../src/groups/messages/wire.ts';
 import { Circle, LaterCircle, Member } from '../support/circle.ts';
 

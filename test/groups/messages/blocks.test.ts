@@ -111,7 +111,7 @@ test('older messages lie in blocks at once, and a group starts with all of them 
   expect([...member.saved.keys()].filter((key) => startOf(key) === 'm')).toHaveLength(88);
   member.restart();
   expect(member.texts).toEqual(texts);
-  member.act((core) => core.keep({ messages: 300, bytes: 2 ** 20 }));
+  member.act((core) => core.setRetention({ messages: 300, bytes: 2 ** 20 }));
   member.restart();
   expect(member.texts).toEqual(texts.slice(300));
 });

@@ -1,8 +1,8 @@
 /** Clocks of members that are wrong, or were. */
 import { describe, expect, test } from '@jest/globals';
-import { FairShare } from '../../../src/groups/presence/fair-share.ts';
-import type { News } from '../../../src/groups/core/news.ts';
-import { PassingNumbers } from '../../../src/groups/presence/passing-numbers.ts';
+import { EphemeralLimiter } from '../../../src/groups/presence/ephemeral-limiter.ts';
+import type { GroupUpdate } from '../../../src/groups/core/updates.ts';
+import { EphemeralNumbers } from '../../../src/groups/presence/ephemeral-numbers.ts';
 import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { Circle, LaterCircle, Member, NOW } from '../support/circle.ts';
@@ -40,7 +40,7 @@ describe.each([
       }
       const seen = new Set(seenBy(circle));
       expect([...seen]).toEqual(['note < question 1 < answer 1 < question 2 < answer 2']);
-      const { all } = bob.core;
+      const { snapshot: all } = bob.core;
       expect(all).toMatchObject({ entries: expect.arrayContaining([expect.objectContaining({ at: circle.nowMs })]) });
     });
 
@@ -90,7 +90,7 @@ describe.each([
     const heard = ({ news }: Member): unknown[] =>
       news
         .splice(0)
-        .flatMap((one: News) => (one.type === 'now' && one.passing.kind !== 'hello' ? one.passing.data : []));
+        .flatMap((one: GroupUpdate) => (one.type === 'now' && one.passing.kind !== 'hello' ? one.passing.data : []));
 
     test.each([9 * MINUTE_MS, 5 * HOUR_MS, YEAR_MS])(
       'reaches the others after a clock was set back by %d ms, also after a restart',
@@ -99,7 +99,7 @@ describe.each([
         const [ann, bob] = circle.members as [Member, Member];
         const show = (text: string): void => {
           circle.nowMs += 10_000;
-          ann.publish('now', (core) => core.pass('message', text));
+          ann.publish('now', (core) => core.sendEphemeral('message', text));
         };
         ann.aheadMs = aheadMs;
         for (let i = 0; i < 10; i += 1) show(String(i));
@@ -126,7 +126,7 @@ describe.each([
     });
 
     test('is numbered by the time, and once a minute the number goes to disk', () => {
-      const numbers = new PassingNumbers(undefined, NOW);
+      const numbers = new EphemeralNumbers(undefined, NOW);
       const saved = [];
       for (let ms = 0; ms <= 3 * MINUTE_MS; ms += 1_000) {
         expect(numbers.next(NOW + ms)).toBe(NOW + ms);
@@ -137,11 +137,11 @@ describe.each([
       const [first, second] = [numbers.next(NOW - HOUR_MS), numbers.next(NOW - HOUR_MS + MINUTE_MS)];
       expect([first > NOW + 3 * MINUTE_MS, second - first]).toEqual([true, MINUTE_MS]);
       // The same after a restart, whatever came after the last number on disk.
-      expect(new PassingNumbers(NOW, NOW - HOUR_MS).next(NOW - HOUR_MS)).toBeGreaterThan(NOW + MINUTE_MS - 1);
+      expect(new EphemeralNumbers(NOW, NOW - HOUR_MS).next(NOW - HOUR_MS)).toBeGreaterThan(NOW + MINUTE_MS - 1);
     });
 
     test('of a device with the first version counts after its clock was set back, and recorded messages do not', () => {
-      const shares = new FairShare();
+      const shares = new EphemeralLimiter();
       const admits = (number: number, nowMs: number): boolean => shares.admits('ann', number, nowMs);
       const ahead = NOW + 5 * HOUR_MS;
       expect([admits(ahead, NOW), admits(ahead + 10_000, NOW + 10_000)]).toEqual([true, true]);
@@ -152,7 +152,7 @@ describe.each([
     });
 
     test('cannot be played again hours later, when our clock shows the time that the number names', () => {
-      const shares = new FairShare();
+      const shares = new EphemeralLimiter();
       // The numbers of a device whose clock was set back stay ahead.
       const numbers = Array.from({ length: 400 }, (_, minute) => NOW + 5 * HOUR_MS + minute * MINUTE_MS);
       const admitted = numbers.map((number, minute) => shares.admits('ann', number, NOW + minute * MINUTE_MS));
@@ -161,7 +161,7 @@ describe.each([
     });
 
     test('is refused from two days ago, also after our own restart', () => {
-      expect(new FairShare().admits('ann', NOW - 49 * HOUR_MS, NOW)).toBe(false);
+      expect(new EphemeralLimiter().admits('ann', NOW - 49 * HOUR_MS, NOW)).toBe(false);
     });
   });
 });

@@ -1,6 +1,6 @@
 /** Blocks of app entries that a start leaves closed, and all that needs them later. */
 import { expect, test } from '@jest/globals';
-import { newsOfFiles } from '../../../src/groups/attachments/heard-news.ts';
+import { updatesForFiles } from '../../../src/groups/attachments/file-updates.ts';
 import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/saved-group.ts';
 import { entryContentOf } from '../../../src/node/in-group/message.ts';
 import { LaterCircle } from '../support/circle.ts';
@@ -14,7 +14,7 @@ function written(other: Readonly<Record<number, 'chat' | 'photo'>> = {}): Member
   for (let number = 1; number <= 1_030; number += 1) {
     const call = { session: '0'.repeat(12), number, count: number, mark: 'add' };
     const said = entryContentOf('list', { ...call, data: other[number] === 'photo' ? { photo: PHOTO } : number });
-    ann.act((core) => core.say(other[number] === 'chat' ? { data: 'hello' } : said));
+    ann.act((core) => core.append(other[number] === 'chat' ? { data: 'hello' } : said));
   }
   ann.restart();
   return ann;
@@ -49,7 +49,7 @@ test('a newcomer gets the entries of closed blocks, and a member who lacks only 
 
 test('a block with chat or a file is open after a start, so the chat shows and the file is known', () => {
   const ann = written({ 100: 'photo', 300: 'chat' });
-  const [all] = newsOfFiles(ann.core.all, ann.core);
+  const [all] = updatesForFiles(ann.core.snapshot, ann.core);
   const data = all?.type === 'all' ? all.entries.map((entry) => entry.data) : [];
   expect([ann.texts, openAt(ann)]).toEqual([['hello'], 1_030 - 256 - 1]);
   expect(data).toContainEqual(['add', 100, { photo: PHOTO }]);

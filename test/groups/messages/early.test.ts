@@ -27,7 +27,7 @@ test('a message by somebody whom we do not know yet comes again as soon as we kn
       else deliver();
     }
     for (const [mark, sealed] of published)
-      for (const to of cores.keys()) if (to !== by) act(to, (core) => core.heard(mark, sealed));
+      for (const to of cores.keys()) if (to !== by) act(to, (core) => core.receiveBroadcast(mark, sealed));
   };
   const letBobHear = (): void => {
     for (let deliver = toBob.shift(); deliver !== undefined; deliver = toBob.shift()) deliver();
@@ -42,7 +42,7 @@ test('a message by somebody whom we do not know yet comes again as soon as we kn
 
   act(ann!.id, (core) => core.letIn(cat!.id, false, 'Cat'));
   meet(ann!.id, cat!.id);
-  act(cat!.id, (core) => core.say({ data: 'hello' }));
+  act(cat!.id, (core) => core.append({ data: 'hello' }));
   expect(shownByBob).toEqual([]);
   letBobHear();
   expect(shownByBob).toEqual(['hello']);

@@ -98,7 +98,7 @@ test('a receipt takes no poke between current members, and one that waits outliv
   await world.until(ann.trip.send('two'));
   await world.settle(100);
   expect(bob.texts).toEqual(['one', 'two']);
-  const got = jest.spyOn(GroupCore.prototype, 'got');
+  const got = jest.spyOn(GroupCore.prototype, 'sendReceipts');
   world.network.cut('host-0', 'host-1');
   await world.settle(2_000);
   expect(got.mock.calls).toEqual([[[ann.id]]]);
@@ -107,9 +107,9 @@ test('a receipt takes no poke between current members, and one that waits outliv
 
 test('a Receipt record counts only if it comes from a member', () => {
   const [ann, bob] = new Circle('Ann', 'Bob').members as [Member, Member];
-  ann.act((core) => core.heardReceipt(idOf(9), [0, 50]));
+  ann.act((core) => core.receiveReceipt(idOf(9), [0, 50]));
   expect(ann.core.past.number).toBe(0);
-  const { news } = ann.core.during(NOW, () => ann.core.heardReceipt(bob.identity.id, [0, 50]));
+  const { news } = ann.core.during(NOW, () => ann.core.receiveReceipt(bob.identity.id, [0, 50]));
   expect(news).toContainEqual({ type: 'now', passing: expect.objectContaining({ kind: 'got' }) });
   expect(ann.core.past.number).toBe(50);
 });
@@ -125,7 +125,7 @@ test.each([
   bytes[40]! ^= 1;
   const sealed = new Keyring(circle.secret).seal(mark, bytes)!;
   const { id } = (from === 'a relay' ? cat : bob).identity;
-  const { news } = ann.core.during(circle.nowMs, () => ann.core.heard(mark, sealed, id));
+  const { news } = ann.core.during(circle.nowMs, () => ann.core.receiveBroadcast(mark, sealed, id));
   expect(news.length > 0).toBe(isTaken);
 });
 
@@ -136,7 +136,7 @@ test('a receiver hashes each message of a run once, and still notices a run that
   const hear = (from: number, before: Uint8Array | undefined): readonly string[] => {
     const run = Array.from({ length: 10 }, (_, i) => (before = bob.sign([from + i, NOW, 'hi', linkTo(before)])));
     const sealed = run.map((bytes) => ring.seal('said', bytes));
-    const { news } = ann.core.during(NOW, () => ann.core.broadcasts.heardRun(sealed));
+    const { news } = ann.core.during(NOW, () => ann.core.broadcasts.receiveBatch(sealed));
     return news.flatMap((one) => (one.type === 'event' ? one.event.name : []));
   };
   const hash = jest.spyOn(primitives(), 'sha256Hex');
@@ -172,7 +172,7 @@ describe('a routine heartbeat', () => {
   test('is no answer to a device that asks, however recent it is', () => {
     const [ann, bob] = [idOf(1), idOf(2)];
     const presence = new Presence(ann);
-    const asks = (nowMs: number): boolean => presence.heard(bob, { nextMs: 60_000, asks: [ann] }, nowMs);
+    const asks = (nowMs: number): boolean => presence.receive(bob, { nextMs: 60_000, asks: [ann] }, nowMs);
     presence.next(true, NOW);
     expect(presence.next(false, NOW + 10_000).isRoutine).toBe(true);
     expect(asks(NOW + 10_100)).toBe(true);

@@ -66,7 +66,7 @@ class Device {
     const plan = this.presence.next(false, nowMs);
     for (const other of devices) {
       if (other === this || other.isGone) continue;
-      const isAsked = other.presence.heard(this.id, { status: null, ...(this.#kind !== 'old' && plan) }, nowMs);
+      const isAsked = other.presence.receive(this.id, { status: null, ...(this.#kind !== 'old' && plan) }, nowMs);
       if (isAsked && other.#kind !== 'old') other.sign();
       else if (nowMs >= other.#tickedMs + TICK_MS) other.tick(true);
     }

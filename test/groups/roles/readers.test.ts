@@ -2,7 +2,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
 import { implementationOf } from '../../../src/base/util/facade.ts';
-import { MessageFiles } from '../../../src/groups/attachments/group-files.ts';
+import { MessageFiles } from '../../../src/groups/attachments/message-files.ts';
 import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { MessageLog } from '../../../src/groups/messages/log.ts';
 import { CoreRoles } from '../../../src/groups/roles/core-roles.ts';
@@ -164,7 +164,9 @@ test('take-backs of a reader are no void messages, unless they take nothing back
   expect(ann.texts).toEqual(['one', 'two']);
   const changes = { id: `${bob.id}/${'9'.padStart(16, '0')}`, isTakenBack: true };
   for (let i = 0; i < 20; i += 1)
-    await world.until((implementationOf(bob.trip) as GroupHandle).command((core) => core.say({ data: null, changes })));
+    await world.until(
+      (implementationOf(bob.trip) as GroupHandle).command((core) => core.append({ data: null, changes })),
+    );
   await world.settle();
   expect(ann.texts).toEqual([]);
 });
@@ -191,7 +193,7 @@ test('files learn of no void message or call, neither live nor at a start', asyn
   const [ann, bob] = await withReader(world);
   const list = await listAt(world, bob);
   changeClients();
-  const hear = jest.spyOn(MessageFiles.prototype, 'hear');
+  const hear = jest.spyOn(MessageFiles.prototype, 'onUpdate');
   await list.add('void');
   await bob.say('void');
   await ann.stop();

@@ -1,18 +1,18 @@
 /** Cat, a friend who keeps for a group. Its members visit her one after the other. */
 import type { GroupCore } from '../../../src/groups/core/group-core.ts';
-import type { KeeperWish } from '../../../src/groups/keepers/client/group-keepers.ts';
-import type { Keeping } from '../../../src/groups/keepers/client/keeping.ts';
+import type { KeeperRequest } from '../../../src/groups/keepers/client/group-keepers.ts';
+import type { KeeperSync } from '../../../src/groups/keepers/client/keeper-sync.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { MAX_LETTER_BYTES } from '../../../src/groups/keepers/server/wire.ts';
-import { tipOf } from '../../../src/groups/keepers/server/tip.ts';
-import { KeeperCircle as KeeperCircle, HonestKeeper } from '../../../src/tools/sim/keepers/circle.ts';
+import { MAX_MAILBOX_ITEM_BYTES } from '../../../src/groups/keepers/server/wire.ts';
+import { hashOfItem } from '../../../src/groups/keepers/server/item-hash.ts';
+import { KeeperCircle, HonestKeeper } from '../../../src/tools/sim/keepers/circle.ts';
 import type { Codec } from '../../../src/tools/sim/keepers/circle.ts';
 import type { Member } from './circle.ts';
 
 const CAT = 'c'.repeat(64) as PeerId;
 
 export class Cat {
-  readonly #shelves = new HonestKeeper(new KeeperCircle({ hashOf: tipOf } as Codec), CAT);
+  readonly #shelves = new HonestKeeper(new KeeperCircle({ hashOf: hashOfItem } as Codec), CAT);
   readonly letters: { readonly to: PeerId; readonly bytes: Uint8Array }[] = [];
   /** Members who are no friends of hers. */
   readonly strangers = new Set<Member>();
@@ -38,19 +38,19 @@ export class Cat {
     for (let wish = member.wishes.shift(); wish !== undefined; wish = member.wishes.shift()) this.#do(member, wish);
   }
 
-  #do(member: Member, wish: KeeperWish): void {
+  #do(member: Member, wish: KeeperRequest): void {
     const { nowMs } = member;
-    const said = (run: (keeping: Keeping) => void): void => void member.act((core) => core.keepers.run(run));
+    const said = (run: (keeping: KeeperSync) => void): void => void member.act((core) => core.keepers.run(run));
     if (wish.keeper !== CAT) return;
     const isFriend = !this.strangers.has(member);
     if (wish.type === 'follow') {
       if (isFriend) member.act((core) => core.keepers.introduced(CAT, ['ws://cat.example']));
       said((keeping) => keeping.linked(wish.shelf));
-      said((keeping) => keeping.told(wish.shelf, this.#shelves.state(wish.shelf), nowMs));
+      said((keeping) => keeping.receivedState(wish.shelf, this.#shelves.state(wish.shelf), nowMs));
     } else if (wish.type === 'close') this.#shelves.close(wish.shelf);
     else if (wish.type === 'post') {
       const isAllowed = isFriend || this.#begun.has(wish.post.shelf);
-      if (isAllowed && wish.post.bytes.length <= MAX_LETTER_BYTES) this.letters.push(wish.post);
+      if (isAllowed && wish.post.bytes.length <= MAX_MAILBOX_ITEM_BYTES) this.letters.push(wish.post);
     } else if (wish.type === 'ask')
       said((keeping) =>
         keeping.summarized(wish.shelf, wish.chain, this.#shelves.summary(wish.shelf, wish.chain), nowMs),

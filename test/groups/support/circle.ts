@@ -8,13 +8,13 @@ import type { GroupCredentials } from '../../../src/groups/keys/credentials.ts';
 import * as earlierRules from '../../../src/groups/membership/legacy-rules-chunk.ts';
 import { provideLegacyRules } from '../../../src/groups/protocol.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
-import * as keeperCode from '../../../src/groups/keepers/client/keeper-code.ts';
-import type { Outcome } from '../../../src/groups/core/outcome.ts';
-import type { Keep } from '../../../src/groups/messages/kept-messages.ts';
-import type { KeeperWish } from '../../../src/groups/keepers/client/group-keepers.ts';
+import * as keeperCode from '../../../src/groups/keepers/client/keeper-chunk.ts';
+import type { EventOutcome } from '../../../src/groups/core/event-outcome.ts';
+import type { Retention } from '../../../src/groups/messages/message-store.ts';
+import type { KeeperRequest } from '../../../src/groups/keepers/client/group-keepers.ts';
 import type { Entry } from '../../../src/groups/messages/log.ts';
-import type { KnownPerson, News } from '../../../src/groups/core/news.ts';
-import { Order } from '../../../src/groups/messages/order.ts';
+import type { KnownPerson, GroupUpdate } from '../../../src/groups/core/updates.ts';
+import { CausalOrder } from '../../../src/groups/messages/message-order.ts';
 import { Keyring, SECRET_BYTES, shortHash, signed } from '../../../src/groups/keys/group-crypto.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import { encodePayload } from '../../../src/marks/payload.ts';
@@ -26,7 +26,7 @@ import type { Identity } from '../../../src/transport/identity.ts';
 provideLegacyRules(earlierRules);
 
 export const NOW = 1_700_000_000_000;
-const KEEP: Keep = { messages: 10_000, bytes: 2 ** 24 };
+const KEEP: Retention = { messages: 10_000, bytes: 2 ** 24 };
 
 export class Circle {
   readonly secret: Uint8Array = new Uint8Array(32).fill(1);
@@ -87,7 +87,7 @@ export class Circle {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       this.nowMs += 5_000;
       for (const member of this.members) {
-        if (this.nowMs % 10_000 === 0) member.publish('now', (core) => core.here(null));
+        if (this.nowMs % 10_000 === 0) member.publish('now', (core) => core.sendHeartbeat(null));
         member.act((core) => core.tick());
       }
       this.settle();
@@ -106,9 +106,9 @@ export class Member {
   readonly identity: Identity;
   readonly creator: Identity['id'];
   readonly person: Identity['id'];
-  readonly news: News[] = [];
+  readonly news: GroupUpdate[] = [];
   /** What it wants of keepers. Nobody here does it. */
-  readonly wishes: KeeperWish[] = [];
+  readonly wishes: KeeperRequest[] = [];
   core!: GroupCore;
   saved = new Map<string, unknown>();
   /** How far the clock is ahead. */
@@ -193,7 +193,7 @@ export class Member {
   }
 
   say(data: unknown): void {
-    this.publish('said', (core) => core.say({ data: data }));
+    this.publish('said', (core) => core.append({ data: data }));
   }
 
   publish(_mark: 'said' | 'now', make: (core: GroupCore) => void): void {
@@ -226,12 +226,12 @@ export class Member {
   /** @returns whether it may travel on */
   hear(mark: 'said' | 'now', sealed: Uint8Array): boolean {
     let travels = false;
-    this.act((core) => (travels = core.heard(mark, sealed)));
+    this.act((core) => (travels = core.receiveBroadcast(mark, sealed)));
     return travels;
   }
 
   get people(): readonly KnownPerson[] {
-    const { all } = this.core;
+    const { snapshot: all } = this.core;
     return all.type === 'all' ? all.people : [];
   }
 
@@ -240,14 +240,14 @@ export class Member {
   }
 
   get entries(): readonly Entry[] {
-    const { all } = this.core;
+    const { snapshot: all } = this.core;
     return all.type === 'all' ? all.entries : [];
   }
 
   /** What the member reads, in order. */
   get texts(): readonly unknown[] {
     const { entries } = this;
-    const order = new Order();
+    const order = new CausalOrder();
     for (const entry of entries) order.add(entry);
     return [...entries]
       .sort(
@@ -258,7 +258,7 @@ export class Member {
       .map(({ data }) => data);
   }
 
-  #perform({ saves, news, published, told, wishes }: Outcome): void {
+  #perform({ saves, news, published, told, wishes }: EventOutcome): void {
     this.wishes.push(...wishes);
     for (const [key, value] of saves) {
       if (value === undefined) this.saved.delete(key);
@@ -269,7 +269,7 @@ export class Member {
     for (const [mark, sealed] of published) if (this.isOnline) this.circle.spread(mark, sealed, this);
   }
 
-  #tell({ to, sealed, isGift }: Outcome['told'][number]): void {
+  #tell({ to, sealed, isGift }: EventOutcome['told'][number]): void {
     const { length } = sealed;
     if (length > DEFAULT_NODE_LIMITS.maxPayloadBytes) throw new Error(`${length} bytes are no message`);
     const other = this.others.find(({ identity }) => identity.id === to);

@@ -1,7 +1,7 @@
 /** A friend who says that it keeps, and does what the dice say. */
 import type { PeerId } from '../../../src/base/ids.ts';
-import { isShelfState } from '../../../src/groups/keepers/server/wire.ts';
-import type { Put, ShelfState } from '../../../src/groups/keepers/server/wire.ts';
+import { isKeeperStoreState } from '../../../src/groups/keepers/server/wire.ts';
+import type { Put, KeeperStoreState } from '../../../src/groups/keepers/server/wire.ts';
 import type { Random } from '../../../src/base/random.ts';
 import type { HonestKeeper, KeeperEnd } from '../../../src/tools/sim/keepers/circle.ts';
 
@@ -11,7 +11,7 @@ export class LyingKeeper implements KeeperEnd {
   readonly #honest: HonestKeeper;
   readonly #random: Random;
   /** What it has said before, to say it again. */
-  readonly #states: ShelfState[] = [];
+  readonly #states: KeeperStoreState[] = [];
   readonly #bytes: Uint8Array[] = [];
   /** What was on its disk once, to go back to it. */
   #backup = new Map<string, unknown>();
@@ -59,7 +59,7 @@ export class LyingKeeper implements KeeperEnd {
     this.#honest.close(shelf);
   }
 
-  state(shelf: string): ShelfState {
+  state(shelf: string): KeeperStoreState {
     return this.#honest.state(shelf);
   }
 
@@ -73,7 +73,7 @@ export class LyingKeeper implements KeeperEnd {
     return [items.flatMap((item) => this.#twistedBytes(item)), isShort ? this.#random.below(last + 2) : last];
   }
 
-  twisted(state: ShelfState): readonly ShelfState[] {
+  twisted(state: KeeperStoreState): readonly KeeperStoreState[] {
     if (!this.isLying) return [state];
     this.#states.push(state);
     const old = this.#states[this.#random.below(this.#states.length)]!;
@@ -87,7 +87,7 @@ export class LyingKeeper implements KeeperEnd {
       case 3:
         return [old, state];
       case 4:
-        return [this.#garbled(state)].filter(isShelfState);
+        return [this.#garbled(state)].filter(isKeeperStoreState);
       default:
         return [state];
     }

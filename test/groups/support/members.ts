@@ -4,8 +4,8 @@
  */
 import { MessageLog } from '../../../src/groups/messages/log.ts';
 import type { Entry } from '../../../src/groups/messages/log.ts';
-import { Sync } from '../../../src/groups/sync/sync.ts';
-import type { Replica, SyncMessage } from '../../../src/groups/sync/sync.ts';
+import { AntiEntropy } from '../../../src/groups/sync/anti-entropy.ts';
+import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 
 export function idOf(number: number): PeerId {
@@ -15,7 +15,7 @@ export function idOf(number: number): PeerId {
 export class TestMember {
   readonly id: PeerId;
   readonly log: MessageLog = new MessageLog(() => Infinity);
-  readonly sync: Sync;
+  readonly sync: AntiEntropy;
   readonly sent: { readonly to: PeerId; readonly message: SyncMessage }[] = [];
   /** Messages that came in a difference, and how many of them it had already. */
   received = 0;
@@ -23,7 +23,7 @@ export class TestMember {
 
   constructor(id: PeerId) {
     this.id = id;
-    this.sync = new Sync(
+    this.sync = new AntiEntropy(
       {
         send: (to, message) => this.sent.push({ to, message }),
         hashOf: JSON.stringify,

@@ -6,8 +6,8 @@ import type { GroupCredentials } from '../../../src/groups/keys/credentials.ts';
 import * as earlierRules from '../../../src/groups/membership/legacy-rules-chunk.ts';
 import { provideLegacyRules } from '../../../src/groups/protocol.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
-import type { GossipMark, Outcome as Followed } from '../../../src/groups/core/outcome.ts';
-import type { News } from '../../../src/groups/core/news.ts';
+import type { GossipMark, EventOutcome as Followed } from '../../../src/groups/core/event-outcome.ts';
+import type { GroupUpdate } from '../../../src/groups/core/updates.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { Heap } from '../../../src/tools/sim/heap.ts';
@@ -182,7 +182,7 @@ class World {
     const text = `${this.#count} `.padEnd(this.chance(0.1) ? 2 * MAX_PAYLOAD_BYTES : 20, '.');
     const atMs = this.nowMs;
     by.act(
-      (core) => core.say({ data: text }),
+      (core) => core.append({ data: text }),
       () => this.said.push({ text, by, atMs }),
     );
   }
@@ -209,7 +209,7 @@ class World {
   #countForgetful(devices: readonly Device[]): number {
     for (const link of this.links) link.cut();
     const readers = (device: Device): string => {
-      const [[, sealed] = []] = device.core.during(this.nowMs, () => device.core.say({ data: 'hello' })).published;
+      const [[, sealed] = []] = device.core.during(this.nowMs, () => device.core.append({ data: 'hello' })).published;
       return devices.flatMap((other) => (sealed !== undefined && other.reads(sealed) ? other.name : [])).join();
     };
     const readersBefore = devices.map(readers);
@@ -272,13 +272,13 @@ class Device {
 
   /** The members and messages that the app shows, as text. */
   get state(): string {
-    const { people } = this.core.all as Extract<News, { type: 'all' }>;
+    const { people } = this.core.snapshot as Extract<GroupUpdate, { type: 'all' }>;
     const inside = people.flatMap((person) => person.inside.map((device) => `${person.name} ${device}`));
     return JSON.stringify([inside.sort(), [...this.#shown.values()].sort()]);
   }
 
   isKnown({ id }: Device): boolean {
-    const { people } = this.core.all as Extract<News, { type: 'all' }>;
+    const { people } = this.core.snapshot as Extract<GroupUpdate, { type: 'all' }>;
     return people.some(({ inside }) => inside.includes(id));
   }
 
@@ -288,7 +288,7 @@ class Device {
 
   reads(sealed: Uint8Array): boolean {
     let isRead = false;
-    this.core.during(this.#world.nowMs, () => (isRead = this.core.heard('said', sealed)));
+    this.core.during(this.#world.nowMs, () => (isRead = this.core.receiveBroadcast('said', sealed)));
     return isRead;
   }
 
@@ -304,13 +304,13 @@ class Device {
     const { secret, devices, nowMs, newSecret } = this.#world;
     const credentials = { creator: devices[0]?.id ?? this.id, secret, rules: this.#world.scenario.rules };
     this.core = coreOf(this.#identity, this.name, credentials, new Map(this.#disk), nowMs, newSecret);
-    this.#show(this.core.all);
+    this.#show(this.core.snapshot);
   }
 
   /** Every ten seconds a sign of life. */
   #tick(isHere: boolean): void {
     this.later(TICK_MS, () => {
-      if (isHere) this.act((core) => core.here(null));
+      if (isHere) this.act((core) => core.sendHeartbeat(null));
       this.act((core) => core.tick());
       this.#tick(!isHere);
     });
@@ -323,7 +323,7 @@ class Device {
   }
 
   heard(mark: GossipMark, sealed: Uint8Array): void {
-    this.act((core) => core.heard(mark, sealed));
+    this.act((core) => core.receiveBroadcast(mark, sealed));
   }
 
   /**
@@ -376,7 +376,7 @@ class Device {
     if (this.killIn < 0) throw new Killed();
   }
 
-  #show(news: News): void {
+  #show(news: GroupUpdate): void {
     if (news.type === 'all') this.#shown = new Map();
     if (news.type !== 'all' && news.type !== 'messages' && news.type !== 'dropped') return;
     for (const { author, number, data } of news.entries) {

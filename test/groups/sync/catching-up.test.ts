@@ -1,6 +1,6 @@
 /** What members miss, and how they get it. */
 import { describe, expect, test } from '@jest/globals';
-import type { Replica } from '../../../src/groups/sync/sync.ts';
+import type { Replica } from '../../../src/groups/sync/anti-entropy.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { Circle, LaterCircle } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';
@@ -124,11 +124,11 @@ describe.each([
     const circle = new Group('Ann', 'Bob', 'Cat', 'Dan');
     const [ann, bob, cat, dan] = circle.members as [Member, Member, Member, Member];
     const plan = { nextMs: 10_000, asks: [], isNew: false };
-    for (const member of [bob, cat]) member.publish('now', (core) => core.here(`I am ${member.name}`, plan));
-    cat.publish('now', (core) => core.pass('gone', null));
+    for (const member of [bob, cat]) member.publish('now', (core) => core.sendHeartbeat(`I am ${member.name}`, plan));
+    cat.publish('now', (core) => core.sendEphemeral('gone', null));
     dan.restart();
     for (const { news } of circle.members) news.length = 0;
-    dan.publish('now', (core) => core.here(null, { ...plan, isNew: true }));
+    dan.publish('now', (core) => core.sendHeartbeat(null, { ...plan, isNew: true }));
     const told = dan.news.flatMap((news) =>
       news.type === 'now' && news.passing.kind === 'told' ? [news.passing] : [],
     );

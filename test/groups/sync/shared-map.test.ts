@@ -15,7 +15,7 @@ const put = (member: Member, values: Readonly<Record<string, unknown>>): boolean
   member.circle.settle();
   return isRefused;
 };
-const read = ({ core }: Member): unknown => core.all.type === 'all' && Object.fromEntries(core.all.map);
+const read = ({ core }: Member): unknown => core.snapshot.type === 'all' && Object.fromEntries(core.snapshot.map);
 
 /** A device without a group. Its signature is a byte that says whether it is genuine. */
 class Device {

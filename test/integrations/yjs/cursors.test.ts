@@ -54,7 +54,7 @@ function sees(desk: Desk, ...cursors: unknown[]): Promise<void> {
 /** Resolves when everything that waits to be sent has arrived: all documents wait equally long. */
 async function arrived(from: Group<string>, to: Group<string>): Promise<void> {
   const heard = firstValueFrom(
-    (implementationOf(to) as GroupHandle).passing$.pipe(
+    (implementationOf(to) as GroupHandle).ephemeral$.pipe(
       filter(({ kind, data }) => kind === 'see/doc/last' && data instanceof Uint8Array),
     ),
   );
@@ -77,12 +77,12 @@ describe('cursors', () => {
     open(ann, { state: { name: 'Ann' } });
     await arrived(ann, bob);
     const atBob = implementationOf(bob) as GroupHandle;
-    const answer = firstValueFrom(atBob.passing$.pipe(filter(({ kind }) => kind === 'see/doc/notes')));
+    const answer = firstValueFrom(atBob.ephemeral$.pipe(filter(({ kind }) => kind === 'see/doc/notes')));
     const awareness = new Awareness(new Y.Doc());
     awarenesses.push(awareness);
     awareness.setLocalState({ name: 'Bob' });
     const data = encodeAwarenessUpdate(awareness, [awareness.clientID]);
-    await atBob.command((core) => core.pass('see/doc/notes', data));
+    await atBob.command((core) => core.sendEphemeral('see/doc/notes', data));
     expect(await answer).toMatchObject({ kind: 'see/doc/notes', data: expect.any(Uint8Array) });
   });
 
@@ -106,7 +106,7 @@ describe('cursors', () => {
     const atBob = open(bob);
     const atAnn = open(ann, { state: { name: 'Ann' } });
     await sees(atBob, { name: 'Ann' });
-    await atAnn.group.command((core) => core.pass('gone', null));
+    await atAnn.group.command((core) => core.sendEphemeral('gone', null));
     await sees(atBob);
     await atAnn.group.show('back');
     atAnn.awareness.setLocalState({ name: 'Ann, again' });
@@ -123,7 +123,7 @@ describe('cursors', () => {
     await sees(atBob, { on: 'the laptop' });
     const atLast = open(atTablet, { state: { on: 'the tablet' } });
     await sees(atBob, { on: 'the laptop' }, { on: 'the tablet' });
-    await atLast.group.command((core) => core.pass('gone', null));
+    await atLast.group.command((core) => core.sendEphemeral('gone', null));
     await sees(atBob, { on: 'the laptop' });
   });
 
@@ -136,7 +136,7 @@ describe('cursors', () => {
     await sees(atBob, { name: 'Ann' });
     await arrived(ann, bob);
     const heard: unknown[] = [];
-    atBob.group.passing$.pipe(filter(({ kind }) => kind === 'see/doc/notes')).subscribe((each) => heard.push(each));
+    atBob.group.ephemeral$.pipe(filter(({ kind }) => kind === 'see/doc/notes')).subscribe((each) => heard.push(each));
     // As Yjs does every 15 s. It drops states that were updated more than 30 s ago.
     awareness.setLocalState(awareness.getLocalState());
     await arrived(ann, bob);
@@ -169,7 +169,7 @@ describe('cursors', () => {
     await sees(atAnn, { says: 'rude words' });
     await ann.mute(mal.id);
     expect(seen(atAnn)).toEqual([]);
-    const heard = firstValueFrom(atAnn.group.passing$);
+    const heard = firstValueFrom(atAnn.group.ephemeral$);
     awareness.setLocalState({ says: 'more rude words' });
     await heard;
     expect(seen(atAnn)).toEqual([]);
@@ -199,7 +199,7 @@ describe('cursors', () => {
     const tell = async (clock: number, state: unknown): Promise<void> => {
       meta.set(clientID, { clock, lastUpdated: 0 });
       const data = encodeAwarenessUpdate(awareness, [clientID], new Map([[clientID, state as object]]));
-      await (implementationOf(ann) as GroupHandle).command((core) => core.pass('see/doc/notes', data));
+      await (implementationOf(ann) as GroupHandle).command((core) => core.sendEphemeral('see/doc/notes', data));
     };
     await tell(30, { at: 30 });
     await sees(atBob, { at: 30 });
@@ -218,7 +218,7 @@ describe('cursors', () => {
     await sees(atBob, { at: 'old' });
     open(ann, { state: { at: 'new' } });
     await sees(atBob, { at: 'new' });
-    const heard = firstValueFrom(atBob.group.passing$);
+    const heard = firstValueFrom(atBob.group.ephemeral$);
     void old.cursors.leave();
     await heard;
     expect(seen(atBob)).toEqual([{ at: 'new' }]);
@@ -229,7 +229,7 @@ describe('cursors', () => {
     const name = `doc/${'é'.repeat(100)}`;
     const atBob = open(bob, { name });
     const other = open(bob, { name: `${name}2` });
-    const kind = firstValueFrom((implementationOf(bob) as GroupHandle).passing$.pipe(map((passing) => passing.kind)));
+    const kind = firstValueFrom((implementationOf(bob) as GroupHandle).ephemeral$.pipe(map((passing) => passing.kind)));
     open(ann, { name, state: { name: 'Ann' } });
     await sees(atBob, { name: 'Ann' });
     expect(seen(other)).toEqual([]);
@@ -240,7 +240,7 @@ describe('cursors', () => {
   test('a device that shows nothing sends nothing when Yjs renews its state', async () => {
     const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
     const heard: unknown[] = [];
-    (implementationOf(bob) as GroupHandle).passing$
+    (implementationOf(bob) as GroupHandle).ephemeral$
       .pipe(filter(({ kind }) => kind === 'see/doc/notes'))
       .subscribe(({ data }) => heard.push(data));
     const { awareness } = open(ann);

@@ -145,7 +145,7 @@ describe('documents', () => {
     const group = implementationOf(await bob.node.group('home')) as GroupHandle;
     // The last one builds on a change that nobody has.
     for (const data of [new Uint8Array([1, 2, 3, 255]), 'hello', parts[2]])
-      await group.command((core) => core.pass('doc/doc', data));
+      await group.command((core) => core.sendEphemeral('doc/doc', data));
     bob.list.push(['eggs']);
     await until(ann, () => ann.list.length === 2);
     expect([ann.notes.toString(), ann.provider.doc.store.pendingStructs]).toEqual(['', null]);
@@ -174,7 +174,7 @@ describe('documents', () => {
       const state = { name: 'Mallory' };
       for (const client of clients) liar.meta.set(client, { clock: 99, lastUpdated: 0 });
       await group.command((core) =>
-        core.pass(
+        core.sendEphemeral(
           'see/doc/doc',
           encodeAwarenessUpdate(liar, clients, new Map(clients.map((client) => [client, state]))),
         ),

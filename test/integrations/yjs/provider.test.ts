@@ -68,7 +68,7 @@ describe('the provider, as editors use it', () => {
     await sees((states) => !JSON.stringify(states).includes('Ann'));
     atAnn.doc.getText('notes').insert(0, 'milk ');
     await atAnn.whenSaved;
-    const heard = firstValueFrom((implementationOf(ann) as GroupHandle).passing$);
+    const heard = firstValueFrom((implementationOf(ann) as GroupHandle).ephemeral$);
     atBob.doc.getText('notes').insert(0, 'tea ');
     await heard;
     expect([atAnn, atBob].map(({ doc }) => doc.getText('notes').toString())).toEqual(['milk ', 'tea ']);
@@ -117,7 +117,7 @@ describe('the provider, as editors use it', () => {
 
   test('a document that shows no cursors costs no messages about them', async () => {
     const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
-    const heard = firstValueFrom((implementationOf(bob) as GroupHandle).passing$);
+    const heard = firstValueFrom((implementationOf(bob) as GroupHandle).ephemeral$);
     openDoc(bob, 'list');
     const list = openDoc(ann, 'list');
     await new Promise<unknown>((resolve) => list.once('sync', resolve));

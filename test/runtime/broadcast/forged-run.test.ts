@@ -41,7 +41,7 @@ test.each([
   for (const { id } of [bob, mal]) core.during(NOW, () => void core.letIn(id, false, id.slice(0, 8)));
   const ring = new Keyring(credentials.secret);
   let verdicts: readonly boolean[] = [];
-  core.during(NOW, () => void (verdicts = core.broadcasts.heardRun(run.map((bytes) => ring.seal('said', bytes)))));
-  const { all } = core;
+  core.during(NOW, () => void (verdicts = core.broadcasts.receiveBatch(run.map((bytes) => ring.seal('said', bytes)))));
+  const { snapshot: all } = core;
   expect([all.type === 'all' && all.entries.map(({ data }) => data), verdicts]).toEqual([kept, relayed]);
 });

@@ -12,7 +12,7 @@ import { idOfGroup, topicOf } from '../../keys/credentials.ts';
 import { FOLDER, GROUP, GROUPS } from '../../invites/directory-agent.ts';
 import type { SavedGroup } from '../../invites/directory-agent.ts';
 import { protocolOf } from '../../group-chunk.ts';
-import { LAST_PASSING, LETTERS, NEXT_NUMBER } from '../../core/saved-group.ts';
+import { LAST_EPHEMERAL, MAILBOX_SECRET, NEXT_NUMBER } from '../../core/saved-group.ts';
 import { authorOf } from '../../keys/group-crypto.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
@@ -65,7 +65,7 @@ const MEMBERSHIP_LOG_KEY = 'roll';
 /** The name of a spare key, which nobody sees. */
 const SPARE_KEY_NAME = 'backup';
 /** These belong to the device that saved them. */
-const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_PASSING, LETTERS];
+const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_EPHEMERAL, MAILBOX_SECRET];
 
 /** @param name what the user is called, if somebody has said so */
 export async function makeBackup(

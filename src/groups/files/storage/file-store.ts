@@ -2,7 +2,7 @@
  * Where the files of a group lie: `#file-store` in package.json picks a folder in the node's `dir`, or a database of
  * the page. Types only.
  */
-import type { StoredFile } from './fair-room.ts';
+import type { StoredFile } from './file-eviction.ts';
 
 /** Something to attach. A text is the path of a file, in Node. Streams can be those of the web or of Node. */
 export type FileSource =

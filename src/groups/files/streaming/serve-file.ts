@@ -1,8 +1,8 @@
 /** Gives a file of a group to a browser over HTTP, also while it is still coming. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { headOf, rangeOf } from './film-request.ts';
-import type { GroupFile } from '../port.ts';
+import { headOf, rangeOf } from './range-request.ts';
+import type { GroupFile } from '../file-types.ts';
 
 /**
  * Answers a request for all of a file or for a part of it, so an `<img>`, an `<audio>` and a `<video>` can have it as

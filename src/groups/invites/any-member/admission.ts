@@ -12,7 +12,7 @@ import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../..
 import type { SavedGroup } from '../directory-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { AnyHandle } from '../../lifecycle/open-groups.ts';
-import { refusalOf } from '../../api/refusals.ts';
+import { refusalOf } from '../../api/refusal-errors.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './link-port.ts';

@@ -16,7 +16,7 @@ import type { PeerContact } from '../directory-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { LinkOptions } from '../../api/handle-port.ts';
 import type { AnyHandle } from '../../lifecycle/open-groups.ts';
-import { refusalOf } from '../../api/refusals.ts';
+import { refusalOf } from '../../api/refusal-errors.ts';
 import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
 import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, withRemovedUser } from './link-keys.ts';
 import type { LinkKey } from './link-keys.ts';
@@ -146,7 +146,7 @@ export class OwnLinks {
     });
     if (![...online].some((device) => device !== our)) return;
     // Neighbours have just been told of the statements, and have yet to ask for them.
-    const delivered$ = handle.news$.pipe(
+    const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),
       filter(({ isDelivered }) => isDelivered),
@@ -158,7 +158,7 @@ export class OwnLinks {
   follow(handle: AnyHandle): void {
     if (this.#followed.has(handle)) return;
     this.#followed.set(handle, { failedMs: -Infinity, mirrored: undefined });
-    handle.news$.subscribe(({ type }) => (type === 'people' || type === 'sync') && void this.maintain(handle));
+    handle.updates$.subscribe(({ type }) => (type === 'people' || type === 'sync') && void this.maintain(handle));
     void this.maintain(handle);
   }
 

@@ -7,16 +7,16 @@
 import { concat } from '../../../base/util/concat.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
 
-export interface Item {
+export interface ChainItem {
   /** The hash of the item before, in hex. `undefined` for the first one. */
   readonly before: string | undefined;
   readonly isWhole: boolean;
   readonly content: Uint8Array;
 }
 
-export interface Chain {
+export interface ResolvedChain {
   /** The items that add up to the newest state, in order. */
-  readonly items: readonly Item[];
+  readonly items: readonly ChainItem[];
   /** The hashes of the items that no other one names. More than one if two devices wrote side by side. */
   readonly ends: readonly string[];
   /** The hashes of items that are needed, and not there. */
@@ -27,7 +27,7 @@ const HASH_BYTES = 16;
 const CONTENT_AT: number = 1 + HASH_BYTES;
 const NO_HASH: string = '0'.repeat(2 * HASH_BYTES);
 
-export function writeItem({ before, isWhole, content }: Item): Uint8Array {
+export function writeItem({ before, isWhole, content }: ChainItem): Uint8Array {
   const head = new Uint8Array(CONTENT_AT);
   head[0] = isWhole ? 1 : 0;
   if (before !== undefined) writeHex(before, head, 1, HASH_BYTES);
@@ -35,7 +35,7 @@ export function writeItem({ before, isWhole, content }: Item): Uint8Array {
 }
 
 /** @returns `undefined` for other bytes, such as an item of a later version */
-export function readItem(bytes: Uint8Array): Item | undefined {
+export function readItem(bytes: Uint8Array): ChainItem | undefined {
   if (bytes.length < CONTENT_AT || bytes[0]! > 1) return undefined;
   const before = readHex(bytes, 1, HASH_BYTES);
   return {
@@ -46,13 +46,13 @@ export function readItem(bytes: Uint8Array): Item | undefined {
 }
 
 /** Follows the hashes from the newest items back to the newest whole one. @param items by their hashes, in any order */
-export function readChain(items: ReadonlyMap<string, Item>): Chain {
+export function readChain(items: ReadonlyMap<string, ChainItem>): ResolvedChain {
   const named = new Set([...items.values()].map(({ before }) => before));
   const ends = [...items.keys()].filter((hash) => !named.has(hash));
-  const found = new Map<string, Item>();
+  const found = new Map<string, ChainItem>();
   const missing = new Set<string>();
   for (const end of ends) {
-    const way = new Map<string, Item>();
+    const way = new Map<string, ChainItem>();
     for (let hash: string | undefined = end; hash !== undefined && !found.has(hash) && !way.has(hash);) {
       const item = items.get(hash);
       if (item === undefined) missing.add(hash);

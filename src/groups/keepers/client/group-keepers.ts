@@ -3,26 +3,26 @@
  * what it wants of them.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { tipOf } from '../server/tip.ts';
+import { hashOfItem } from '../server/item-hash.ts';
 import type { Post, Put } from '../server/wire.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import { mix32 } from '../../../base/random.ts';
 import type { FormerKeepers } from './former-keepers.ts';
 import type { Keeper } from '../../group.ts';
-import type * as KeeperCode from './keeper-code.ts';
-import type { Keeping } from './keeping.ts';
+import type * as KeeperCode from './keeper-chunk.ts';
+import type { KeeperSync } from './keeper-sync.ts';
 import { KeyDistribution } from '../../keys/key-distribution.ts';
-import type { News } from '../../core/news.ts';
+import type { GroupUpdate } from '../../core/updates.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/uploads.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
 import type { Keyring } from '../../keys/group-crypto.ts';
-import type { Progress } from './shelf.ts';
-import type { Replica, Sync } from '../../sync/sync.ts';
-import type { ToldKeepers } from './told-keepers.ts';
+import type { ChainCursor } from './store-state.ts';
+import type { Replica, AntiEntropy } from '../../sync/anti-entropy.ts';
+import type { AnnouncedKeepers } from './announced-keepers.ts';
 
 /** Something for a keeper. It leaves once the event is on disk. */
-export type KeeperWish =
+export type KeeperRequest =
   /** Others say that this keeper, who is no friend of ours, is at these addresses. */
   | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
   | { readonly type: 'follow'; readonly keeper: PeerId; readonly shelf: string; readonly isInside: boolean }
@@ -46,17 +46,17 @@ export interface GroupKeepersPort {
   readonly saved: ReadonlyMap<string, unknown>;
   /** Whether a take-back erases the content of a message. */
   readonly isErasing: boolean;
-  readonly sync: Pick<Sync, 'neighbours' | 'lacks'>;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
   /** Names of shared data that our app has open, as replicas. */
   readonly shared: ReadonlySet<string>;
   /** Keepers of whom members told us. */
-  readonly told: ToldKeepers;
+  readonly announced: AnnouncedKeepers;
   now(): number;
   /** What follows from the current event. */
   outcome(): {
-    readonly wishes: KeeperWish[];
+    readonly wishes: KeeperRequest[];
     readonly saves: (readonly [key: string, value: unknown])[];
-    readonly news: News[];
+    readonly news: GroupUpdate[];
     isErasure?: boolean;
   };
   /** Something new came from a keeper. */
@@ -69,13 +69,13 @@ type ReviewReason = 'neighbours' | 'told';
 /** Replicas that all others wait for. */
 const FIRST = ['roll', 'more'];
 /** Where a member saves its place in each chain. `null`: it has to read everything again. */
-const PLACES = 'keeper/';
+const CURSORS = 'keeper/';
 /** In place of a keeper, for a number that all members can make. */
 const NOBODY = '0'.repeat(64) as PeerId;
 /** Friends whom we ask to keep for the group (our choice). */
 const MAX_ASKED = 16;
 /** Keepers that are friends of other members (our choice: twice as many as keep for one group). */
-const MAX_TOLD = 8;
+const MAX_ANNOUNCED = 8;
 /** Members who keep what they do not open themselves (our choice: a household). */
 const MAX_MEMBERS = 8;
 const REASONS = {
@@ -87,14 +87,14 @@ const TOO_LARGE =
 
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
-  #keeping: Keeping | undefined;
+  #sync: KeeperSync | undefined;
   /** Set together with `#keeping`. */
   #former: FormerKeepers | undefined;
   /** Set together with `#keeping`, if the group erases. */
   #uploads: Uploads | undefined;
   readonly #replicas = new Map<string, Replica>();
   /** Our places in the keepers' chains, as the disk had them at the start. */
-  readonly #places: ReadonlyMap<string, Progress | undefined>;
+  readonly #cursors: ReadonlyMap<string, ChainCursor | undefined>;
   #log: Replica | undefined;
   #friends: readonly PeerId[] = [];
   /** Whether we ask anybody to keep for the group. */
@@ -103,9 +103,9 @@ export class GroupKeepers {
   isReading = false;
   readonly #mail: KeyDistribution;
   /** The keepers and the secrets, as they were when the mail last noted their shelves. */
-  #shelves = '';
+  #notedStores = '';
   /** What the app knows. */
-  #told = '[]';
+  #reported = '[]';
   /** Where friends of others are, as we last said it. */
   readonly #found = new Map<PeerId, string>();
   /** The reasons for a {@link review} that has yet to run. */
@@ -114,9 +114,9 @@ export class GroupKeepers {
   constructor(port: GroupKeepersPort) {
     this.#port = port;
     const { ring, saved } = port;
-    const keys = [...saved.keys()].filter((key) => key.startsWith(PLACES));
-    this.#places = new Map(
-      keys.map((key) => [key.slice(PLACES.length), (saved.get(key) as Progress | null) ?? undefined]),
+    const keys = [...saved.keys()].filter((key) => key.startsWith(CURSORS));
+    this.#cursors = new Map(
+      keys.map((key) => [key.slice(CURSORS.length), (saved.get(key) as ChainCursor | null) ?? undefined]),
     );
     this.#mail = new KeyDistribution(
       {
@@ -135,15 +135,15 @@ export class GroupKeepers {
 
   /** Whether this group has a use for keepers now, and {@link attach} has not been called. */
   get needsCode(): boolean {
-    return this.#keeping === undefined && (this.isAsking || this.#port.shared.size > 0);
+    return this.#sync === undefined && (this.isAsking || this.#port.shared.size > 0);
   }
 
   /** No keeper is asked before this call and a {@link review}. @param code loaded on demand in a page */
-  attach(code: Pick<typeof KeeperCode, 'FormerKeepers' | 'Keeping' | 'Uploads'>): void {
-    if (this.#keeping !== undefined) return;
+  attach(code: Pick<typeof KeeperCode, 'FormerKeepers' | 'KeeperSync' | 'Uploads'>): void {
+    if (this.#sync !== undefined) return;
     const port = this.#port;
     const { ring } = port;
-    const wish = (one: KeeperWish): void => void port.outcome().wishes.push(one);
+    const wish = (one: KeeperRequest): void => void port.outcome().wishes.push(one);
     const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
     const former = (this.#former = new code.FormerKeepers({ ...port, save }));
     if (port.isErasing)
@@ -152,12 +152,12 @@ export class GroupKeepers {
           our: port.our,
           now: () => port.now(),
           save,
-          shelfAt: (keeper) => this.shelfAt(keeper),
+          storeIdAt: (keeper) => this.storeIdAt(keeper),
           redact: (job) => wish({ type: 'redact', keeper: job.keeper, job }),
         },
         port.saved,
       );
-    this.#keeping = new code.Keeping(
+    this.#sync = new code.KeeperSync(
       {
         our: port.our,
         isInside: (keeper) => this.#isInside(keeper),
@@ -169,9 +169,9 @@ export class GroupKeepers {
         },
         wants: (keeper, name) =>
           !this.#isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
-        shelf: (keeper) => (this.#isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
+        storeAt: (keeper) => (this.#isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
         merged: () => port.merged(),
-        hashOf: tipOf,
+        hashOf: hashOfItem,
         sealErasable: (name, item, upload) => (name === 'log' ? this.#uploads?.seal(item, upload) : undefined),
         encode: (value) => encodePayload(value, Infinity),
         decode: dataIn,
@@ -181,8 +181,8 @@ export class GroupKeepers {
         ask: (keeper, shelf, chain) => wish({ type: 'ask', keeper, shelf, chain }),
         read: (keeper, shelf, chain, after) => wish({ type: 'read', keeper, shelf, chain, after }),
         put: (keeper, put) => wish({ type: 'put', keeper, put }),
-        remember: (key, place) => save(PLACES + key, place ?? null),
-        forget: (key) => save(PLACES + key, undefined),
+        remember: (key, place) => save(CURSORS + key, place ?? null),
+        forget: (key) => save(CURSORS + key, undefined),
         accuse: (keeper, what) => {
           // Our letters may be lost, too.
           if (what === 'lost') this.returned(keeper);
@@ -191,9 +191,9 @@ export class GroupKeepers {
         },
       },
       FIRST,
-      this.#places,
+      this.#cursors,
     );
-    for (const [name, replica] of this.#replicas) this.#keeping.add(name, replica);
+    for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
   }
 
   /** Whether some keeper has everything that we have, and we have read what is there. */
@@ -204,7 +204,7 @@ export class GroupKeepers {
   add(name: string, replica: Replica): void {
     if (name === 'log') this.#log = replica;
     this.#replicas.set(name, replica);
-    this.#keeping?.add(name, replica);
+    this.#sync?.add(name, replica);
   }
 
   remove(name: string): void {
@@ -226,7 +226,7 @@ export class GroupKeepers {
   }
 
   /** The id of the group's shelf at a keeper. */
-  shelfAt(keeper: PeerId): string | undefined {
+  storeIdAt(keeper: PeerId): string | undefined {
     return this.#port.ring.storeAtKeeper(keeper)?.id;
   }
 
@@ -238,22 +238,22 @@ export class GroupKeepers {
   }
 
   /** One event. */
-  run(act: (keeping: Keeping) => void): void {
+  run(act: (keeping: KeeperSync) => void): void {
     // Members may keep shared data for us, so we are not caught up before we could ask them.
-    if (this.#keeping === undefined) return void (this.isReading = this.#port.shared.size > 0);
-    act(this.#keeping);
-    this.isReading = this.#keeping.isReading;
-    const ids = [...this.#keeping.keepers.keys()];
+    if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
+    act(this.#sync);
+    this.isReading = this.#sync.isReading;
+    const ids = [...this.#sync.keepers.keys()];
     const shelves = `${ids.join()} ${this.#port.members.secrets.join()}`;
-    if (shelves !== this.#shelves) for (const id of ids) this.#mail.noteStore(id, true);
-    this.#shelves = shelves;
-    this.#mail.flush({ keeping: ids, answering: this.#keeping.answering, isClosed: this.#keeping.isClosed });
-    this.#uploads?.look(this.#keeping.answering, (keeper) => this.#keeping!.isPutting(keeper, 'log'));
+    if (shelves !== this.#notedStores) for (const id of ids) this.#mail.noteStore(id, true);
+    this.#notedStores = shelves;
+    this.#mail.flush({ keeping: ids, answering: this.#sync.answering, isClosed: this.#sync.isClosed });
+    this.#uploads?.startDue(this.#sync.answering, (keeper) => this.#sync!.isPutting(keeper, 'log'));
     const keepers = this.#keepers;
     const told = JSON.stringify(keepers);
-    if (told !== this.#told) this.#port.outcome().news.push({ type: 'keepers', keepers });
-    this.#told = told;
-    if (this.#port.told.hasNews) this.#port.told.tell(ids.filter((id) => this.#friends.includes(id)));
+    if (told !== this.#reported) this.#port.outcome().news.push({ type: 'keepers', keepers });
+    this.#reported = told;
+    if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => this.#friends.includes(id)));
   }
 
   /**
@@ -261,7 +261,7 @@ export class GroupKeepers {
    * should also stay for a redaction.
    */
   get #keepers(): readonly Keeper[] {
-    return [...(this.#keeping?.keepers ?? [])].map(([id, hasAll]) => ({
+    return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
       id,
       hasAll: hasAll && !this.#mail.isWaiting(id) && this.#uploads?.isBusy(id) !== true,
     }));
@@ -295,7 +295,7 @@ export class GroupKeepers {
   /** A friend says where it can be dialled, so that other members find it. */
   introduced(keeper: PeerId, addresses: unknown): void {
     // After an upgrade, this device numbers its entries of the map in the topic of v3 alone.
-    if (this.#port.members.isUpgraded !== true) this.#port.told.introduced(keeper, addresses);
+    if (this.#port.members.isUpgraded !== true) this.#port.announced.introduced(keeper, addresses);
   }
 
   /** A keeper refused a letter, or was gone before it got one. */
@@ -329,13 +329,13 @@ export class GroupKeepers {
     const inside = [...members.members.values()].filter(({ isIn }) => isIn);
     // Whoever leaves still has to say so there.
     const isOurs = members.members.has(our) && !members.isRemoved(our);
-    const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksLastWords());
+    const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
     // Each shelf costs some hashes, and people may have thousands of friends.
     const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
     const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
     ranked.sort((a, b) => a.rank - b.rank);
-    const told = isNeeded ? this.#findTold() : [];
+    const told = isNeeded ? this.#findAnnounced() : [];
     this.isAsking = ranked.length + told.length > 0;
     const helpers = sync.neighbours.filter(
       (peer) => isNeeded && members.mayRead(peer) && [...shared].some((name) => sync.lacks(peer, name)),
@@ -350,17 +350,17 @@ export class GroupKeepers {
   }
 
   /** Whether a device that is out wrote messages that count, and that have not come yet. A keeper may have them. */
-  #lacksLastWords(): boolean {
+  #lacksFinalMessages(): boolean {
     const gone = [...this.#port.members.members.values()].filter(({ isIn }) => !isIn);
     return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;
   }
 
   /** Keepers who are no friends of ours. */
-  #findTold(): readonly PeerId[] {
-    const { told, outcome } = this.#port;
+  #findAnnounced(): readonly PeerId[] {
+    const { announced: told, outcome } = this.#port;
     const all = this.#former?.beside(told.all) ?? [...told.all];
     const others = all.filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
-    return others.slice(0, MAX_TOLD).map(([keeper, addresses]) => {
+    return others.slice(0, MAX_ANNOUNCED).map(([keeper, addresses]) => {
       const text = addresses.join();
       if (this.#found.get(keeper) !== text) outcome().wishes.push({ type: 'find', keeper, addresses });
       this.#found.set(keeper, text);

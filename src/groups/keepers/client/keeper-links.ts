@@ -7,9 +7,9 @@ import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { isPersonName } from '../../../marks/names.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/remote-agents.ts';
-import { ShelfLinks } from './shelf-links.ts';
-import type { ShelfEvents } from './shelf-links.ts';
-import { isLetter, POST, RELEASE, TOOK } from '../server/wire.ts';
+import { KeeperStoreLinks } from './store-links.ts';
+import type { KeeperStoreEvents } from './store-links.ts';
+import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
 import type { Post } from '../server/wire.ts';
 
 /**
@@ -17,7 +17,7 @@ import type { Post } from '../server/wire.ts';
  * @param took call it once its content is on disk. The keeper drops the letter then
  * @returns whether it could open it
  */
-export type ReadsLetters = (bytes: Uint8Array, took: () => void) => boolean;
+export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 
 /** Letters that nobody here could open yet, of each keeper: as many as one keeps for a device. */
 const MAX_UNOPENED = 64;
@@ -27,7 +27,7 @@ interface Gate {
   readonly followers: Set<() => void>;
   isOpen: boolean;
   /** Its letters for us, from then on. */
-  letters: RemoteWatch | undefined;
+  mailbox: RemoteWatch | undefined;
   asks: (() => void) | undefined;
   /** Whether the keeper has told its name or its addresses, as it does to friends. */
   isIntroduced?: boolean;
@@ -39,7 +39,7 @@ interface LinksByAddress {
   told(peer: PeerId, addresses: readonly string[]): void;
 }
 
-export class KeeperLinks extends ShelfLinks {
+export class KeeperLinks extends KeeperStoreLinks {
   readonly #friends = new Set<PeerId>();
   readonly #listeners = new Set<() => void>();
   readonly #gates = new Map<PeerId, Gate>();
@@ -47,7 +47,7 @@ export class KeeperLinks extends ShelfLinks {
   /** What they are called. */
   readonly #names = new Map<PeerId, string>();
   readonly #our: PeerId;
-  readonly #readers = new Set<ReadsLetters>();
+  readonly #readers = new Set<MailboxReader>();
   /** By keeper and number. Their group may open later. */
   readonly #unopened = new Map<PeerId, Map<number, Uint8Array>>();
 
@@ -93,11 +93,11 @@ export class KeeperLinks extends ShelfLinks {
   }
 
   /** @returns ends it */
-  override follow(keeper: PeerId, shelf: string, events: ShelfEvents): () => void {
+  override follow(keeper: PeerId, shelf: string, events: KeeperStoreEvents): () => void {
     const gate = this.#gates.get(keeper) ?? {
       followers: new Set(),
       isOpen: false,
-      letters: undefined,
+      mailbox: undefined,
       asks: undefined,
       waiting: new Set(),
     };
@@ -110,16 +110,16 @@ export class KeeperLinks extends ShelfLinks {
         events.lost();
       }
       end = super.follow(keeper, shelf, {
-        told: (state) => {
+        receivedState: (state) => {
           gate.isIntroduced ||= (state.name ?? state.addresses) !== undefined;
           if (isPersonName(state.name)) this.#names.set(keeper, state.name);
-          events.told(state);
+          events.receivedState(state);
         },
         lost: () => events.lost(),
         refused: () => events.refused(),
         linked: () => {
           events.linked();
-          gate.letters ??= this.#getLetters(keeper);
+          gate.mailbox ??= this.#watchMailbox(keeper);
           gate.isOpen = true;
           for (const next of gate.waiting) if (gate.waiting.delete(next)) next();
         },
@@ -141,7 +141,7 @@ export class KeeperLinks extends ShelfLinks {
   }
 
   /** No group needs the keeper. Otherwise we would go on dialling it. */
-  #leave(keeper: PeerId, { letters }: Gate): void {
+  #leave(keeper: PeerId, { mailbox: letters }: Gate): void {
     letters?.end();
     this.#gates.delete(keeper);
     this.#unopened.delete(keeper);
@@ -162,21 +162,21 @@ export class KeeperLinks extends ShelfLinks {
   }
 
   /** Letters for this device, also those that came before. @returns ends that */
-  onLetters(reads: ReadsLetters): () => void {
+  onMailboxItems(reads: MailboxReader): () => void {
     this.#readers.add(reads);
     for (const [keeper, letters] of this.#unopened)
       for (const [number, bytes] of [...letters]) if (reads(bytes, this.#took(keeper, number))) letters.delete(number);
     return () => void this.#readers.delete(reads);
   }
 
-  #getLetters(keeper: PeerId): RemoteWatch {
+  #watchMailbox(keeper: PeerId): RemoteWatch {
     const letters = new Map<number, Uint8Array>();
     this.#unopened.set(keeper, letters);
     return this.peers.watch(keeper, this.topic, `/letters/${this.#our}`, {
       acked: () => letters.clear(),
       fact: (_mark, payload) => {
         const letter = dataIn(payload);
-        if (!isLetter(letter)) return;
+        if (!isMailboxItem(letter)) return;
         const { number, bytes } = letter;
         for (const reads of [...this.#readers]) if (reads(bytes, this.#took(keeper, number))) return;
         letters.set(number, bytes);

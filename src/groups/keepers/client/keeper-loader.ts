@@ -4,7 +4,7 @@
  */
 import { BehaviorSubject } from 'rxjs';
 import { lazily } from '../../../base/util/lazy-import.ts';
-import type * as code from './keeper-code.ts';
+import type * as code from './keeper-chunk.ts';
 
 /** `undefined` until the code has loaded, for whichever group or by the prefetch. */
 export const keeperCode$: BehaviorSubject<typeof code | undefined> = /* @__PURE__ */ new BehaviorSubject<
@@ -12,5 +12,5 @@ export const keeperCode$: BehaviorSubject<typeof code | undefined> = /* @__PURE_
 >(undefined);
 
 export const loadKeeperCode: () => Promise<void> = /* @__PURE__ */ lazily(async () =>
-  keeperCode$.next(await import('./keeper-code.ts')),
+  keeperCode$.next(await import('./keeper-chunk.ts')),
 );

@@ -1,10 +1,10 @@
-/** Encrypts items so that a keeper lets only this device replace them (groups/keepers/server/uploader.ts), and recognises them again. */
+/** Encrypts items so that a keeper lets only this device replace them (groups/keepers/server/uploader-proof.ts), and recognises them again. */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { tipOf } from '../server/tip.ts';
-import { isUploadedBy, nonceOf } from '../server/uploader.ts';
-import type { SealedChain } from '../client/shelf.ts';
+import { hashOfItem } from '../server/item-hash.ts';
+import { isUploadedBy, nonceOf } from '../server/uploader-proof.ts';
+import type { ChainKeys } from '../client/store-state.ts';
 import { unwrap, wrap } from './replaceable-item.ts';
 import type { Unwrapped } from './replaceable-item.ts';
 
@@ -16,22 +16,22 @@ export interface OwnItem {
   readonly salt: string;
 }
 
-export function sealOwn(chain: SealedChain, our: PeerId, item: Unwrapped): Uint8Array {
+export function sealOwn(chain: ChainKeys, our: PeerId, item: Unwrapped): Uint8Array {
   const content = wrap(item);
   return chain.seal(content, nonceOf(our, saltOf(chain, content)));
 }
 
 /** @returns `undefined` for the item of another device, and for altered bytes */
-export function openOwn(chain: SealedChain, our: PeerId, sealed: Uint8Array): OwnItem | undefined {
+export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnItem | undefined {
   const content = chain.open(sealed);
   if (content === undefined) return undefined;
   const salt = saltOf(chain, content);
-  const { item, tip = tipOf(sealed) } = unwrap(content);
+  const { item, tip = hashOfItem(sealed) } = unwrap(content);
   return isUploadedBy(sealed, our, salt) ? { item, tip, salt } : undefined;
 }
 
 /** A keyed hash of the plaintext, as in SIV: no two plaintexts share a nonce, and the uploader stores nothing. */
-function saltOf({ key }: SealedChain, content: Uint8Array): string {
+function saltOf({ key }: ChainKeys, content: Uint8Array): string {
   const tag = new TextEncoder().encode('hearsay/1 keeper salt\0');
   return primitives()
     .sha256Hex(concat([tag, key, content]))

@@ -8,7 +8,7 @@ import type { KeeperLinks } from '../client/keeper-links.ts';
 import { REPLACE } from '../server/wire.ts';
 import { readItem } from '../client/chain.ts';
 import { chainWith } from '../../keys/keeper-store-keys.ts';
-import { blanked } from './differences.ts';
+import { blanked } from './delta-blanking.ts';
 import { openOwn, sealOwn } from './own-items.ts';
 import type { OwnItem } from './own-items.ts';
 import type { Redacted, Redaction } from './uploads.ts';
@@ -24,9 +24,9 @@ interface Part extends OwnItem {
   readonly bytes: Uint8Array;
 }
 
-interface Stretch {
+interface ItemRange {
   /** Our parts, by the number of the item with which their difference began. */
-  readonly differences: ReadonlyMap<number, readonly Part[]>;
+  readonly deltas: ReadonlyMap<number, readonly Part[]>;
   /** The last item that came. */
   readonly last: number;
   readonly bytes: number;
@@ -36,9 +36,9 @@ interface Stretch {
 export async function redact(links: Links, our: PeerId, job: Redaction): Promise<Redacted> {
   const { keeper, shelf } = job;
   const chain = chainWith(job.key);
-  const stretch = await readStretch(links, our, job);
+  const stretch = await readRange(links, our, job);
   let { bytes } = stretch;
-  for (const parts of stretch.differences.values()) {
+  for (const parts of stretch.deltas.values()) {
     const isWhole = parts.length === parts[0]!.of;
     // Its upload may still be going on.
     if (!isWhole && job.isCurrent && parts.at(-1)!.number === stretch.last) return { result: 'failed', bytes };
@@ -52,10 +52,10 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
       if (refused !== undefined) return { result: refused === 'forbidden' ? 'unsupported' : 'failed', bytes };
     }
   }
-  return { result: stretch.differences.size === 0 ? 'gone' : 'done', bytes };
+  return { result: stretch.deltas.size === 0 ? 'gone' : 'done', bytes };
 }
 
-async function readStretch(links: Links, our: PeerId, job: Redaction): Promise<Stretch> {
+async function readRange(links: Links, our: PeerId, job: Redaction): Promise<ItemRange> {
   const { keeper, shelf, key, from, to } = job;
   const chain = chainWith(key);
   const differences = new Map<number, Part[]>();
@@ -80,7 +80,7 @@ async function readStretch(links: Links, our: PeerId, job: Redaction): Promise<S
     if (end <= after) break;
     last = end;
   }
-  return { differences, last, bytes };
+  return { deltas: differences, last, bytes };
 }
 
 /** The parts that differ in this version of their difference, with their new items. */

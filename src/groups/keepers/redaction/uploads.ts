@@ -9,8 +9,8 @@ import type { PeerId } from '../../../base/ids.ts';
 import { TokenBucket } from '../../../base/util/token-bucket.ts';
 import { idOf } from '../../messages/log.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
-import type { Upload } from '../client/shelf.ts';
-import { erasableIn } from './differences.ts';
+import type { Upload } from '../client/store-state.ts';
+import { erasableIn } from './delta-blanking.ts';
 import { sealOwn } from './own-items.ts';
 
 /** Followed by a shelf and the number of a span: a {@link Span}. */
@@ -25,8 +25,8 @@ const HOURLY_BYTES: number = 4 * 2 ** 20;
 /** Each redaction counts as this much more, so that small ones have a bound, too (our choice). */
 const BASE_BYTES: number = 32 * 1024;
 /** How long a redaction may take, and the pause after one that failed, in ms (both our choice). */
-const PATIENCE_MS = 120_000;
-const AGAIN_MS = 30_000;
+const TIMEOUT_MS = 120_000;
+const RETRY_MS = 30_000;
 
 /** Our uploads that began within {@link SPAN_ITEMS} items of one chain. */
 interface Span {
@@ -62,7 +62,7 @@ export interface UploadsPort {
   now(): number;
   save(key: string, value: unknown): void;
   /** The id of the group's present shelf at a keeper. */
-  shelfAt(keeper: PeerId): string | undefined;
+  storeIdAt(keeper: PeerId): string | undefined;
   /** Call {@link Uploads.redacted}, unless the link is lost. */
   redact(job: Redaction): void;
 }
@@ -82,7 +82,7 @@ export class Uploads {
   /** The keys of the spans that have `ids`. */
   readonly #due: Set<string>;
   /** The keys of erasures from before this code had loaded. */
-  readonly #early: string[];
+  readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();
 
   constructor(port: UploadsPort, saved: ReadonlyMap<string, unknown>) {
@@ -91,7 +91,7 @@ export class Uploads {
     const spans = keys.filter((key) => key.startsWith(SPANS)).map((key) => [key, saved.get(key) as Span] as const);
     this.#spans = new Map(spans.sort(([, a], [, b]) => a.atMs - b.atMs));
     this.#due = new Set(spans.flatMap(([key, { ids }]) => (ids.length > 0 ? key : [])));
-    this.#early = keys.filter((key) => key.startsWith(UNREDACTED));
+    this.#unindexed = keys.filter((key) => key.startsWith(UNREDACTED));
   }
 
   /** Encrypts an item of the log. With the first part of a difference, it notes where its messages will be. */
@@ -123,8 +123,8 @@ export class Uploads {
    * @param answering the keepers that have a link now
    * @param isUploading an upload to that keeper may still hold the content, so it goes first
    */
-  look(answering: readonly PeerId[], isUploading: (keeper: PeerId) => boolean): void {
-    for (const key of this.#early.splice(0)) {
+  startDue(answering: readonly PeerId[], isUploading: (keeper: PeerId) => boolean): void {
+    for (const key of this.#unindexed.splice(0)) {
       const [, author = '', number] = key.split('/');
       this.erased(author, Number(number));
       this.#port.save(key, undefined);
@@ -136,14 +136,14 @@ export class Uploads {
     for (const keeper of answering) {
       const span = this.#nextFor(keeper);
       if (span === undefined || this.#waits(keeper) || isUploading(keeper)) continue;
-      const job = { ...span, isCurrent: span.shelf === this.#port.shelfAt(keeper) };
-      this.#charge(keeper, BASE_BYTES, PATIENCE_MS).running = job;
+      const job = { ...span, isCurrent: span.shelf === this.#port.storeIdAt(keeper) };
+      this.#charge(keeper, BASE_BYTES, TIMEOUT_MS).running = job;
       this.#port.redact(job);
     }
   }
 
   redacted(job: Redaction, { result, bytes }: Redacted): void {
-    const pauseMs = { done: 0, gone: 0, failed: AGAIN_MS, unsupported: Infinity }[result];
+    const pauseMs = { done: 0, gone: 0, failed: RETRY_MS, unsupported: Infinity }[result];
     this.#charge(job.keeper, bytes, pauseMs).running = undefined;
     const key = keyOf(job.shelf, job.from);
     const span = this.#spans.get(key);
@@ -156,7 +156,7 @@ export class Uploads {
     this.#set(key, isGone ? undefined : { ...span, ids: span.ids.filter((id) => !done.has(id)) });
   }
 
-  #note({ keeper, shelf, chain, number, parts, difference }: Upload): void {
+  #note({ keeper, shelf, chain, number, parts, delta: difference }: Upload): void {
     const entries = erasableIn(difference);
     if (entries.length === 0) return;
     const key = keyOf(shelf, number);

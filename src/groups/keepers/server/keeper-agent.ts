@@ -9,17 +9,17 @@ import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
-import { Letters } from './letters.ts';
-import type { LetterLimits, WaitingLetter } from './letters.ts';
-import { Shelves } from './shelves.ts';
-import type { Change, Outcome, Saved, ShelfLimits } from './shelves.ts';
-import { tipOf } from './tip.ts';
-import { isUploadedBy } from './uploader.ts';
+import { Mailboxes } from './mailboxes.ts';
+import type { MailboxLimits, StoredMailboxItem } from './mailboxes.ts';
+import { KeeperStores } from './keeper-stores.ts';
+import type { KeeperWrite, KeeperOutcome, KeeperRecord, KeeperStoreLimits } from './keeper-stores.ts';
+import { hashOfItem } from './item-hash.ts';
+import { isUploadedBy } from './uploader-proof.ts';
 import {
   CLOSE,
   DROP,
   MAX_ITEM_BYTES,
-  MAX_LETTER_BYTES,
+  MAX_MAILBOX_ITEM_BYTES,
   MAX_SUMMARY_BYTES,
   POST,
   PUT,
@@ -27,15 +27,15 @@ import {
   REPLACE,
   TOOK,
 } from './wire.ts';
-import type { Kept, Letter, Post, Put, Replacement, ShelfState } from './wire.ts';
+import type { KeeperUsage, MailboxItem, Post, Put, Replacement, KeeperStoreState } from './wire.ts';
 
 /** Everything that is kept for others, apart from the node's own data. */
 export interface KeeperDisk {
-  load(): Promise<readonly Saved[]>;
+  load(): Promise<readonly KeeperRecord[]>;
   /** @returns `undefined` for what is not there */
   read(keys: readonly string[]): Promise<readonly unknown[]>;
   /** All or nothing. @param isErasure everything that was deleted or overwritten until now must leave the files */
-  write(changes: readonly Change[], isErasure: boolean): Promise<void>;
+  write(changes: readonly KeeperWrite[], isErasure: boolean): Promise<void>;
 }
 
 export interface KeeperPort {
@@ -47,14 +47,14 @@ export interface KeeperPort {
   /** Whether this peer may use that shelf. By default, whoever knows it may. */
   mayUse?(peer: PeerId, shelf: string): boolean;
   /** What friends get to know of us. */
-  about?(): Pick<ShelfState, 'name' | 'addresses'>;
-  readonly limits?: Partial<ShelfLimits>;
+  about?(): Pick<KeeperStoreState, 'name' | 'addresses'>;
+  readonly limits?: Partial<KeeperStoreLimits>;
 }
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** Our choice: a month's holidays. */
 const MONTH_MS: number = 30 * DAY_MS;
-export const SHELF_LIMITS: ShelfLimits = Object.freeze({
+export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   maxBytes: 32 * 2 ** 20,
   maxShelves: 1_000,
   // All of them fit one payload.
@@ -63,7 +63,7 @@ export const SHELF_LIMITS: ShelfLimits = Object.freeze({
   replacedMs: DAY_MS,
 });
 /** At most 16 MiB, and mostly a tenth of that. */
-const LETTER_LIMITS: LetterLimits = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096 };
+const MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096 };
 
 const ID = /^[0-9a-f]{32}$/;
 const id = z.string().check(z.regex(ID));
@@ -89,10 +89,10 @@ const replacement = z.object({
 }) satisfies z.ZodMiniType<Replacement, unknown>;
 const post = z.object({
   to: z.custom<PeerId>(isPeerId),
-  bytes: upTo(MAX_LETTER_BYTES),
+  bytes: upTo(MAX_MAILBOX_ITEM_BYTES),
   shelf: z.string().check(z.maxLength(32)),
 }) satisfies z.ZodMiniType<Post, unknown>;
-const numbers = z.array(z.int()).check(z.maxLength(LETTER_LIMITS.maxWaiting));
+const numbers = z.array(z.int()).check(z.maxLength(MAILBOX_LIMITS.maxWaiting));
 
 export function keeperAgent(port: KeeperPort): Agent {
   let keeper = new Keeper(port);
@@ -116,9 +116,9 @@ export function keeperAgent(port: KeeperPort): Agent {
 
 class Keeper {
   readonly #port: KeeperPort;
-  readonly #limits: ShelfLimits;
-  #shelves: Shelves;
-  #letters = new Letters(LETTER_LIMITS);
+  readonly #limits: KeeperStoreLimits;
+  #stores: KeeperStores;
+  #mailboxes = new Mailboxes(MAILBOX_LIMITS);
   /** The paths of the shelves that somebody follows, once for each who does. */
   readonly #followed: string[] = [];
   /** Devices that took a letter. They may answer it, although the only shelf that they can name has expired. */
@@ -128,23 +128,23 @@ class Keeper {
 
   constructor(port: KeeperPort) {
     this.#port = port;
-    this.#limits = { ...SHELF_LIMITS, ...port.limits };
-    this.#shelves = new Shelves(this.#limits);
+    this.#limits = { ...KEEPER_STORE_LIMITS, ...port.limits };
+    this.#stores = new KeeperStores(this.#limits);
   }
 
-  get kept(): Kept {
-    const { friends, count, bytes } = this.#shelves;
+  get kept(): KeeperUsage {
+    const { friends, count, bytes } = this.#stores;
     return { friends, shelves: count, bytes };
   }
 
   async begin(bowl: Bowl): Promise<readonly Effect[]> {
     const saved = await this.#port.disk.load();
-    this.#shelves = new Shelves(this.#limits, saved, (device) => {
+    this.#stores = new KeeperStores(this.#limits, saved, (device) => {
       const [first = device] = [...(this.#port.devicesOf?.(device as PeerId) ?? [])].sort();
       return first;
     });
-    const letters = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as WaitingLetter] : []));
-    this.#letters = new Letters(LETTER_LIMITS, letters);
+    const letters = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
+    this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, letters);
     const effects = await this.tidy(bowl);
     // Only now, or every start would rewrite all shelves.
     this.#hasRemains = saved.length > 0;
@@ -154,8 +154,8 @@ class Keeper {
   /** Also purges: no member can redact an item that we have dropped. */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
     // Some follow a shelf for longer than a month.
-    const used = this.#followed.flatMap((path) => this.#shelves.use(path.slice('/shelf/'.length), now));
-    await this.#write([...used, ...this.#shelves.tidy(now)], true);
+    const used = this.#followed.flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));
+    await this.#write([...used, ...this.#stores.tidy(now)], true);
     return [wait('/tidy', DAY_MS)];
   }
 
@@ -167,11 +167,11 @@ class Keeper {
       }
       case CLOSE: {
         const given = id.safeParse(data).data;
-        return given === undefined ? refuse('bad-form') : this.#done(this.#shelves.close(given));
+        return given === undefined ? refuse('bad-form') : this.#done(this.#stores.close(given));
       }
       case RELEASE: {
         const given = id.safeParse(data).data;
-        const changes = given === undefined ? 'bad-form' : this.#shelves.release(bowl.src, given);
+        const changes = given === undefined ? 'bad-form' : this.#stores.release(bowl.src, given);
         if (typeof changes === 'string') return refuse(changes);
         await this.#write(changes, true);
         return [];
@@ -181,7 +181,7 @@ class Keeper {
         return given === undefined ? refuse('bad-form') : this.#replace(given, bowl);
       }
       case DROP:
-        await this.#write(this.#shelves.drop(String(data)));
+        await this.#write(this.#stores.drop(String(data)));
         return [];
       case POST: {
         const given = post.safeParse(data).data;
@@ -190,8 +190,8 @@ class Keeper {
       default: {
         const given = numbers.safeParse(data).data;
         if (given === undefined) return refuse('bad-form');
-        const taken = this.#letters.take(bowl.src, given);
-        if (taken.length > 0) keepNewest(this.#readers.add(bowl.src), LETTER_LIMITS.maxLetters);
+        const taken = this.#mailboxes.take(bowl.src, given);
+        if (taken.length > 0) keepNewest(this.#readers.add(bowl.src), MAILBOX_LIMITS.maxLetters);
         await this.#write(taken);
         return [];
       }
@@ -201,14 +201,14 @@ class Keeper {
   async watched(path: string, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
     const [, kind, name = '', chain, number] = path.split('/');
     if (kind === 'letters' && name === src)
-      return this.#letters.for(src).map((letter) => fact([], 'letter', received(letter)));
+      return this.#mailboxes.for(src).map((letter) => fact([], 'letter', received(letter)));
     if (kind !== 'shelf' || !ID.test(name)) return refuse('no-such-path');
     if (!this.#mayUse(src, name)) return refuse('forbidden');
     if (chain === undefined) {
-      await this.#write(this.#shelves.use(name, now));
+      await this.#write(this.#stores.use(name, now));
       this.#followed.push(path);
       const about = this.#port.isFriend(src) ? this.#port.about?.() : undefined;
-      return fact([], 'shelf', { ...this.#shelves.state(name), ...about });
+      return fact([], 'shelf', { ...this.#stores.state(name), ...about });
     }
     if (number !== undefined) return this.#itemsAfter(name, chain, Number(number));
     const [summary = new Uint8Array(0)] = await this.#port.disk.read([`summary/${name}/${chain}`]);
@@ -223,9 +223,9 @@ class Keeper {
 
   #put(given: Put, { src, now }: Bowl): Effect | Promise<readonly Effect[]> {
     if (!this.#mayUse(src, given.shelf)) return refuse('forbidden');
-    const tip = tipOf(given.item);
+    const tip = hashOfItem(given.item);
     const isFriend = (peer: PeerId): boolean => this.#port.isFriend(peer);
-    const outcome = this.#shelves.put(src, this.#port.mayUse === undefined ? isFriend : undefined, given, tip, now);
+    const outcome = this.#stores.put(src, this.#port.mayUse === undefined ? isFriend : undefined, given, tip, now);
     return typeof outcome === 'string' ? refuse(outcome) : this.#done(outcome);
   }
 
@@ -244,14 +244,14 @@ class Keeper {
   }
 
   async #post({ to, bytes, shelf }: Post, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
-    if (!this.#port.isFriend(src) && !this.#shelves.has(shelf) && !this.#readers.has(src)) return refuse('forbidden');
-    const { letter, changes } = this.#letters.post(src, to, bytes, now);
+    if (!this.#port.isFriend(src) && !this.#stores.has(shelf) && !this.#readers.has(src)) return refuse('forbidden');
+    const { letter, changes } = this.#mailboxes.post(src, to, bytes, now);
     await this.#write(changes);
     return fact([`/letters/${to}`], 'letter', received(letter));
   }
 
   async #itemsAfter(shelf: string, chain: string, number: number): Promise<readonly Effect[]> {
-    const found = this.#shelves.after(shelf, chain, number);
+    const found = this.#stores.after(shelf, chain, number);
     const items = await this.#port.disk.read(found.map((each) => `item/${shelf}/${chain}/${each}`));
     return [
       ...items.flatMap((item) => (item === undefined ? [] : fact([], 'item', item))),
@@ -259,7 +259,7 @@ class Keeper {
     ];
   }
 
-  async #done({ changes, news }: Outcome): Promise<readonly Effect[]> {
+  async #done({ changes, updates: news }: KeeperOutcome): Promise<readonly Effect[]> {
     await this.#write(changes);
     return news.map(({ shelf, state }) => fact([`/shelf/${shelf}`], 'shelf', state));
   }
@@ -269,7 +269,7 @@ class Keeper {
   }
 
   /** @param purges whether the remains of items must leave the files, if there are any */
-  async #write(changes: readonly Change[], purges = false): Promise<void> {
+  async #write(changes: readonly KeeperWrite[], purges = false): Promise<void> {
     this.#hasRemains ||= changes.some(({ key, value }) => value === undefined && key.startsWith('item/'));
     const isErasure = purges && this.#hasRemains;
     if (changes.length > 0 || isErasure) await this.#port.disk.write(changes, isErasure);
@@ -277,6 +277,6 @@ class Keeper {
   }
 }
 
-function received({ number, by, bytes }: WaitingLetter): Letter {
+function received({ number, by, bytes }: StoredMailboxItem): MailboxItem {
   return { number, by, bytes };
 }

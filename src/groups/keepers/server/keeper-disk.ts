@@ -4,7 +4,7 @@ import type { Store } from '../../../store/store.ts';
 import type { Agent } from '../../../base/agent.ts';
 import { keeperAgent } from './keeper-agent.ts';
 import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
-import type { MemberShelves } from './member-shelves.ts';
+import type { MemberStores } from './member-stores.ts';
 
 /** The names under which it is saved. No agent has them, so nothing of it stays in RAM. */
 const KEPT = 'hearsay/kept';
@@ -18,7 +18,7 @@ export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'a
 }
 
 /** The same for members of our own groups. */
-export function keeperForMembers(store: Store, shelves: Pick<MemberShelves, 'mayUse'>): Agent {
+export function keeperForMembers(store: Store, shelves: Pick<MemberStores, 'mayUse'>): Agent {
   const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
   return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, shelf) => shelves.mayUse(peer, shelf) });
 }

@@ -5,10 +5,10 @@
  * A group's place at a keeper is a shelf. On it stands a chain for each replica: sealed differences, numbered from 1,
  * each of which names the one before by its hash.
  *
- *   - `/shelf/<id>`: the {@link ShelfState}, then the chains that changed.
+ *   - `/shelf/<id>`: the {@link KeeperStoreState}, then the chains that changed.
  *   - `/shelf/<id>/<chain>`: the sealed summary of that chain, once.
  *   - `/shelf/<id>/<chain>/<number>`: the items after that one, then the number of the last one that came.
- *   - `/letters/<peer>`: the {@link Letter}s for that peer, which asks itself, then each new one.
+ *   - `/letters/<peer>`: the {@link MailboxItem}s for that peer, which asks itself, then each new one.
  */
 
 import { isPeerId } from '../../../base/ids.ts';
@@ -40,7 +40,7 @@ export const PART_BYTES: number = 32 * 1024;
 export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
 /** With the largest item it fits a payload of 64 KiB. That of a full group's messages has 26,000 bytes. */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
-export const MAX_LETTER_BYTES = 4_096;
+export const MAX_MAILBOX_ITEM_BYTES = 4_096;
 
 /** What a keeper says about a chain. */
 export type ChainState = readonly [
@@ -56,7 +56,7 @@ export type ChainState = readonly [
   isCut: boolean,
 ];
 
-export interface ShelfState {
+export interface KeeperStoreState {
   /** Nobody can put anything there any more. */
   readonly isClosed: boolean;
   /** By name. */
@@ -102,7 +102,7 @@ export interface Post {
 }
 
 /** The same letter, as its receiver gets it. */
-export interface Letter {
+export interface MailboxItem {
   /** For {@link TOOK}. */
   readonly number: number;
   readonly by: PeerId;
@@ -110,23 +110,23 @@ export interface Letter {
 }
 
 /** What a node keeps for others. */
-export interface Kept {
+export interface KeeperUsage {
   readonly friends: number;
   readonly shelves: number;
   readonly bytes: number;
 }
 
 /** Keepers are no members, so they may say anything. */
-export function isLetter(data: unknown): data is Letter {
-  const { number, by, bytes } = (data ?? {}) as Partial<Record<keyof Letter, unknown>>;
-  return isCount(number) && isPeerId(by) && isBytes(bytes) && bytes.length <= MAX_LETTER_BYTES;
+export function isMailboxItem(data: unknown): data is MailboxItem {
+  const { number, by, bytes } = (data ?? {}) as Partial<Record<keyof MailboxItem, unknown>>;
+  return isCount(number) && isPeerId(by) && isBytes(bytes) && bytes.length <= MAX_MAILBOX_ITEM_BYTES;
 }
 
 const isText = (value: unknown, max: number): value is string => typeof value === 'string' && value.length <= max;
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
-export function isShelfState(data: unknown): data is ShelfState {
-  const { isClosed, chains } = (data ?? {}) as Partial<Record<keyof ShelfState, unknown>>;
+export function isKeeperStoreState(data: unknown): data is KeeperStoreState {
+  const { isClosed, chains } = (data ?? {}) as Partial<Record<keyof KeeperStoreState, unknown>>;
   return (
     typeof isClosed === 'boolean' &&
     typeof chains === 'object' &&

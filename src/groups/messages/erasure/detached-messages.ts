@@ -19,7 +19,7 @@ import { dataIn, encodePayload, viewBytes } from '../../../marks/payload.ts';
 import { tagOf } from '../../keys/credentials.ts';
 import { bodyOf, isTakeBack } from '../log.ts';
 import type { Entry } from '../log.ts';
-import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
+import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
 import {
   BODY_AT,
   hashOfMessage,

@@ -13,7 +13,7 @@ import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { idOf, isTakeBack } from '../log.ts';
 import type { Entry, MessageLog } from '../log.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
-import { MAX_TAKE_BACK_BYTES } from '../retractions.ts';
+import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
 import { APP_VALUES, ERASED_FILES } from '../../core/saved-group.ts';
 import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-messages.ts';

@@ -3,17 +3,17 @@
  * and brings the seals. Pure.
  */
 import { assert } from '../../../base/errors.ts';
-import { Keeping } from '../../../groups/keepers/client/keeping.ts';
-import type { Progress, SealedShelf } from '../../../groups/keepers/client/shelf.ts';
-import type { Replica } from '../../../groups/sync/sync.ts';
+import { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
+import type { ChainCursor, KeeperStoreKeys } from '../../../groups/keepers/client/store-state.ts';
+import type { Replica } from '../../../groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { Shelves } from '../../../groups/keepers/server/shelves.ts';
-import type { Change, ShelfLimits } from '../../../groups/keepers/server/shelves.ts';
-import type { Put, ShelfState } from '../../../groups/keepers/server/wire.ts';
+import { KeeperStores } from '../../../groups/keepers/server/keeper-stores.ts';
+import type { KeeperWrite, KeeperStoreLimits } from '../../../groups/keepers/server/keeper-stores.ts';
+import type { Put, KeeperStoreState } from '../../../groups/keepers/server/wire.ts';
 
 /** Turns data into bytes. */
 export interface Codec {
-  shelf(keeper: PeerId): SealedShelf;
+  storeAt(keeper: PeerId): KeeperStoreKeys;
   hashOf(item: Uint8Array): string;
   encode(value: unknown): Uint8Array;
   decode(bytes: Uint8Array): unknown;
@@ -22,7 +22,7 @@ export interface Codec {
 /** What a keeper says and does. A liar stands in its place. */
 export interface KeeperEnd {
   readonly id: PeerId;
-  state(shelf: string): ShelfState;
+  state(shelf: string): KeeperStoreState;
   summary(shelf: string, chain: string): Uint8Array;
   /** @returns also the number of the last one */
   items(shelf: string, chain: string, after: number): readonly [items: readonly Uint8Array[], last: number];
@@ -30,7 +30,7 @@ export interface KeeperEnd {
   put(src: PeerId, put: Put): string | undefined;
   close(shelf: string): void;
   /** What those who follow a shelf get in place of some news. */
-  twisted?(state: ShelfState): readonly ShelfState[];
+  twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
 }
 
 /** Between two looks at what is new, as in a node. */
@@ -38,7 +38,7 @@ export const TICK_MS = 5_000;
 /** Far more than ever happens at one moment. */
 const MAX_STEPS = 10_000;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
-const LIMITS: ShelfLimits = {
+const LIMITS: KeeperStoreLimits = {
   maxBytes: 32 * 2 ** 20,
   maxShelves: 1_000,
   maxChains: 512,
@@ -119,7 +119,7 @@ export class KeeperCircle {
   }
 
   /** To all who follow that shelf. */
-  publish(keeper: KeeperEnd, shelf: string, state: ShelfState): void {
+  publish(keeper: KeeperEnd, shelf: string, state: KeeperStoreState): void {
     for (const member of this.members) {
       if (!member.follows(keeper.id, shelf)) continue;
       for (const each of keeper.twisted?.(state) ?? [state]) this.later(() => member.told(shelf, each));
@@ -133,12 +133,12 @@ export class CircleMember {
   readonly #circle: KeeperCircle;
   readonly #replicas: ReadonlyMap<string, Replica>;
   /** Where it is in each chain, on its disk. */
-  readonly #places = new Map<string, Progress | undefined>();
+  readonly #places = new Map<string, ChainCursor | undefined>();
   /** The keepers, by shelf. */
   readonly #followed = new Map<string, PeerId>();
   /** By keeper. What comes from an earlier link does not count. */
   readonly #links = new Map<PeerId, object>();
-  keeping!: Keeping;
+  keeping!: KeeperSync;
   isOnline = false;
   readonly traffic = { sentBytes: 0, receivedBytes: 0 };
   /** What it says about keepers. */
@@ -175,9 +175,9 @@ export class CircleMember {
     return this.isOnline && this.#followed.get(shelf) === keeper;
   }
 
-  told(shelf: string, state: ShelfState): void {
+  told(shelf: string, state: KeeperStoreState): void {
     this.traffic.receivedBytes += 12 + 90 * Object.keys(state.chains).length;
-    if (this.isOnline) this.keeping.told(shelf, state, this.#circle.nowMs);
+    if (this.isOnline) this.keeping.receivedState(shelf, state, this.#circle.nowMs);
   }
 
   /** There is a link to a keeper, or no longer. */
@@ -211,7 +211,7 @@ export class CircleMember {
     };
   }
 
-  #start(): Keeping {
+  #start(): KeeperSync {
     const { codec } = this.#circle;
     const { traffic } = this;
     const endOf = (keeper: PeerId): KeeperEnd | undefined =>
@@ -222,7 +222,7 @@ export class CircleMember {
         if (end !== undefined) run(end);
       });
     const now = (): number => this.#circle.nowMs;
-    return new Keeping(
+    return new KeeperSync(
       {
         ...codec,
         our: this.id,
@@ -272,15 +272,15 @@ export class CircleMember {
 export class HonestKeeper implements KeeperEnd {
   readonly id: PeerId;
   readonly #circle: KeeperCircle;
-  readonly #limits: ShelfLimits;
+  readonly #limits: KeeperStoreLimits;
   readonly disk: Map<string, unknown> = new Map();
-  #shelves: Shelves;
+  #shelves: KeeperStores;
 
-  constructor(circle: KeeperCircle, id: PeerId, limits: Partial<ShelfLimits> = {}) {
+  constructor(circle: KeeperCircle, id: PeerId, limits: Partial<KeeperStoreLimits> = {}) {
     this.id = id;
     this.#circle = circle;
     this.#limits = { ...LIMITS, ...limits };
-    this.#shelves = new Shelves(this.#limits);
+    this.#shelves = new KeeperStores(this.#limits);
   }
 
   get bytes(): number {
@@ -290,7 +290,7 @@ export class HonestKeeper implements KeeperEnd {
   /** From what is on its disk. */
   restart(): void {
     const sizeOf = (value: unknown): number => (value instanceof Uint8Array ? value.length : 0);
-    this.#shelves = new Shelves(
+    this.#shelves = new KeeperStores(
       this.#limits,
       [...this.disk].map(([key, value]) => ({ key, value, bytes: sizeOf(value) })),
     );
@@ -301,7 +301,7 @@ export class HonestKeeper implements KeeperEnd {
     this.#write(this.#shelves.tidy(this.#circle.nowMs));
   }
 
-  state(shelf: string): ShelfState {
+  state(shelf: string): KeeperStoreState {
     this.#write(this.#shelves.use(shelf, this.#circle.nowMs));
     return this.#shelves.state(shelf);
   }
@@ -323,22 +323,22 @@ export class HonestKeeper implements KeeperEnd {
     const outcome = this.#shelves.put(src, () => true, put, tip, this.#circle.nowMs);
     if (typeof outcome === 'string') return outcome;
     this.#write(outcome.changes);
-    this.#tell(outcome.news);
+    this.#tell(outcome.updates);
     return undefined;
   }
 
   close(shelf: string): void {
-    const { changes, news } = this.#shelves.close(shelf);
+    const { changes, updates: news } = this.#shelves.close(shelf);
     this.#write(changes);
     this.#tell(news);
   }
 
-  #tell(news: readonly { readonly shelf: string; readonly state: ShelfState }[]): void {
+  #tell(news: readonly { readonly shelf: string; readonly state: KeeperStoreState }[]): void {
     const end = this.#circle.keepers.find(({ end: { id } }) => id === this.id)?.end ?? this;
     for (const { shelf, state } of news) this.#circle.publish(end, shelf, state);
   }
 
-  #write(changes: readonly Change[]): void {
+  #write(changes: readonly KeeperWrite[]): void {
     for (const { key, value } of changes) {
       if (value === undefined) this.disk.delete(key);
       else this.disk.set(key, value);

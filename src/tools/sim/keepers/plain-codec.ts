@@ -1,7 +1,7 @@
 /**
  * Seals and bytes without cryptography, about as long as real ones. Pure.
  */
-import type { SealedChain, SealedShelf } from '../../../groups/keepers/client/shelf.ts';
+import type { ChainKeys, KeeperStoreKeys } from '../../../groups/keepers/client/store-state.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { Codec } from './circle.ts';
@@ -10,7 +10,7 @@ import type { Codec } from './circle.ts';
 const SEAL_BYTES = 28;
 
 export const PLAIN: Codec = {
-  shelf: shelfOf,
+  storeAt: shelfOf,
   hashOf: (item) => hashOf(item) + hashOf(item),
   encode: (value) => bytesOf(value),
   decode: dataIn,
@@ -35,11 +35,11 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function shelfOf(keeper: PeerId): SealedShelf {
+function shelfOf(keeper: PeerId): KeeperStoreKeys {
   return { id: keeper.slice(-32), chain: chainOf };
 }
 
-function chainOf(name: string): SealedChain {
+function chainOf(name: string): ChainKeys {
   return {
     id: hashOf(bytesOf(name)),
     key: new Uint8Array(0),

@@ -89,7 +89,7 @@ function oneCircle(random: Random, isHelping: boolean): Count {
           const text = `${day} ${all.indexOf(one)}`;
           if (isOver) said.push(text);
           if (core.isMember(removed.id)) early.add(text);
-          core.say({ data: text });
+          core.append({ data: text });
         });
       if (isHelping && isOver && random.below(FRIENDS) === 0) keeper.goBack();
     }
@@ -114,7 +114,7 @@ function missingAt(members: readonly Resident[], said: readonly string[]): numbe
 /** He reads what he can, removes the others, replaces all that he finds by garbage, and fills their letter boxes. */
 function attack(removed: Resident, { shelves, letters, circle }: Keeper, others: readonly Resident[]): void {
   removed.visit((core) => {
-    core.say({ data: 'I am still here' });
+    core.append({ data: 'I am still here' });
     for (const { id } of others) core.remove([id]);
   });
   for (const shelf of removed.shelves) {

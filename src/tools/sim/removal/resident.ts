@@ -2,15 +2,15 @@
 import { primitives } from '../../../base/crypto/index.ts';
 import * as earlierRules from '../../../groups/membership/legacy-rules-chunk.ts';
 import { GroupCore } from '../../../groups/core/group-core.ts';
-import type { KeeperWish } from '../../../groups/keepers/client/group-keepers.ts';
-import * as keeperCode from '../../../groups/keepers/client/keeper-code.ts';
-import type { Keeping } from '../../../groups/keepers/client/keeping.ts';
-import type { Outcome } from '../../../groups/core/outcome.ts';
+import type { KeeperRequest } from '../../../groups/keepers/client/group-keepers.ts';
+import * as keeperCode from '../../../groups/keepers/client/keeper-chunk.ts';
+import type { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
+import type { EventOutcome } from '../../../groups/core/event-outcome.ts';
 import { provideLegacyRules } from '../../../groups/protocol.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { tipOf } from '../../../groups/keepers/server/tip.ts';
-import { Letters } from '../../../groups/keepers/server/letters.ts';
-import type { WaitingLetter } from '../../../groups/keepers/server/letters.ts';
+import { hashOfItem } from '../../../groups/keepers/server/item-hash.ts';
+import { Mailboxes } from '../../../groups/keepers/server/mailboxes.ts';
+import type { StoredMailboxItem } from '../../../groups/keepers/server/mailboxes.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
 import type { Random } from '../../../base/random.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
@@ -25,10 +25,10 @@ const LETTER_LIMITS = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096, kept
 
 /** Keeps shelves and letters, as a friend's node does. */
 export class Keeper {
-  readonly circle: KeeperCircle = new KeeperCircle({ hashOf: tipOf } as Codec);
+  readonly circle: KeeperCircle = new KeeperCircle({ hashOf: hashOfItem } as Codec);
   readonly shelves: HonestKeeper = new HonestKeeper(this.circle, KEEPER);
-  letters: Letters = new Letters(LETTER_LIMITS);
-  #backup: readonly [disk: ReadonlyMap<string, unknown>, letters: readonly WaitingLetter[]] = [new Map(), []];
+  letters: Mailboxes = new Mailboxes(LETTER_LIMITS);
+  #backup: readonly [disk: ReadonlyMap<string, unknown>, letters: readonly StoredMailboxItem[]] = [new Map(), []];
 
   /** @param people who may have letters */
   backUp(people: readonly PeerId[]): void {
@@ -41,7 +41,7 @@ export class Keeper {
     this.shelves.disk.clear();
     for (const [key, value] of disk) this.shelves.disk.set(key, value);
     this.shelves.restart();
-    this.letters = new Letters(LETTER_LIMITS, letters);
+    this.letters = new Mailboxes(LETTER_LIMITS, letters);
   }
 }
 
@@ -50,9 +50,9 @@ export class Resident {
   readonly #keeper: Keeper;
   readonly #newSecret: () => Uint8Array;
   readonly #saved = new Map<string, unknown>();
-  readonly #wishes: KeeperWish[] = [];
+  readonly #wishes: KeeperRequest[] = [];
   /** What it told neighbours, while members meet. */
-  readonly told: Outcome['told'][number][] = [];
+  readonly told: EventOutcome['told'][number][] = [];
   /** Shelves that it knows. */
   readonly shelves: Set<string> = new Set<string>();
   /** How often it said that a keeper lost something. */
@@ -92,7 +92,7 @@ export class Resident {
   }
 
   get texts(): ReadonlySet<unknown> {
-    const { all } = this.core;
+    const { snapshot: all } = this.core;
     return new Set(all.type === 'all' ? all.entries.map(({ data }) => data) : []);
   }
 
@@ -130,15 +130,15 @@ export class Resident {
     for (let wish = this.#wishes.shift(); wish !== undefined; wish = this.#wishes.shift()) this.#do(wish);
   }
 
-  #do(wish: KeeperWish): void {
+  #do(wish: KeeperRequest): void {
     const { shelves, letters, circle } = this.#keeper;
     const { nowMs } = circle;
-    const said = (run: (keeping: Keeping) => void): void => this.act((core) => core.keepers.run(run));
+    const said = (run: (keeping: KeeperSync) => void): void => this.act((core) => core.keepers.run(run));
     if (wish.keeper !== KEEPER) return;
     if (wish.type === 'follow') {
       this.shelves.add(wish.shelf);
       said((keeping) => keeping.linked(wish.shelf));
-      said((keeping) => keeping.told(wish.shelf, shelves.state(wish.shelf), nowMs));
+      said((keeping) => keeping.receivedState(wish.shelf, shelves.state(wish.shelf), nowMs));
     } else if (wish.type === 'close') shelves.close(wish.shelf);
     else if (wish.type === 'post') letters.post(this.id, wish.post.to, wish.post.bytes, nowMs);
     else if (wish.type === 'ask')

@@ -4,7 +4,7 @@
  */
 import { MessageLog } from '../../../groups/messages/log.ts';
 import type { Entry } from '../../../groups/messages/log.ts';
-import type { Replica } from '../../../groups/sync/sync.ts';
+import type { Replica } from '../../../groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';

@@ -1,16 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
 import { readChain, readItem, writeItem } from '../../../../src/groups/keepers/client/chain.ts';
-import type { Item } from '../../../../src/groups/keepers/client/chain.ts';
+import type { ChainItem } from '../../../../src/groups/keepers/client/chain.ts';
 
 const A = 'a'.repeat(32);
 const B = 'b'.repeat(32);
 const C = 'c'.repeat(32);
-const item = (content: number, before?: string, isWhole: boolean = false): Item => ({
+const item = (content: number, before?: string, isWhole: boolean = false): ChainItem => ({
   before,
   isWhole,
   content: new Uint8Array([content]),
 });
-const contents = (items: readonly Item[]): number[] => items.map(({ content }) => content[0]!);
+const contents = (items: readonly ChainItem[]): number[] => items.map(({ content }) => content[0]!);
 
 describe('chains', () => {
   test.each([item(7), item(7, A), item(7, undefined, true), { ...item(0, B, true), content: new Uint8Array() }])(

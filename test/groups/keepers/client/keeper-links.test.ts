@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { KeeperLinks } from '../../../../src/groups/keepers/client/keeper-links.ts';
-import type { ShelfEvents } from '../../../../src/groups/keepers/client/shelf-links.ts';
+import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/store-links.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
 import type { RemoteAgents, Watcher } from '../../../../src/runtime/broadcast/remote-agents.ts';
 
@@ -26,9 +26,9 @@ class Friend implements RemoteAgents {
   }
 }
 
-const follower = (heard: string[], name: string): ShelfEvents => ({
+const follower = (heard: string[], name: string): KeeperStoreEvents => ({
   linked: () => heard.push(`${name} linked`),
-  told: ({ isClosed }) => heard.push(`${name} told ${isClosed}`),
+  receivedState: ({ isClosed }) => heard.push(`${name} told ${isClosed}`),
   lost: () => heard.push(`${name} lost`),
   refused: () => undefined,
 });
@@ -87,11 +87,11 @@ test('a letter goes to the group that can open it, also if that opens later, and
       took();
       return true;
     };
-  links.onLetters(opens(1));
+  links.onMailboxItems(opens(1));
   send(1);
   send(2);
   expect([opened, friend.poked]).toEqual([[1], ['took']]);
-  links.onLetters(opens(2));
+  links.onMailboxItems(opens(2));
   expect([opened, friend.poked]).toEqual([
     [1, 2],
     ['took', 'took'],

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import * as Y from 'yjs';
 import { implementationOf } from '../../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
-import type { Replica } from '../../../../src/groups/sync/sync.ts';
+import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import type { Group } from '../../../../src/index.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload.ts';
 import { HearsayProvider } from '../../../../src/integrations/yjs/index.ts';

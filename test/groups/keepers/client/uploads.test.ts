@@ -39,7 +39,7 @@ class Uploader {
   start(): Uploads {
     const save = (key: string, value: unknown): void =>
       void (value === undefined ? this.saved.delete(key) : this.saved.set(key, value));
-    const port = { our: ANN, now: () => this.nowMs, save, shelfAt: () => (this.isCurrent ? SHELF.id : 'next') };
+    const port = { our: ANN, now: () => this.nowMs, save, storeIdAt: () => (this.isCurrent ? SHELF.id : 'next') };
     return new Uploads({ ...port, redact: (job) => void this.jobs.push(job) }, this.saved);
   }
 
@@ -49,11 +49,11 @@ class Uploader {
     const content = concat([Uint8Array.of(0, parts), difference]);
     const where = { keeper: CAT, shelf: SHELF.id, chain: CHAIN, number: this.items.length + 1 };
     const item = writeItem({ before: undefined, isWhole: false, content });
-    this.items.push(this.uploads.seal(item, { ...where, part: 0, parts, difference }));
+    this.items.push(this.uploads.seal(item, { ...where, part: 0, parts, delta: difference }));
   }
 
   look(): Redaction | undefined {
-    this.uploads.look([CAT], () => false);
+    this.uploads.startDue([CAT], () => false);
     return this.jobs.pop();
   }
 
@@ -146,6 +146,6 @@ test('a redaction that a lost link has ended begins again with the next link', (
   ann.put(1);
   ann.uploads.erased(ANN, 1);
   expect([ann.look()?.ids.length, ann.look(), ann.uploads.isBusy(CAT)]).toEqual([1, undefined, true]);
-  ann.uploads.look([], () => false);
+  ann.uploads.startDue([], () => false);
   expect(ann.look()?.ids).toHaveLength(1);
 });

@@ -8,10 +8,10 @@ import { listOf } from '../../../../src/base/handler-results.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { keeperAgent } from '../../../../src/groups/keepers/server/keeper-agent.ts';
 import { keeperDisk, keeperForMembers } from '../../../../src/groups/keepers/server/keeper-disk.ts';
-import type { ShelfLimits } from '../../../../src/groups/keepers/server/shelves.ts';
-import { tipOf } from '../../../../src/groups/keepers/server/tip.ts';
-import { nonceOf } from '../../../../src/groups/keepers/server/uploader.ts';
-import type { Letter, Put, ShelfState } from '../../../../src/groups/keepers/server/wire.ts';
+import type { KeeperStoreLimits } from '../../../../src/groups/keepers/server/keeper-stores.ts';
+import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
+import { nonceOf } from '../../../../src/groups/keepers/server/uploader-proof.ts';
+import type { MailboxItem, Put, KeeperStoreState } from '../../../../src/groups/keepers/server/wire.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
 import type { Store } from '../../../../src/store/store.ts';
@@ -41,7 +41,7 @@ class Keeper {
     this.#agent = agent;
   }
 
-  static async open(dir: string, limits: Partial<ShelfLimits> = {}): Promise<{ keeper: Keeper; store: Store }> {
+  static async open(dir: string, limits: Partial<KeeperStoreLimits> = {}): Promise<{ keeper: Keeper; store: Store }> {
     const store = await openStore({ dir }, nodeLimits(), Date.now);
     ended.push(() => store.close());
     const agent = keeperAgent({ disk: keeperDisk(store), isFriend: (peer) => peer === FRIEND, limits });
@@ -72,14 +72,14 @@ class Keeper {
     await this.#agent.onWake!('/tidy', bowlOf(FRIEND, this.nowMs));
   }
 
-  async chain(shelf: string = SHELF, chain: string = CHAIN): Promise<ShelfState['chains'][string] | undefined> {
-    const [state] = (await this.watch(`/shelf/${shelf}`)) as [ShelfState];
+  async chain(shelf: string = SHELF, chain: string = CHAIN): Promise<KeeperStoreState['chains'][string] | undefined> {
+    const [state] = (await this.watch(`/shelf/${shelf}`)) as [KeeperStoreState];
     return state.chains[chain];
   }
 }
 
 function put(number: number, given: Partial<Put> = {}): Put {
-  const after = number === 1 ? '' : tipOf(itemNumber(number - 1));
+  const after = number === 1 ? '' : hashOfItem(itemNumber(number - 1));
   const item = itemNumber(number);
   return {
     shelf: SHELF,
@@ -102,14 +102,14 @@ test('a keeper that was killed in a write has a whole chain, with everything tha
   const { keeper } = await Keeper.open(dir);
   const [number = 0, tip, mark] = (await keeper.chain())!;
   expect(number).toBeGreaterThanOrEqual(accepted);
-  expect([tip, mark]).toEqual([tipOf(itemNumber(number)), `${number}`]);
+  expect([tip, mark]).toEqual([hashOfItem(itemNumber(number)), `${number}`]);
   const items: Uint8Array[] = [];
   while (items.length < number) {
     const [...found] = await keeper.watch(`/shelf/${SHELF}/${CHAIN}/${items.length}`);
     expect(found.pop()).toBe(items.length + found.length);
     items.push(...(found as Uint8Array[]));
   }
-  expect(items.map(tipOf)).toEqual(items.map((_, i) => tipOf(itemNumber(i + 1))));
+  expect(items.map(hashOfItem)).toEqual(items.map((_, i) => hashOfItem(itemNumber(i + 1))));
   expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}`)).toEqual([itemNumber(number).slice(0, 100)]);
   expect(await keeper.poke('put', put(number + 1))).toBeUndefined();
 });
@@ -176,7 +176,7 @@ test('items that a newer one replaces stay for a day, so nobody can empty a shel
   keeper.nowMs += 2_000;
   await keeper.tidy();
   expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)).toEqual([itemNumber(3), 3]);
-  expect(await keeper.chain()).toEqual([3, tipOf(itemNumber(3)), '3', itemNumber(3).length, false]);
+  expect(await keeper.chain()).toEqual([3, hashOfItem(itemNumber(3)), '3', itemNumber(3).length, false]);
 });
 
 test('a shelf goes that nobody has used for a month, also from the disk', async () => {
@@ -241,7 +241,7 @@ test('a letter waits for its receiver alone, who takes it out', async () => {
   expect(await keeper.watch(`/letters/${STRANGER}`, FRIEND)).toEqual([{ type: 'refuse', reason: 'no-such-path' }]);
   await store.close();
   const { keeper: later } = await Keeper.open(dir);
-  const [letter] = (await later.watch(`/letters/${STRANGER}`, STRANGER)) as [Letter];
+  const [letter] = (await later.watch(`/letters/${STRANGER}`, STRANGER)) as [MailboxItem];
   expect(letter).toEqual({ number: expect.any(Number), by: FRIEND, bytes });
   await later.poke('took', [letter.number], FRIEND);
   expect(await later.watch(`/letters/${STRANGER}`, STRANGER)).toHaveLength(1);
@@ -258,7 +258,7 @@ test('a letter waits for years, and its receiver may answer it without knowing a
   await keeper.tidy();
   await keeper.poke('took', [7], STRANGER);
   expect(await keeper.poke('post', answer, STRANGER)).toBe('forbidden');
-  const [letter] = (await keeper.watch(`/letters/${STRANGER}`, STRANGER)) as [Letter];
+  const [letter] = (await keeper.watch(`/letters/${STRANGER}`, STRANGER)) as [MailboxItem];
   await keeper.poke('took', [letter.number], STRANGER);
   expect(await keeper.poke('post', answer, STRANGER)).toBeUndefined();
 });

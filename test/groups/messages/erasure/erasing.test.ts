@@ -5,7 +5,7 @@ import { BLOCK } from '../../../../src/groups/messages/blocks.ts';
 import { contextOf } from '../../../../src/groups/keys/credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-messages.ts';
 import { idOf } from '../../../../src/groups/messages/log.ts';
-import type { Change, Entry } from '../../../../src/groups/messages/log.ts';
+import type { MessageChange, Entry } from '../../../../src/groups/messages/log.ts';
 import { AUTHOR_BYTES, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
 import { Circle, Member, NOW } from '../../support/circle.ts';
@@ -30,12 +30,12 @@ function deviceOf(owner: Member): Member {
   return device;
 }
 
-function say(member: Member, data: unknown, more: { changes?: Change; origin?: string } = {}): Entry {
-  member.publish('said', (core) => core.say({ data, ...more }));
+function say(member: Member, data: unknown, more: { changes?: MessageChange; origin?: string } = {}): Entry {
+  member.publish('said', (core) => core.append({ data, ...more }));
   return member.entries.findLast(({ author }) => author === member.identity.id)!;
 }
 
-function changeOf({ author, number, signed: bytes, origin }: Entry, isTakenBack: boolean): Change {
+function changeOf({ author, number, signed: bytes, origin }: Entry, isTakenBack: boolean): MessageChange {
   return { id: idOf(author, number), hash: hashOfMessage(bytes), isTakenBack, ...(origin !== undefined && { origin }) };
 }
 
@@ -100,7 +100,7 @@ test('equal texts have different commitments, so a header does not confirm a gue
 test('a message in a block is erased after a restart, and the block is saved as a block again', () => {
   const [circle, ann, bob] = circleOf('Ann', 'Bob');
   const message = say(ann, SECRET);
-  ann.publish('said', (core) => Array.from({ length: BLOCK }, (_, data) => core.say({ data })));
+  ann.publish('said', (core) => Array.from({ length: BLOCK }, (_, data) => core.append({ data })));
   const keysAt = ({ saved }: Member): readonly string[] => [...saved.keys()].filter((key) => /^(m|block)\//.test(key));
   bob.restart();
   takeBack(ann, message);
@@ -117,8 +117,8 @@ test('a message in a block is erased after a restart, and the block is saved as 
 test('a take-back reaches a pruned message that its block still holds', () => {
   const [circle, ann, bob] = circleOf('Ann', 'Bob');
   const message = say(ann, SECRET);
-  ann.publish('said', (core) => Array.from({ length: BLOCK }, (_, data) => core.say({ data })));
-  bob.act((core) => core.keep({ messages: BLOCK - 10, bytes: 2 ** 24 }));
+  ann.publish('said', (core) => Array.from({ length: BLOCK }, (_, data) => core.append({ data })));
+  bob.act((core) => core.setRetention({ messages: BLOCK - 10, bytes: 2 ** 24 }));
   expect(holders(circle)).toEqual(['Ann', 'Bob']);
   takeBack(ann, message);
   expect(holders(circle)).toEqual([]);
@@ -157,7 +157,7 @@ test('a member who was away erases a message whose take-back has become a tombst
   cat.disconnect();
   takeBack(ann, message);
   say(ann, 'later');
-  for (const member of [ann, bob]) member.act((core) => core.keep({ messages: 1, bytes: 2 ** 24 }));
+  for (const member of [ann, bob]) member.act((core) => core.setRetention({ messages: 1, bytes: 2 ** 24 }));
   expect(holders(circle)).toEqual(['Cat']);
   cat.connect();
   circle.pass(10_000);
@@ -167,7 +167,7 @@ test('a member who was away erases a message whose take-back has become a tombst
 test('a full device erases a stored message, although it does not store the take-back', () => {
   const [circle, ann, bob] = circleOf('Ann', 'Bob');
   const message = say(ann, SECRET);
-  bob.act((core) => core.keep({ ...core.kept, isFull: true }));
+  bob.act((core) => core.setRetention({ ...core.retention, isFull: true }));
   takeBack(ann, message);
   expect(holders(circle)).toEqual([]);
 });

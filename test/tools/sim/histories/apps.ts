@@ -2,7 +2,7 @@
 import type { Observable } from 'rxjs';
 import { save } from '../../../../src/base/agent.ts';
 import type { Agent } from '../../../../src/base/agent.ts';
-import type { Replica } from '../../../../src/groups/sync/sync.ts';
+import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
 import type { GossipApp } from '../../../../src/node/app.ts';
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';

@@ -103,7 +103,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Letters expire after 30 days, and nobody answers one that lacks a key',
     changes: [
       change(
-        'groups/keepers/server/letters.ts',
+        'groups/keepers/server/mailboxes.ts',
         '  /** Only the receiver',
         'tidy(nowMs) { return [...this.#letters.values()].filter(({ atMs }) => atMs + 30 * 864e5 < nowMs).map((one) => this.#drop(one)); }\n/** Only the receiver',
       ),
@@ -148,7 +148,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'keeper-drops-largest': {
     fault: 'A full keeper drops the largest file, not the oldest',
     changes: [
-      change('groups/keepers/server/shelves.ts', 'chains.get(FILE_CHAIN)!.wholeMs', '-bytesOf(chains.get(FILE_CHAIN))'),
+      change(
+        'groups/keepers/server/keeper-stores.ts',
+        'chains.get(FILE_CHAIN)!.wholeMs',
+        '-bytesOf(chains.get(FILE_CHAIN))',
+      ),
     ],
     checker: 'files-arrive',
     seed: 236,
@@ -157,7 +161,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Unread is a position in the history, so a late message is never unread',
     changes: [
       change(
-        'groups/history/personal.ts',
+        'groups/history/personal-state.ts',
         'return this.#port.history.othersWhere((entry) => isAfter(this.#marks, entry) && isAfter(this.#baseline, entry));',
         `const { history } = this.#port;
         const isRead = ({ id }) => Object.entries({ ...this.#baseline, ...this.#marks }).some(([author, last]) => id.startsWith(author) && Number(/\\d+$/.exec(id)) <= last);

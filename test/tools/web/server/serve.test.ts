@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
 import type { Command, Line, Reader } from '../../../../src/tools/web/lines.ts';
-import type { GroupFile } from '../../../../src/groups/files/port.ts';
+import type { GroupFile } from '../../../../src/groups/files/file-types.ts';
 import { MAX_COMMAND_BYTES, MAX_PAGES, serve } from '../../../../src/tools/web/server/serve.ts';
 import type { Served } from '../../../../src/tools/web/server/serve.ts';
 

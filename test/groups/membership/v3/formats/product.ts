@@ -1,24 +1,24 @@
 /** Generates docs/protocol/formats.json with the product's code, whose random bytes come from each input. */
 import { jest } from '@jest/globals';
 import { primitives } from '../../../../../src/base/crypto/index.ts';
-import { chunksIn, HashList } from '../../../../../src/groups/files/reading.ts';
-import { seal as sealParcel } from '../../../../../src/groups/files/sealing.ts';
+import { chunksIn, HashList } from '../../../../../src/groups/files/source-reader.ts';
+import { seal as sealParcel } from '../../../../../src/groups/files/transfer-encryption.ts';
 import { contextOf, idOfGroup, topicOf, type GroupCredentials } from '../../../../../src/groups/keys/credentials.ts';
 import { GroupCore } from '../../../../../src/groups/core/group-core.ts';
-import { DEFAULT_KEEP } from '../../../../../src/groups/api/group-options.ts';
-import type { KeepingPort } from '../../../../../src/groups/keepers/client/keeping-port.ts';
-import { Keeping } from '../../../../../src/groups/keepers/client/keeping.ts';
-import { sealedFor } from '../../../../../src/groups/attachments/kept-files.ts';
+import { DEFAULT_RETENTION } from '../../../../../src/groups/api/group-options.ts';
+import type { KeeperSyncPort } from '../../../../../src/groups/keepers/client/keeper-sync-port.ts';
+import { KeeperSync } from '../../../../../src/groups/keepers/client/keeper-sync.ts';
+import { fileCipherFor } from '../../../../../src/groups/attachments/keeper-files.ts';
 import { boxPublicKeyOf, sealBox } from '../../../../../src/groups/keys/sealed-box.ts';
 import { keysFrom, writeGroupPart } from '../../../../../src/groups/invites/any-member/link-format.ts';
 import { granting, keyGrantIn, redemption } from '../../../../../src/groups/invites/any-member/link-statements.ts';
 import { idOf } from '../../../../../src/groups/messages/log.ts';
-import type { Outcome } from '../../../../../src/groups/core/outcome.ts';
+import type { EventOutcome } from '../../../../../src/groups/core/event-outcome.ts';
 import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/own-items.ts';
 import { hashOfMessage, Keyring, signed, type EnvelopeUse } from '../../../../../src/groups/keys/group-crypto.ts';
 import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/open-broadcasts.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';
-import { tipOf } from '../../../../../src/groups/keepers/server/tip.ts';
+import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
 import type { Put } from '../../../../../src/groups/keepers/server/wire.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../../src/base/limits.ts';
 import { dataIn, encodePayload } from '../../../../../src/marks/payload.ts';
@@ -62,12 +62,12 @@ async function drawing<T>(randoms: readonly string[], run: () => T | Promise<T>)
 }
 
 /** The core of the creator's device in a new group. @returns runs one event of it */
-function coreOf(input: Author, nowMs: number = 0): (run: (core: GroupCore) => unknown) => Outcome {
+function coreOf(input: Author, nowMs: number = 0): (run: (core: GroupCore) => unknown) => EventOutcome {
   const identity = identityFromSeed(bytes(input.seed));
   const saved = new Map<string, unknown>();
   const device = { our: identity.id, saved, limits: DEFAULT_NODE_LIMITS, sign: identity.sign.bind(identity) };
   const profile = { person: identity.id, name: 'Ann' };
-  const core = new GroupCore(device, nowMs, groupOf(input), profile, DEFAULT_KEEP, () => new Uint8Array(32));
+  const core = new GroupCore(device, nowMs, groupOf(input), profile, DEFAULT_RETENTION, () => new Uint8Array(32));
   return (run) => core.during(nowMs, () => void run(core));
 }
 
@@ -103,19 +103,19 @@ function firstPut(input: Input<'shelf'>): Put {
   const [ring, keeper] = [ringOf(input, input.epochSecrets), input.keeper as PeerId];
   const shelf = input.isAtMember ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)!;
   const puts: Put[] = [];
-  const port: Partial<KeepingPort> = {
+  const port: Partial<KeeperSyncPort> = {
     our: input.creator as PeerId,
     isInside: () => input.isAtMember,
     mayBegin: () => true,
     wants: () => true,
-    shelf: () => shelf,
-    hashOf: tipOf,
+    storeAt: () => shelf,
+    hashOf: hashOfItem,
     encode: (value) => encodePayload(value),
     decode: dataIn,
     follow: () => undefined,
     put: (_keeper, put) => void puts.push(put),
   };
-  const keeping = new Keeping(port as KeepingPort, []);
+  const keeping = new KeeperSync(port as KeeperSyncPort, []);
   keeping.add(input.replica, {
     summary: () => input.summary,
     lacks: () => false,
@@ -124,7 +124,7 @@ function firstPut(input: Input<'shelf'>): Put {
   });
   keeping.use([keeper], 0);
   keeping.linked(shelf.id);
-  keeping.told(shelf.id, { isClosed: false, chains: {} }, 0);
+  keeping.receivedState(shelf.id, { isClosed: false, chains: {} }, 0);
   return puts[0]!;
 }
 
@@ -150,14 +150,16 @@ const PRODUCT: Implementation = {
 
   async messages(input) {
     const [during, author] = [coreOf(input, input.at), input.creator as PeerId];
-    const stored = ({ saves }: Outcome, number: number): Uint8Array =>
+    const stored = ({ saves }: EventOutcome, number: number): Uint8Array =>
       (new Map(saves).get(`m/${author}/${number}`) as [number, Uint8Array])[1];
     const { result } = await drawing(input.salts, () => {
-      const sent = during((core) => core.say({ data: input.text }));
+      const sent = during((core) => core.append({ data: input.text }));
       const message = stored(sent, 1);
       const target = { id: idOf(author, 1), hash: hashOfMessage(message) };
-      const edited = during((core) => core.say({ data: input.editedText, changes: { ...target, isTakenBack: false } }));
-      const erased = during((core) => core.say({ data: null, changes: { ...target, isTakenBack: true } }));
+      const edited = during((core) =>
+        core.append({ data: input.editedText, changes: { ...target, isTakenBack: false } }),
+      );
+      const erased = during((core) => core.append({ data: null, changes: { ...target, isTakenBack: true } }));
       return {
         ...target,
         message: hex(message),
@@ -172,7 +174,7 @@ const PRODUCT: Implementation = {
   },
 
   ephemeral(input) {
-    const { published } = coreOf(input, input.number)((core) => core.pass(input.kind, input.text));
+    const { published } = coreOf(input, input.number)((core) => core.sendEphemeral(input.kind, input.text));
     return { signed: hex(ringOf(input).open('now', published[0]![1])!) };
   },
 
@@ -191,7 +193,15 @@ const PRODUCT: Implementation = {
   async shelf(input) {
     const { result: put, key } = await drawing(input.nonces, () => firstPut(input));
     const { shelf: shelfId, chain: chainId, item, summary, mark } = put;
-    return { shelfId, chainKey: key, chainId, item: hex(item), tip: tipOf(item), sealedSummary: hex(summary), mark };
+    return {
+      shelfId,
+      chainKey: key,
+      chainId,
+      item: hex(item),
+      tip: hashOfItem(item),
+      sealedSummary: hex(summary),
+      mark,
+    };
   },
 
   logItem(input) {
@@ -223,7 +233,7 @@ const PRODUCT: Implementation = {
   },
 
   async keptFile({ keeper, file, key: attachmentKey, part, content }) {
-    const sealed = sealedFor(keeper as PeerId, { file, key: attachmentKey, size: 0, name: '', type: '' });
+    const sealed = fileCipherFor(keeper as PeerId, { file, key: attachmentKey, size: 0, name: '', type: '' });
     const { result, key } = await drawing([], () => sealed.seal(part, bytes(content)));
     return { fileKey: key, shelfId: sealed.shelf, item: hex(result) };
   },

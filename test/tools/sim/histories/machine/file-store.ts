@@ -1,12 +1,17 @@
 /** Takes the place of `#file-store`: the files of a group, on a {@link Disk}. */
 import { HASHES } from '../../../../../src/groups/files/chunks.ts';
-import { US } from '../../../../../src/groups/files/storage/fair-room.ts';
+import { US } from '../../../../../src/groups/files/storage/file-eviction.ts';
 import type { FileSource, FileStore } from '../../../../../src/groups/files/storage/file-store.ts';
-import { chunksIn, HashList } from '../../../../../src/groups/files/reading.ts';
+import { chunksIn, HashList } from '../../../../../src/groups/files/source-reader.ts';
 import type { Disk, FileOnDisk } from './disk.ts';
 import { machine } from './machine.ts';
 
-export { aboutPath, affordedBytes, filmAddress, paysForData } from '../../../../../src/groups/files/storage/folder.ts';
+export {
+  aboutPath,
+  affordedBytes,
+  filmAddress,
+  paysForData,
+} from '../../../../../src/groups/files/storage/folder-store.ts';
 
 /** A Blob of Node is read in real turns of the event loop, for which the simulated clock would not wait. */
 class PromptBlob extends Blob {

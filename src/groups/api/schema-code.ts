@@ -1,3 +1,0 @@
-/** The code-splitting entry for groups with a schema. `schema-loader.ts` loads it. */
-export { checkToSend } from '../../marks/outgoing-data.ts';
-export { SchemaFaces } from './schema-faces.ts';

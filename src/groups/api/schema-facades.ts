@@ -1,0 +1,103 @@
+/**
+ * Gives each opener of a group a `send` and an `edit` that apply that opener's schema. No schema ever replaces another.
+ *
+ * React code may make a new schema at each render, and renders again for each new object. So schemas that look alike
+ * share an object. Looks prove nothing: such an object applies all its schemas, and sends only what they agree on.
+ */
+import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
+import { variantOf } from '../../base/util/facade.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import { checkToSend } from '../../marks/outgoing-data.ts';
+import { compareOutputs } from '../../marks/compare-outputs.ts';
+import type { Group } from '../group.ts';
+
+/**
+ * Our choice for three counts: the schemas that share one object, the looks that we remember, and the schemas with the
+ * same code that get an object each before we take them for a render loop.
+ */
+const MAX_SCHEMAS = 16;
+
+interface Writer {
+  sendAs(schema: Schema, ...given: Parameters<Group['send']>): Promise<void>;
+  editAs(schema: Schema, ...given: Parameters<Group['edit']>): Promise<void>;
+}
+
+interface SharedFacade {
+  readonly facade: Group;
+  readonly schemas: Schema[];
+  /** The number of objects so far for schemas with this look. */
+  readonly count: number;
+}
+
+export class SchemaFacades {
+  readonly #bySchema = new WeakMap<Schema, Group>();
+  readonly #byFingerprint = new Map<unknown, SharedFacade>();
+  #latest: Group | undefined;
+
+  /** @param first the face of `writer`. It takes the first schema, and a call without one gets the latest face */
+  for(writer: Writer, first: Group, schema: Schema | undefined): Group {
+    if (schema === undefined) return this.#latest ?? first;
+    return (this.#latest = this.#bySchema.get(schema) ?? this.#add(writer, first, schema));
+  }
+
+  #add(writer: Writer, first: Group, schema: Schema): Group {
+    const { look, hasCode } = fingerprintOf(schema);
+    let shared = this.#byFingerprint.get(look);
+    // Equal code says nothing of the values that it closes over.
+    if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
+      const schemas: Schema[] = [];
+      const own: Pick<Group, 'send' | 'edit'> = {
+        send: (data, options) => writer.sendAs(guardOf(schemas, data), data, options),
+        edit: (id, data) => writer.editAs(guardOf(schemas, data), id, data),
+      };
+      const face = this.#latest ? variantOf(first, own) : Object.assign(first, own);
+      shared = { facade: face, schemas, count: (shared?.count ?? 0) + 1 };
+      keepNewest(this.#byFingerprint.set(look, shared), MAX_SCHEMAS);
+    }
+    shared.schemas.push(schema);
+    this.#bySchema.set(schema, shared.facade);
+    return shared.facade;
+  }
+}
+
+/** @returns the first schema if all would send the same, or else one that refuses the data */
+function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
+  const sentBy = (schema: Schema): unknown => {
+    try {
+      const checked = checkToSend(schema, data);
+      return checked.ok && [checked.toSend];
+    } catch {
+      return false;
+    }
+  };
+  const sent = others.length > 0 && sentBy(first!);
+  if (others.every((schema) => compareOutputs(sent, sentBy(schema), sent) !== 'different')) return first!;
+  const issues = [{ message: 'schemas that look alike disagree on these data. Make each schema only once' }];
+  return { '~standard': { version: 1, vendor: '', validate: () => ({ issues }) } };
+}
+
+/** A text that is the same for schemas that are built alike, and whether functions have a share in it. */
+function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
+  const seen = new Map<unknown, number>();
+  // Only zod 4 is known to describe all that a schema does.
+  let hasCode = !('_zod' in schema);
+  const shown = (key: string, given: unknown): unknown => {
+    // zod 4 describes each schema and each check here. zod 3 has the fields behind a function.
+    const value: unknown =
+      key === 'shape' && typeof given === 'function'
+        ? (given as () => unknown)()
+        : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
+    // A default may be made anew at each look.
+    hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
+    if (key === 'defaultValue') return 0;
+    if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);
+    if (seen.has(value)) return seen.get(value);
+    seen.set(value, seen.size);
+    return value;
+  };
+  try {
+    return { look: JSON.stringify(schema, shown), hasCode };
+  } catch {
+    return { look: '', hasCode: true };
+  }
+}

@@ -1,0 +1,183 @@
+/** Drives the parts of a group's handle: hands each of them its share of the shell's news, and of the periodic tick. */
+import { Subject } from 'rxjs';
+import type { Subscription } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
+import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { MessageFiles } from '../attachments/message-files.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { GroupEvent } from '../group.ts';
+import type { Companion } from './handle-port.ts';
+import { updatesForFiles } from '../attachments/file-updates.ts';
+import { PRESENCE_KINDS } from '../presence/heartbeats.ts';
+import type { Heartbeats } from '../presence/heartbeats.ts';
+import type { HistoryView } from '../history/history-view.ts';
+import type { JoinStages } from './joining.ts';
+import type { GroupUpdate } from '../core/updates.ts';
+import type { PersonalStore } from '../history/personal-state.ts';
+import { TICK_MS } from '../presence/presence.ts';
+import type { SharedReplicas } from './shared-replicas.ts';
+import type { ReportedState } from './reported-state.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
+
+/** A timer that is later than this, in ms, is one that the browser slows down, since the tab is hidden (our choice). */
+const MAX_TIMER_DELAY_MS = 1_000;
+
+/** The part of a group's handle that the feed needs. */
+export interface UpdateDispatcherHost<T> {
+  readonly isClosed: boolean;
+  readonly files: MessageFiles;
+  readonly personal: PersonalStore<T>;
+  readonly companions: ReadonlyMap<string, Companion>;
+  readonly updates$: Subject<GroupUpdate>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  warn(event: GroupEvent): void;
+  close(): Promise<void>;
+}
+
+export interface UpdateDispatcherPort<T> {
+  readonly clock: Clock;
+  readonly reported: ReportedState;
+  readonly view: HistoryView<T>;
+  readonly heartbeats: Heartbeats;
+  readonly joining: JoinStages<T>;
+  readonly sharing: Pick<SharedReplicas, 'all'>;
+  /** Continues under the next protocol version. If it fails, the next start tries again. */
+  readonly calls: { move(): Promise<void> };
+}
+
+export class UpdateDispatcher<T> {
+  /** Unset until the first {@link follow}. */
+  shell!: GroupShell;
+  /** The ephemeral messages of members that no part of the handle reads: changes of documents, and cursors. */
+  readonly ephemeral$: Subject<EphemeralMessage> = new Subject<EphemeralMessage>();
+  readonly #group: UpdateDispatcherHost<T>;
+  readonly #port: UpdateDispatcherPort<T>;
+  #updates: Subscription | undefined;
+  #cancelTick: (() => void) | undefined;
+  #nextTickMs = Infinity;
+
+  constructor(group: UpdateDispatcherHost<T>, port: UpdateDispatcherPort<T>) {
+    this.#group = group;
+    this.#port = port;
+  }
+
+  /** Follows this shell from now on. Resolves with its first news, and once it has our user's name. */
+  async follow(shell: GroupShell): Promise<void> {
+    const [group, { view, joining }] = [this.#group, this.#port];
+    const { people$ } = this.#port.heartbeats.peopleList;
+    this.unfollow();
+    joining.isLive = false;
+    const before = this.shell as GroupShell | undefined;
+    this.shell = shell;
+    shell.files = group.files;
+    if (joining.isSwitching) joining.stage$.next('joining');
+    group.personal.restore(shell);
+    const hasMoved = before !== undefined && shell.succeeds(before);
+    view.history.clear(hasMoved);
+    view.history.reread({ muted: group.personal.muted });
+    this.#updates = shell.updates$.subscribe({
+      next: (news) => this.#dispatch(news),
+      // The shell has given up, so the handle is of no use any more.
+      error: ({ message: reason = 'the agent has ended' }: Error) => {
+        group.warn({ name: 'stopped', reason });
+        group.close().catch(() => undefined);
+      },
+    });
+    // Apps learn of another protocol version here, also if nobody's role has changed.
+    if (hasMoved) people$.next([...people$.value]);
+    await this.#tick(true);
+    joining.isLive = true;
+  }
+
+  unfollow(): void {
+    this.#updates?.unsubscribe();
+  }
+
+  stopTicking(): void {
+    this.#cancelTick?.();
+  }
+
+  async #tick(isFirst: boolean = false): Promise<void> {
+    const [group, { clock, heartbeats, joining }] = [this.#group, this.#port];
+    if (group.isClosed) return;
+    const nowMs = clock.now();
+    this.stopTicking();
+    this.#cancelTick = clock.after(TICK_MS, () => void this.#tick());
+    this.#nextTickMs = nowMs + TICK_MS;
+    if (isFirst || heartbeats.isDue(nowMs)) heartbeats.beat();
+    const ticked = group.command((core) => core.tick()).catch(() => undefined);
+    group.personal.save();
+    this.shell.tickEarlier();
+    heartbeats.listPeople();
+    await ticked;
+    await joining.sendPending();
+  }
+
+  #dispatch(news: GroupUpdate): void {
+    const group = this.#group;
+    const { clock, reported: standing, view, heartbeats, joining, calls } = this.#port;
+    // In a hidden tab, this is how we notice that it is time.
+    if (clock.now() > this.#nextTickMs + MAX_TIMER_DELAY_MS) void this.#tick();
+    for (const part of updatesForFiles(news, this.shell)) group.files.onUpdate(part, joining.isLive);
+    group.updates$.next(news);
+    switch (news.type) {
+      case 'all':
+        return this.#onSnapshot(news);
+      case 'moved':
+        return void calls.move().catch(() => undefined);
+      case 'messages':
+        return view.show(view.history.add(news.entries, joining.isLive));
+      case 'dropped':
+        view.history.drop(news.entries);
+        return view.listSoon();
+      case 'people':
+        standing.people = news.people;
+        view.show(view.history.reread({ people: news.people }));
+        return heartbeats.listPeople();
+      case 'now':
+        return this.#onEphemeral(news.passing);
+      case 'lost':
+        return heartbeats.presence.lost(news.device, clock.now());
+      case 'sync': {
+        const { hasNeighbours } = standing;
+        standing.sync$.next(news);
+        if (news.hasNeighbours !== hasNeighbours) heartbeats.linksChanged(news.hasNeighbours);
+        return void joining.sendPending();
+      }
+      case 'apps':
+      case 'keepers':
+      case 'map':
+        return undefined;
+      case 'event':
+        return group.warn(news.event);
+    }
+  }
+
+  /** The core has started, or started again from the disk. */
+  #onSnapshot(news: Extract<GroupUpdate, { type: 'all' }>): void {
+    const group = this.#group;
+    const { reported: standing, view, heartbeats, joining, sharing, calls } = this.#port;
+    standing.people = news.people;
+    view.history.reread({ people: news.people });
+    view.show(view.history.restore(news.entries, joining.isLive));
+    group.personal.begin(news.entries, standing.isIn);
+    view.history.setPending(pendingCopiesIn(this.shell));
+    if (sharing.all.size > 0) group.command((core) => core.share(sharing.all)).catch(() => undefined);
+    for (const companion of group.companions.values()) companion.restored();
+    heartbeats.listPeople();
+    if (news.hasMoved) calls.move().catch(() => undefined);
+    standing.sync$.next(news);
+  }
+
+  #onEphemeral(passing: EphemeralMessage): void {
+    const { clock, view, heartbeats } = this.#port;
+    const [{ author, kind }, nowMs] = [passing, clock.now()];
+    if (kind === 'message') view.showEphemeral(passing, nowMs);
+    else if (kind === 'got') {
+      this.#group.personal.receiveReceipt(author, passing.data);
+      view.listSoon();
+    } else if (PRESENCE_KINDS.has(kind)) heartbeats.receive(passing, nowMs);
+    else if (view.history.personOf(author) !== undefined) this.ephemeral$.next(passing);
+  }
+}

@@ -1,0 +1,330 @@
+/**
+ * Small files of a group at friends who are not in it. Each has a shelf of its own there, with one chain that closes
+ * after its last part. Its name and its seal come from the key in the attachment, so a new secret of the group changes
+ * nothing. Shell.
+ */
+import type { Clock } from '../../base/clock.ts';
+import { backoff } from '../../base/util/backoff.ts';
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { Attachment } from '../files/attachment.ts';
+import { readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
+import { hashOfItem } from '../keepers/server/item-hash.ts';
+import { FILE_CHAIN, PART_BYTES } from '../keepers/server/wire.ts';
+import type { KeeperStoreState } from '../keepers/server/wire.ts';
+import type { Keeper } from '../group.ts';
+
+/** The latest files of one person, up to so many bytes (our choice: a quarter of what a keeper has for everybody). */
+const KEPT_BYTES: number = 8 * 2 ** 20;
+/** How many these are at most: after each start we ask whether they are there (our choice). */
+const MAX_KEPT = 32;
+/** The app hears which files a keeper lacks, of so many that were sent within this time, in ms (both our choice). */
+const MAX_RECENT = 64;
+const RECENT_MS: number = 24 * 60 * 60 * 1000;
+/** The pause after an upload that broke off, in ms. It doubles each time, up to the second value. */
+const RETRY_MS = 1_000;
+const MAX_RETRY_MS: number = 10 * 60 * 1000;
+/** How long a keeper may take for an answer, in ms. */
+const TIMEOUT_MS = 30_000;
+const NONCE_BYTES = 12;
+const NONE = new Uint8Array(0);
+const encoder = new TextEncoder();
+
+export interface FileCipher {
+  readonly shelf: string;
+  /** The same bytes each time, so somebody else can go on with it. */
+  seal(part: number, bytes: Uint8Array): Uint8Array;
+  /** @returns `undefined` for garbage */
+  open(part: number, bytes: Uint8Array): Uint8Array | undefined;
+}
+
+/** The key is for this file at this keeper alone. So no nonce seals two different parts. */
+export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCipher {
+  const own = primitives().sha256(encoder.encode(`hearsay/1 kept file\0${keeper}${file}${key}`));
+  const nonceOf = (part: number): Uint8Array => {
+    const nonce = new Uint8Array(NONCE_BYTES);
+    new DataView(nonce.buffer).setUint32(0, part);
+    return nonce;
+  };
+  return {
+    shelf: readHex(primitives().sha256(concat([own, encoder.encode('name')])), 0, 16),
+    seal: (part, bytes) => primitives().seal(own, nonceOf(part), bytes, NONE).slice(),
+    open: (part, bytes) => primitives().open(own, nonceOf(part), bytes, NONE),
+  };
+}
+
+/** A file in a message of our user. */
+export interface SentFile {
+  readonly attachment: Attachment;
+  readonly atMs: number;
+  /** This device sent it, and no other one of our user. */
+  readonly isSentHere: boolean;
+}
+
+export interface KeeperFilesPort {
+  readonly links: Pick<KeeperLinks, 'close' | 'follow' | 'put' | 'read' | 'release'>;
+  readonly clock: Clock;
+  /** The id of the group's own shelf there. */
+  storeIdAt(keeper: PeerId): string | undefined;
+  /** Oldest first. */
+  sent(): readonly SentFile[];
+  /** `undefined` if it is not all here. */
+  content(file: string): Promise<Uint8Array | undefined>;
+  /** The files of one message that was taken back, which that keeper may still have. Call `done` once it does not. */
+  takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
+  /** The keepers have changed, or what they have. */
+  list(keepers: readonly Keeper[]): void;
+}
+
+/** A file that we upload, or only look for because the app may have to hear that it is missing. */
+interface Wanted extends SentFile {
+  readonly name: string;
+  readonly isLatest: boolean;
+}
+
+/**
+ * What we know of a file at a keeper. `lacking`: it will not get it. `absent`: this device lacks it, too. `unsure`: it
+ * had it, but a later upload may have pushed it out.
+ */
+type Verdict = 'kept' | 'lacking' | 'absent' | 'unsure';
+
+export class KeeperFiles {
+  readonly #port: KeeperFilesPort;
+  /** Friends who keep for the group and answer now, with what they have of everything but files. */
+  #keepers: readonly Keeper[] = [];
+  /** By keeper and by {@link Wanted.name}, for as long as both are there. */
+  #verdicts = new Map<PeerId, Map<string, Verdict>>();
+  /** Keepers that refuse to delete files. We ask again when they next connect, since they may have updated. */
+  #refusing: readonly PeerId[] = [];
+  #wanted: readonly Wanted[] | undefined;
+  #listed = '[]';
+  #isRunning = false;
+  #retries = 0;
+  #cancelAgain: (() => void) | undefined;
+
+  constructor(port: KeeperFilesPort) {
+    this.#port = port;
+  }
+
+  use(keepers: readonly Keeper[]): void {
+    this.#keepers = keepers;
+    this.#refusing = this.#refusing.filter((keeper) => keepers.some(({ id }) => id === keeper));
+    this.#verdicts = new Map(keepers.map(({ id }) => [id, this.#verdicts.get(id) ?? new Map<string, Verdict>()]));
+    this.#advance();
+  }
+
+  /** The messages of our user may have other files than before. */
+  changed(): void {
+    this.#wanted = undefined;
+    this.#advance();
+  }
+
+  /** All of a file is on this device now. */
+  arrived(file: string): void {
+    for (const verdicts of this.#verdicts.values())
+      for (const [name, verdict] of verdicts) if (verdict === 'absent' && name.startsWith(file)) verdicts.delete(name);
+    this.#advance();
+  }
+
+  end(): void {
+    this.use([]);
+    this.#cancelAgain?.();
+  }
+
+  /** Looks for a file at all keepers. @param attachments those that name it: each key has a shelf of its own */
+  async find(attachments: readonly Attachment[]): Promise<Uint8Array | undefined> {
+    const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
+    for (const attachment of [...small.values()].slice(-MAX_KEPT).reverse())
+      for (const { id } of this.#keepers) {
+        const content = await this.#get(id, attachment);
+        if (content !== undefined) return content;
+      }
+    return undefined;
+  }
+
+  /** Oldest first, since a full keeper drops what came first. */
+  get #files(): readonly Wanted[] {
+    if (this.#wanted !== undefined) return this.#wanted;
+    const sent = new Map<string, SentFile>();
+    for (const one of this.#port.sent().toReversed()) {
+      const name = one.attachment.file + one.attachment.key;
+      if (!sent.has(name)) sent.set(name, one);
+    }
+    const room = { bytes: KEPT_BYTES, latest: MAX_KEPT, recent: MAX_RECENT };
+    const wanted = [...sent].flatMap(([name, one]) => {
+      const { size } = one.attachment;
+      const isLatest = size <= KEPT_BYTES && (room.bytes -= size) >= 0 && (room.latest -= 1) >= 0;
+      return isLatest || (one.isSentHere && this.#isRecent(one) && (room.recent -= 1) >= 0)
+        ? [{ ...one, name, isLatest }]
+        : [];
+    });
+    const names = new Set(wanted.map(({ name }) => name));
+    for (const verdicts of this.#verdicts.values())
+      for (const name of verdicts.keys()) if (!names.has(name)) verdicts.delete(name);
+    return (this.#wanted = wanted.reverse());
+  }
+
+  #isRecent({ atMs }: SentFile): boolean {
+    return this.#port.clock.now() - atMs < RECENT_MS;
+  }
+
+  #advance(): void {
+    this.#list();
+    void this.#runJobs();
+  }
+
+  #list(): void {
+    const keepers = this.#keepers.map((keeper) => {
+      const verdicts = this.#verdicts.get(keeper.id)!;
+      const isLacking = ({ name, isSentHere }: Wanted): boolean =>
+        verdicts.get(name) === 'lacking' || (isSentHere && verdicts.get(name) === 'absent');
+      const notKept = this.#files.filter((one) => isLacking(one) && this.#isRecent(one)).map((one) => one.attachment);
+      const hasAll = keeper.hasAll && this.#job(keeper.id) === undefined;
+      return { ...keeper, hasAll, ...(notKept.length > 0 && { notKept }) };
+    });
+    const listed = JSON.stringify(keepers);
+    if (listed === this.#listed) return;
+    this.#listed = listed;
+    this.#port.list(keepers);
+  }
+
+  /**
+   * The next thing to do at a keeper: deletions, then uploads, then second looks.
+   * @returns a function that resolves with whether it succeeded
+   */
+  #job(keeper: PeerId): (() => Promise<boolean>) | undefined {
+    const verdicts = this.#verdicts.get(keeper)!;
+    const takenBack = this.#refusing.includes(keeper) ? undefined : this.#port.takenBack(keeper);
+    if (takenBack !== undefined) return () => this.#release(keeper, takenBack);
+    const files = this.#files;
+    const file =
+      files.find(({ name }) => !verdicts.has(name)) ?? files.find(({ name }) => verdicts.get(name) === 'unsure');
+    return file && (() => this.#settle(keeper, file));
+  }
+
+  async #release(keeper: PeerId, takenBack: NonNullable<ReturnType<KeeperFilesPort['takenBack']>>): Promise<boolean> {
+    for (const attachment of takenBack.attachments.filter(({ size }) => size <= KEPT_BYTES)) {
+      const refused = await this.#poke((done) =>
+        this.#port.links.release(keeper, fileCipherFor(keeper, attachment).shelf, done),
+      );
+      if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
+      // `not-yours`: the device that put it there does the same.
+      if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
+    }
+    takenBack.done();
+    return true;
+  }
+
+  /** Settles one file after the other. A keeper at which that fails waits for the next round. */
+  async #runJobs(): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    const failed = new Set<PeerId>();
+    for (;;) {
+      const { id } = this.#keepers.find((one) => !failed.has(one.id) && this.#job(one.id) !== undefined) ?? {};
+      if (id === undefined) break;
+      if (!(await this.#job(id)!())) failed.add(id);
+      this.#list();
+    }
+    this.#isRunning = false;
+    this.#cancelAgain?.();
+    if (!this.#keepers.some(({ id }) => failed.has(id))) return void (this.#retries = 0);
+    this.#cancelAgain = this.#port.clock.after(
+      backoff(RETRY_MS, this.#retries, MAX_RETRY_MS),
+      () => void this.#runJobs(),
+    );
+    this.#retries += 1;
+  }
+
+  /** @returns whether there is a verdict now */
+  async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
+    const verdicts = this.#verdicts.get(keeper)!;
+    if (attachment.size > KEPT_BYTES) {
+      verdicts.set(name, 'lacking');
+      return true;
+    }
+    const { shelf } = fileCipherFor(keeper, attachment);
+    const state = await this.#stateOf(keeper, shelf);
+    if (state === undefined) return false;
+    const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
+    const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
+    if (isWhole && !state.isClosed) this.#port.links.close(keeper, shelf);
+    // A file that was pushed out is not put again: it would push out another one.
+    const mayPut = isLatest && !isWhole && !state.isClosed && !isCut && !verdicts.has(name);
+    const verdict = mayPut ? await this.#put(keeper, attachment, state) : isWhole ? 'kept' : 'lacking';
+    if (mayPut && verdict !== 'absent')
+      for (const [other, was] of verdicts) if (was === 'kept') verdicts.set(other, 'unsure');
+    if (verdict !== undefined) verdicts.set(name, verdict);
+    return verdict !== undefined;
+  }
+
+  /** Goes on where it stopped. @returns `undefined` if it is worth another try */
+  async #put(keeper: PeerId, attachment: Attachment, state: KeeperStoreState): Promise<Verdict | undefined> {
+    const { shelf, seal } = fileCipherFor(keeper, attachment);
+    const content = await this.#port.content(attachment.file).catch(() => undefined);
+    if (content === undefined) return 'absent';
+    const beside = this.#port.storeIdAt(keeper);
+    let [part, after] = state.chains[FILE_CHAIN] ?? [0, ''];
+    for (; part * PART_BYTES < content.length; part += 1) {
+      if (!this.#verdicts.has(keeper) || !this.#files.some((one) => one.attachment.file === attachment.file))
+        return undefined;
+      const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
+      const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
+      const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
+      if (refused === 'full' || refused === 'forbidden') return 'lacking';
+      // After `closed` or `behind`, the state of the shelf tells the rest.
+      if (refused !== undefined) return undefined;
+      after = hashOfItem(item);
+    }
+    return 'unsure';
+  }
+
+  /** @returns `undefined` if the keeper does not have all of it */
+  async #get(keeper: PeerId, attachment: Attachment): Promise<Uint8Array | undefined> {
+    const { shelf, open } = fileCipherFor(keeper, attachment);
+    const parts: Uint8Array[] = [];
+    while (parts.length * PART_BYTES < attachment.size) {
+      const items = await this.#withTimeout<readonly Uint8Array[]>([], (done) =>
+        this.#port.links.read(keeper, shelf, FILE_CHAIN, parts.length, done),
+      );
+      for (const item of items) {
+        const bytes = open(parts.length, item);
+        if (bytes === undefined) return undefined;
+        parts.push(bytes.slice());
+      }
+      if (items.length === 0) return undefined;
+    }
+    return concat(parts);
+  }
+
+  #stateOf(keeper: PeerId, shelf: string): Promise<KeeperStoreState | undefined> {
+    return this.#withTimeout<KeeperStoreState | undefined>(undefined, (done) =>
+      this.#port.links.follow(keeper, shelf, {
+        linked: () => undefined,
+        receivedState: done,
+        lost: () => done(undefined),
+        refused: () => done(undefined),
+      }),
+    );
+  }
+
+  /** @returns why the keeper refused, if it did */
+  #poke(send: (done: (refused: string | undefined) => void) => void): Promise<string | undefined> {
+    return this.#withTimeout<string | undefined>('late', (done) => {
+      send(done);
+      return () => undefined;
+    });
+  }
+
+  /** Asks, and takes the first answer. @param begin returns what ends the question @param late stands for no answer */
+  async #withTimeout<T>(late: T, begin: (done: (answer: T) => void) => () => void): Promise<T> {
+    let ends: readonly (() => void)[] = [];
+    const answer = await new Promise<T>((resolve) => {
+      ends = [this.#port.clock.after(TIMEOUT_MS, () => resolve(late)), begin(resolve)];
+    });
+    for (const end of ends) end();
+    return answer;
+  }
+}

@@ -1,0 +1,253 @@
+/** Connects the files of a group with its messages and its keepers. Shell. */
+import { filter } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import { attachmentsIn, bringsFiles } from '../files/attachment.ts';
+import { GroupFiles, folderNameOf } from '../files/group-files.ts';
+import type { FilesContext } from '../files/file-types.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import { FileIndex } from './file-index.ts';
+import { ForwardedFiles } from './forwarded-files.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { Companion, HandlePort } from '../api/handle-port.ts';
+import type { GroupEvent, Keeper, Message, Person } from '../group.ts';
+import { FILE } from '../core/group-shell.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import { keeperCode$ } from '../keepers/client/keeper-loader.ts';
+import type { KeeperFiles, KeeperFilesPort } from './keeper-files.ts';
+import type { Entry } from '../messages/log.ts';
+import type { GroupUpdate } from '../core/updates.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import { ERASED_FILES } from '../core/saved-group.ts';
+import { TakenBackFiles } from './taken-back-files.ts';
+
+/** No document can have this name. */
+const COMPANION = '\0files';
+/** When to look for files that an earlier run failed to delete, in ms after the start (our choice: out of its way). */
+const LEFTOVERS_MS = 1_000;
+/** Files of our messages with `ephemeral: true` that members can still get from other groups (our choice). */
+const MAX_EPHEMERAL_FILES = 64;
+
+/** The open groups of each node. */
+const OPEN = new WeakMap<FilesContext, Set<MessageFiles>>();
+
+/** The part of a group that its files need. */
+interface Host {
+  readonly name: string;
+  readonly people: readonly Person[];
+  readonly messages$: Observable<Message>;
+  readonly online$: Observable<ReadonlySet<PeerId>>;
+  readonly companions: Map<string, Companion>;
+  readonly shell: GroupShell | undefined;
+  readonly protocol: GroupProtocol;
+  saved(prefix: string): Readonly<Record<string, unknown>>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  warn(event: GroupEvent): void;
+}
+
+export class MessageFiles extends GroupFiles {
+  readonly #index = new FileIndex((id) => this.#group.shell?.savedValue(ERASED_FILES + id));
+  /** Made with the first news of keepers, which comes after their code has loaded. */
+  #keeperFiles: KeeperFiles | undefined;
+  readonly #keeperFilesPort: KeeperFilesPort;
+  readonly #takenBack: TakenBackFiles;
+  readonly #forwarded: ForwardedFiles;
+  readonly #group: Host;
+  readonly #our: PeerId;
+  readonly #clock: HandlePort['clock'];
+  /** This group, and the others of its node. */
+  readonly #all: Set<MessageFiles>;
+  readonly #ephemeralFiles = new Set<string>();
+  #online: readonly PeerId[] = [];
+  #cancelLeftovers: (() => void) | undefined;
+
+  /**
+   * Call it before the group has messages: only those that come from now on are new.
+   * @param listKeepers gets the keepers after each change, with what they have of our files
+   */
+  constructor(
+    group: Host,
+    { our, clock, keepers, files: place }: Pick<HandlePort, 'our' | 'clock' | 'keepers' | 'files'>,
+    listKeepers: (keepers: readonly Keeper[]) => void,
+  ) {
+    const { dir, parcels } = place;
+    const personOf = (device: PeerId): PeerId | undefined =>
+      group.people.find(({ devices }) => devices.includes(device))?.id;
+    super({
+      dir,
+      group: folderNameOf(group.name),
+      clock,
+      parcels,
+      online: () => this.#online,
+      isMember: (device) => personOf(device) !== undefined,
+      tell: (to, question, answer) =>
+        group.shell === undefined ? answer('unreachable') : group.shell.topic.unicast(to, FILE, question, answer),
+      ownerOf: (file) => {
+        const [use] = this.#index.usesOf(file);
+        return use && this.#index.personOf(use.entry.author);
+      },
+      warn: (name, reason, device) => {
+        const person = device && personOf(device);
+        group.warn({ name, reason, ...(person !== undefined && { person }) });
+      },
+      kept: async (file) => this.#keeperFiles?.find(this.#index.usesOf(file).map(({ attachment }) => attachment)),
+      copy: (file) => this.#forwarded.tryCopy(file),
+      arrived: (file) => this.#keeperFiles?.arrived(file),
+      erasures: () => this.#takenBack.erasures(),
+      isTakenBack: (attachment) => this.#takenBack.had(attachment),
+      hasFiles: () => this.#index.hasFiles,
+      opened: () => group.companions.set(COMPANION, { finish: () => this.close(), restored: () => undefined }),
+    });
+    [this.#group, this.#our, this.#clock] = [group, our, clock];
+    this.#all = (OPEN.get(place) ?? new Set<MessageFiles>()).add(this);
+    OPEN.set(place, this.#all);
+    this.#forwarded = new ForwardedFiles({
+      files: this,
+      isSentHere: (file) =>
+        this.#ephemeralFiles.has(file) || this.#index.usesOf(file).some(({ entry }) => entry.author === our),
+      sources: (file) => this.#sources(file),
+      now: () => clock.now(),
+      failed: (cause) => group.warn({ name: 'not-saved', reason: (cause as Error).message }),
+    });
+    this.#takenBack = new TakenBackFiles(this.#index, {
+      our,
+      hasFolder: dir !== undefined,
+      saved: (prefix) => group.saved(prefix),
+      save: (values, isErasure) => this.#saveNotes(values, isErasure),
+    });
+    this.#keeperFilesPort = {
+      links: keepers,
+      clock,
+      storeIdAt: (keeper) => group.shell?.storeIdAt(keeper),
+      sent: () =>
+        (dir === undefined ? [] : this.#index.sentBy(our)).map(({ attachment, entry }) => ({
+          attachment,
+          atMs: entry.at,
+          isSentHere: entry.author === our,
+        })),
+      content: (file) => this.content(file),
+      takenBack: (keeper) => (dir === undefined ? undefined : this.#takenBack.nextAt(keeper)),
+      list: listKeepers,
+    };
+    this.#follow(group);
+  }
+
+  #saveNotes(values: Readonly<Record<string, unknown>>, isErasure: boolean = false): void {
+    const save = (core: GroupCore): void => {
+      core.save(values);
+      if (isErasure) core.purge();
+    };
+    // Without its note, the next start does the same work again.
+    this.#group.command(save).catch(() => undefined);
+  }
+
+  #follow(group: Host): void {
+    group.online$.subscribe({
+      next: (devices) => {
+        this.#online = [...devices].filter((device) => device !== this.#our);
+        this.peersChanged();
+      },
+      complete: () => {
+        this.hasEnded = true;
+        this.#all.delete(this);
+        this.#cancelLeftovers?.();
+        this.#keeperFiles?.end();
+      },
+    });
+    group.messages$.pipe(filter<Message>(bringsFiles)).subscribe(({ id, data, from, kept }) => {
+      if (!id.startsWith(this.#our)) return this.received(data, from.id);
+      if (!kept)
+        for (const { file } of attachmentsIn(data)) keepNewest(this.#ephemeralFiles.add(file), MAX_EPHEMERAL_FILES);
+      this.sent(data);
+    });
+  }
+
+  /**
+   * Call it with all news of the group, before the app gets them.
+   * @param isNew not for the history that a newcomer gets
+   */
+  onUpdate(news: GroupUpdate, isNew: boolean = true): void {
+    if (news.type === 'keepers') {
+      if (this.#group.protocol.eraser !== undefined) this.#takenBack.keptAt(news.keepers.map(({ id }) => id));
+      return (this.#keeperFiles ??= new keeperCode$.value!.KeeperFiles(this.#keeperFilesPort)).use(news.keepers);
+    }
+    if (!this.#updateIndex(news)) return;
+    this.#takenBack.changed();
+    this.#keeperFiles?.changed();
+    if (news.type === 'messages') {
+      this.erase();
+      if (news.entries.some(({ takeBack }) => takeBack !== undefined)) this.#takenBack.forgetSettled();
+      for (const entry of news.entries) this.#onEdit(entry, isNew);
+    } else
+      this.#cancelLeftovers ??= this.#clock.after(LEFTOVERS_MS, () => {
+        this.#cancelLeftovers = undefined;
+        this.erase();
+        this.#takenBack.forgetSettled();
+      });
+  }
+
+  /** Edits are not in `messages$`. Their files spread all the same. */
+  #onEdit(entry: Entry, isNew: boolean): void {
+    const { author, changes, data } = entry;
+    const [first] = changes === undefined ? [] : attachmentsIn(data);
+    if (first === undefined || !this.#index.usesOf(first.file).some((use) => use.entry === entry)) return;
+    const sender = this.#group.people.find(({ devices }) => devices.includes(author));
+    if (author === this.#our) this.sent(data);
+    else if (isNew && sender?.muted === false) this.received(data, sender.id);
+  }
+
+  #sources(file: string): readonly { readonly files: GroupFiles; readonly isNamed: boolean }[] {
+    const others = [...this.#all].filter((files) => files !== this);
+    const sources = others.map((files) => ({ files, isNamed: files.#index.usesOf(file).length > 0 }));
+    return sources.filter(({ files, isNamed }) => isNamed || files.isOpen);
+  }
+
+  /**
+   * Sends a message. Resolves when the group has its own copy of each file in it that another open group has here, so
+   * that the original may go.
+   * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED` if one of the groups closes first, or
+   *   `HEARSAY_BAD_DATA` if the original is deleted or taken back first
+   */
+  async secure(data: unknown, send: () => Promise<void>): Promise<void> {
+    const forwards = attachmentsIn(data).map(({ file }) => {
+      const sources = this.#sources(file);
+      return { file, sources, lacked: Promise.all(sources.map(({ files }) => files.lacks(file).catch(() => true))) };
+    });
+    await send();
+    for (const { file, sources, lacked } of forwards) {
+      if (sources.length === 0 || (!this.isClosed && !(await this.lacks(file)))) continue;
+      await this.#forwarded.copy(file);
+      const isNamed = sources.some((source) => source.isNamed);
+      const isClosed = sources.some((source) => source.isNamed && (source.files.isClosed || this.isClosed));
+      const isOwed = (await lacked).includes(false) || (isNamed && !this.#sources(file).some((one) => one.isNamed));
+      if (!isClosed && !(isOwed && (await this.lacks(file)))) continue;
+      const message = `The message is out, but its file was not copied: ${isClosed ? 'a group closed' : 'it was deleted'} first.`;
+      throw new HearsayError(isClosed ? 'HEARSAY_CLOSED' : 'HEARSAY_BAD_DATA', { field: 'file', message, value: file });
+    }
+  }
+
+  /** @throws HearsayError `HEARSAY_BAD_DATA` if a take-back has deleted a file in it, so that nobody could load it */
+  expectSendable(data: unknown): void {
+    const all = [...this.#all];
+    const gone = attachmentsIn(data).find(
+      (one) =>
+        all.some((files) => files.#takenBack.had(one)) &&
+        !all.some((files) => files.#index.usesOf(one.file).length > 0) &&
+        (this.#takenBack.had(one) || !this.#ephemeralFiles.has(one.file)),
+    );
+    if (gone === undefined) return;
+    const message = 'A file in `data` was deleted, because its message was taken back. Attach the file again.';
+    throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', message, value: gone.file });
+  }
+
+  /** @returns whether messages may name other files than before */
+  #updateIndex(news: GroupUpdate): boolean {
+    if (news.type === 'messages') return this.#index.add(news.entries);
+    if (news.type === 'dropped') return this.#index.drop(news.entries);
+    if (news.type !== 'all' && news.type !== 'people') return false;
+    if (news.type === 'all') this.#index.restore(news.entries);
+    this.#index.setPeople(news.people);
+    return true;
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * The part of a group's core that writes as this device: stored messages, ephemeral messages, heartbeats and receipts.
+ * `group-members.ts` signs the statements about members.
+ */
+import { assert } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { CurrentEvent } from './current-event.ts';
+import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
+import type { GroupMembers } from '../membership/group-members.ts';
+import { sendReceipts } from '../messages/group-receipts.ts';
+import type { ReceiptsPort } from '../messages/group-receipts.ts';
+import type { MessageStore } from '../messages/message-store.ts';
+import type { Entry, MessageLog, MessageFields } from '../messages/log.ts';
+import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
+import type { EphemeralMessages } from '../presence/ephemeral-messages.ts';
+import { OwnSequence } from '../messages/own-sequence.ts';
+import type { Packets } from '../sync/packets.ts';
+import type { HeartbeatPlan } from '../presence/presence.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import { NEXT_NUMBER } from './saved-group.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
+import type { SharedData } from '../sync/shared-data.ts';
+import type { AntiEntropy } from '../sync/anti-entropy.ts';
+
+export interface LocalAuthorPort {
+  readonly our: PeerId;
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly protocol: GroupProtocol;
+  readonly maxRumorBytes: number;
+  readonly event: CurrentEvent;
+  readonly members: MembershipLog;
+  readonly log: MessageLog;
+  readonly ring: Pick<Keyring, 'seal'>;
+  readonly kept: Pick<MessageStore, 'take' | 'apps'>;
+  readonly sync: Pick<AntiEntropy, 'changed' | 'versionOf'>;
+  readonly packets: Pick<Packets, 'add'>;
+  readonly keepers: Pick<GroupKeepers, 'isAsking' | 'run' | 'askForSecrets'>;
+  readonly membership: Pick<GroupMembers, 'isIn' | 'rotateIfStale'>;
+  readonly ephemeral: Pick<EphemeralMessages, 'send' | 'sendHeartbeat'>;
+  readonly shared: Pick<SharedData, 'sentEphemeral'>;
+  readonly sign: (body: unknown) => Uint8Array;
+}
+
+export class LocalAuthor {
+  /** Chooses the number and the Lamport timestamp of our next message. */
+  readonly numbers: OwnSequence;
+  /** The status in our last heartbeat. */
+  status: unknown = null;
+  readonly #port: LocalAuthorPort;
+  readonly #ordersByTime: boolean;
+
+  /**
+   * @param ordersByTime true if the group began with an order by wall-clock time, which later timestamps continue
+   * @param past if this device has left the group before
+   */
+  constructor(port: LocalAuthorPort, ordersByTime: boolean, past: PastMembership | undefined) {
+    this.#port = port;
+    this.#ordersByTime = ordersByTime;
+    this.numbers = new OwnSequence(port.our, port.log, port.saved.get(NEXT_NUMBER) as number | undefined, past);
+  }
+
+  /** The record that this device keeps after it has left. */
+  get past(): PastMembership {
+    const { number, order } = this.numbers.next(0);
+    return { goodbyes: this.#port.members.goodbyes, number: number - 1, order: order - 1 };
+  }
+
+  /** Appends a message to our log, and broadcasts it if it is small enough. Otherwise anti-entropy delivers it. */
+  append(said: MessageFields): void {
+    const { our, protocol, maxRumorBytes, event, log, ring, kept, sync, keepers, membership, sign } = this.#port;
+    const { nowMs } = event;
+    if (!membership.isIn) return event.refuse('not-a-member');
+    if (!protocol.hasEdits && said.changes !== undefined) return event.refuse('old-rules');
+    membership.rotateIfStale();
+    const { number, order, before } = this.numbers.next(this.#ordersByTime ? nowMs : 0);
+    const position = { author: our, number, order, at: nowMs, before };
+    const entry = protocol.messages.signed(position, kept.apps.linked(said), sign);
+    const isStored = kept.take(entry, nowMs);
+    assert(isStored, 'a device never uses a message number twice');
+    // A copy of a message that was taken back is erased as it is stored.
+    const { signed: bytes } = log.get(our, entry.number) ?? entry;
+    if (keepers.isAsking) keepers.run((keeping) => keeping.hurry(nowMs, 'log'));
+    const sealed = bytes.length < maxRumorBytes ? ring.seal('said', bytes) : undefined;
+    if (sealed !== undefined && sealed.length <= maxRumorBytes) event.outcome.published.push(['said', sealed]);
+    else sync.changed();
+  }
+
+  /** Broadcasts an ephemeral message. @returns its number, unless it is refused */
+  sendEphemeral(kind: string, data: unknown): number | undefined {
+    const { event, keepers, membership, ephemeral, shared } = this.#port;
+    if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();
+    shared.sentEphemeral(kind);
+    // The app ends, and the last changes have to get there before.
+    if (kind === 'gone') keepers.run((keeping) => keeping.hurry(event.nowMs));
+    return ephemeral.send(kind, data, event.nowMs);
+  }
+
+  /** Broadcasts a heartbeat, with the number of our last message. */
+  sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined): void {
+    const { event, membership, ephemeral } = this.#port;
+    if (status !== null) membership.rotateIfStale();
+    ephemeral.sendHeartbeat(status, plan, event.nowMs);
+    this.status = status;
+  }
+
+  /** Sends receipts to those of these authors who are online. */
+  sendReceipts(authors: readonly PeerId[]): void {
+    const { our, protocol, members, log, sync, packets } = this.#port;
+    const port: ReceiptsPort = {
+      our,
+      members,
+      log,
+      sync,
+      send: (to, message) => packets.add(to, message),
+      broadcast: (numbers) => this.sendEphemeral('got', numbers),
+    };
+    if (protocol.hasReceipts) sendReceipts(port, authors);
+  }
+
+  /** Call it after a restore from a backup. Our next message gets a number that no lost one can have. */
+  restored(): void {
+    const { event, keepers } = this.#port;
+    event.save(NEXT_NUMBER, this.numbers.skipTo(event.nowMs));
+    keepers.askForSecrets();
+  }
+
+  /** A removal deleted these. Ours count again after a new invite, so we must not use their numbers again. */
+  dropped(entries: readonly Entry[]): void {
+    const { our, event } = this.#port;
+    const last = entries.reduce((most, { author, number }) => (author === our ? Math.max(most, number) : most), 0);
+    if (last > 0) event.save(NEXT_NUMBER, this.numbers.skipTo(last + 1));
+  }
+}

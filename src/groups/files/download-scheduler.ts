@@ -1,0 +1,347 @@
+/**
+ * Which part of which file to ask of whom. Pure.
+ *
+ *   - Each chunk comes from one member, so whoever sends garbage is known.
+ *   - The files that somebody waits for come first, and in them the chunk that somebody reads now.
+ *   - When nothing else is left, a member gets a chunk that another one is slow with. Whoever is first wins.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { chunksOf, HASHES, lengthOf } from './chunks.ts';
+import type { ChunkRange } from './chunks.ts';
+import { RequestWindow } from './request-window.ts';
+
+export interface DownloadSchedulerPort {
+  /** Asks a member. @returns the number of the question */
+  ask(peer: PeerId, part: ChunkRange): number;
+  /** Nobody waits for the answer any more. */
+  forget(question: number): void;
+  /** All of a chunk is here. Check it, and call {@link DownloadScheduler.written} or {@link DownloadScheduler.bad}. */
+  arrived(file: string, chunk: number, pieces: readonly Uint8Array[], from: PeerId): void;
+}
+
+/** Members that one file comes from at the same time (our choice). */
+const MAX_SOURCES = 4;
+/** Chunks that wait to be checked and written: 8 MiB. */
+const MAX_UNWRITTEN = 32;
+/** From then on, somebody else may bring the same chunk, in ms (our choice). */
+const SLOW_MS = 300;
+/** An answer that is silent for so long is lost, in ms. */
+const TIMEOUT_MS = 10_000;
+/** When to ask a member again that did not have the file, and one that may have it, in ms (our choice). */
+const RETRY_MS = 30_000;
+const SOON_MS = 200;
+/** The first pause after a member did not know this device, in ms (our choice). It doubles up to {@link RETRY_MS}. */
+const UNKNOWN_MS = 1_000;
+
+/** What we know of a chunk. */
+const MISSING = 0;
+const COMING = 1;
+/** It waits to be checked and written. */
+const HERE = 2;
+const WRITTEN = 3;
+
+/** One member's attempt at one chunk. */
+interface Attempt {
+  readonly from: PeerId;
+  readonly sinceMs: number;
+  askedBytes: number;
+  gotBytes: number;
+  readonly answers: { readonly at: number; readonly pieces: readonly Uint8Array[] }[];
+}
+
+interface PendingRequest extends ChunkRange {
+  readonly peer: PeerId;
+  readonly attempt: Attempt;
+  readonly atMs: number;
+  /** What the member had given by then. */
+  readonly bytesBefore: number;
+  /** When the last piece of the answer came. */
+  heardMs: number | undefined;
+}
+
+/** One file that is not all here. */
+class Download {
+  readonly file: string;
+  /** The hashes, and then each chunk. */
+  readonly #states: Uint8Array;
+  readonly attempts: Map<number, Attempt[]> = new Map();
+  /** Until when not to ask a member. */
+  readonly #without = new Map<PeerId, number>();
+  readonly sources: Set<PeerId> = new Set();
+  /** Members who said that they do not have it, or sent garbage. */
+  readonly lacking: Set<PeerId> = new Set();
+  left: number;
+  /** Where to look for the next missing chunk. */
+  #next = 0;
+
+  constructor(file: string, here: readonly number[]) {
+    this.file = file;
+    this.#states = new Uint8Array(1 + chunksOf(file));
+    this.left = this.#states.length;
+    for (const chunk of here) this.set(chunk, WRITTEN);
+  }
+
+  has(chunk: number): boolean {
+    return this.#states[chunk + 1] === WRITTEN;
+  }
+
+  set(chunk: number, state: number): void {
+    if (state === WRITTEN) this.left -= 1;
+    this.#states[chunk + 1] = state;
+  }
+
+  /** A chunk was written, or is garbage. Somebody may have stopped the file meanwhile, and begun it again. */
+  checked(chunk: number, state: number): void {
+    if (this.#states[chunk + 1] === HERE) this.set(chunk, state);
+  }
+
+  /** Somebody reads this chunk now. */
+  read(chunk: number): void {
+    this.#next = chunk;
+  }
+
+  leaveOut(peer: PeerId, untilMs: number): void {
+    this.#without.set(peer, Math.max(untilMs, this.#without.get(peer) ?? 0));
+    this.sources.delete(peer);
+    for (const [chunk, attempts] of this.attempts) {
+      const others = attempts.filter(({ from }) => from !== peer);
+      if (others.length > 0) this.attempts.set(chunk, others);
+      else {
+        this.attempts.delete(chunk);
+        this.set(chunk, MISSING);
+      }
+    }
+  }
+
+  /** @returns the chunk to ask that member for */
+  chunkFor(peer: PeerId, mayBegin: boolean, nowMs: number): readonly [number, Attempt] | undefined {
+    if ((this.#without.get(peer) ?? -Infinity) > nowMs) return undefined;
+    const sources = new Set<PeerId>();
+    for (const [chunk, attempts] of this.attempts)
+      for (const attempt of attempts) {
+        if (attempt.from === peer && attempt.askedBytes < lengthOf(this.file, chunk)) return [chunk, attempt];
+        sources.add(attempt.from);
+      }
+    if (!mayBegin || (!sources.has(peer) && sources.size >= MAX_SOURCES)) return undefined;
+    const chunk = this.#missing() ?? this.#slow(peer, nowMs);
+    if (chunk === undefined) return undefined;
+    const attempt: Attempt = { from: peer, sinceMs: nowMs, askedBytes: 0, gotBytes: 0, answers: [] };
+    this.attempts.set(chunk, [...(this.attempts.get(chunk) ?? []), attempt]);
+    this.set(chunk, COMING);
+    return [chunk, attempt];
+  }
+
+  #missing(): number | undefined {
+    // Without the hashes we cannot check anything.
+    if (!this.has(HASHES)) return this.#states[0] === MISSING ? HASHES : undefined;
+    let at = this.#states.indexOf(MISSING, this.#next + 1);
+    if (at < 0) at = this.#states.indexOf(MISSING);
+    if (at < 0) return undefined;
+    this.#next = at - 1;
+    return this.#next;
+  }
+
+  #slow(peer: PeerId, nowMs: number): number | undefined {
+    for (const [chunk, [first, second]] of this.attempts)
+      if (second === undefined && first!.from !== peer && nowMs - first!.sinceMs > SLOW_MS) return chunk;
+    return undefined;
+  }
+}
+
+export class DownloadScheduler {
+  readonly #port: DownloadSchedulerPort;
+  readonly #windows = new Map<PeerId, RequestWindow>();
+  /** In the order in which they began. */
+  readonly #files = new Map<string, Download>();
+  /** Those of them that somebody waits for. They come first. */
+  readonly #urgent = new Set<Download>();
+  /** Those that somebody waits for, also some that have not begun. */
+  readonly #awaited = new Set<string>();
+  readonly #requests = new Map<number, PendingRequest>();
+  #unwritten = 0;
+
+  constructor(port: DownloadSchedulerPort) {
+    this.#port = port;
+  }
+
+  /** @param here the chunks that are on disk, also {@link HASHES} */
+  begin(file: string, here: readonly number[], nowMs: number): void {
+    this.#files.set(file, new Download(file, here));
+    if (this.#awaited.has(file)) this.hurry(file);
+    this.#ask(nowMs);
+  }
+
+  /** Somebody waits for that file, which may begin later. */
+  hurry(file: string): void {
+    this.#awaited.add(file);
+    const wanted = this.#of(file);
+    if (wanted !== undefined) this.#urgent.add(wanted);
+  }
+
+  /** Whether somebody waits for it. */
+  isAwaited(file: string): boolean {
+    return this.#awaited.has(file);
+  }
+
+  /** Somebody reads that chunk now. */
+  read(file: string, chunk: number, nowMs: number): void {
+    this.#of(file)?.read(chunk);
+    this.#ask(nowMs);
+  }
+
+  /** All of it is here, or nobody wants it any more. */
+  end(file: string): void {
+    this.#awaited.delete(file);
+    const wanted = this.#of(file);
+    if (wanted !== undefined) this.#urgent.delete(wanted);
+    this.#files.delete(file);
+  }
+
+  get isEmpty(): boolean {
+    return this.#files.size === 0 && this.#requests.size === 0;
+  }
+
+  has(file: string, chunk: number): boolean {
+    return this.#of(file)?.has(chunk) === true;
+  }
+
+  /** How many chunks are missing, and how many members bring them. `undefined` if the file has not begun. */
+  progress(file: string): { readonly left: number; readonly from: number } | undefined {
+    const wanted = this.#of(file);
+    return wanted && { left: wanted.left, from: wanted.sources.size };
+  }
+
+  /** Whether each member who is online has said that it does not have the file. */
+  isLackedByAll(file: string): boolean {
+    return [...this.#windows.keys()].every((peer) => this.#of(file)?.lacking.has(peer) === true);
+  }
+
+  /** The members who are online, those to ask first first. */
+  setPeers(peers: readonly { readonly peer: PeerId; readonly isCarried: boolean }[], nowMs: number): void {
+    const online = new Set(peers.map(({ peer }) => peer));
+    for (const peer of [...this.#windows.keys()]) if (!online.has(peer)) this.#lose(peer);
+    for (const { peer, isCarried } of peers) {
+      const lane = this.#windows.get(peer) ?? new RequestWindow();
+      lane.isCarried = isCarried;
+      lane.sinceMs ??= nowMs;
+      this.#windows.set(peer, lane);
+    }
+    this.#ask(nowMs);
+  }
+
+  /** A piece of an answer came. */
+  receivedPiece(number: number, nowMs: number): void {
+    const question = this.#requests.get(number);
+    if (question === undefined) return;
+    if (question.heardMs === undefined) this.#windows.get(question.peer)?.began(nowMs - question.atMs);
+    question.heardMs = nowMs;
+  }
+
+  /** All of an answer is here. */
+  receivedAll(number: number, pieces: readonly Uint8Array[], nowMs: number): void {
+    const question = this.#requests.get(number);
+    if (question === undefined) return;
+    const { file, chunk, at, bytes, bytesBefore, attempt, atMs, peer } = question;
+    this.#requests.delete(number);
+    this.#windows.get(peer)?.got(bytes, bytesBefore, nowMs - atMs, nowMs);
+    const wanted = this.#of(file);
+    if (wanted?.attempts.get(chunk)?.includes(attempt) === true) {
+      wanted.sources.add(peer);
+      wanted.lacking.delete(peer);
+      attempt.gotBytes += bytes;
+      attempt.answers.push({ at, pieces });
+      if (attempt.gotBytes === lengthOf(wanted.file, chunk)) this.#arrived(wanted, chunk, attempt);
+    }
+    this.#ask(nowMs);
+  }
+
+  /**
+   * No answer comes.
+   * @param mayHaveIt the member is busy, or its link broke
+   * @param isForbidden the member may not have heard of this device yet, as right after a restore
+   */
+  refused(number: number, mayHaveIt: boolean, nowMs: number, isForbidden: boolean = false): void {
+    const question = this.#requests.get(number);
+    if (question === undefined) return;
+    this.#drop(number);
+    this.#windows.get(question.peer)?.ended(question.bytes);
+    if (!mayHaveIt) this.#of(question.file)?.lacking.add(question.peer);
+    const onlineMs = nowMs - (this.#windows.get(question.peer)?.sinceMs ?? nowMs);
+    const againMs = isForbidden ? Math.min(RETRY_MS, Math.max(UNKNOWN_MS, onlineMs)) : RETRY_MS;
+    this.#of(question.file)?.leaveOut(question.peer, nowMs + (mayHaveIt ? SOON_MS : againMs));
+    this.#ask(nowMs);
+  }
+
+  /** The chunk that arrived is on disk. */
+  written(file: string, chunk: number, nowMs: number): void {
+    this.#unwritten -= 1;
+    this.#of(file)?.checked(chunk, WRITTEN);
+    this.#ask(nowMs);
+  }
+
+  /** The chunk that arrived is garbage. So everything of that member may be. */
+  bad(file: string, chunk: number, from: PeerId, nowMs: number): void {
+    this.#unwritten -= 1;
+    const wanted = this.#of(file);
+    wanted?.checked(chunk, MISSING);
+    wanted?.lacking.add(from);
+    wanted?.leaveOut(from, Infinity);
+    this.#ask(nowMs);
+  }
+
+  /** Call it every second. */
+  tick(nowMs: number): void {
+    for (const [number, { atMs, heardMs = atMs }] of this.#requests)
+      if (nowMs - heardMs > TIMEOUT_MS) this.refused(number, true, nowMs);
+    this.#ask(nowMs);
+  }
+
+  #of(file: string): Download | undefined {
+    return this.#files.get(file);
+  }
+
+  *#inOrder(): Iterable<Download> {
+    yield* this.#urgent;
+    if (this.#urgent.size < this.#files.size)
+      for (const wanted of this.#files.values()) if (!this.#urgent.has(wanted)) yield wanted;
+  }
+
+  #lose(peer: PeerId): void {
+    this.#windows.delete(peer);
+    for (const [number, question] of this.#requests) if (question.peer === peer) this.#drop(number);
+    for (const wanted of this.#files.values()) wanted.leaveOut(peer, 0);
+  }
+
+  #drop(question: number): void {
+    this.#requests.delete(question);
+    this.#port.forget(question);
+  }
+
+  #arrived(wanted: Download, chunk: number, { answers, from }: Attempt): void {
+    wanted.attempts.delete(chunk);
+    wanted.set(chunk, HERE);
+    this.#unwritten += 1;
+    const inOrder = answers.sort((a, b) => a.at - b.at).flatMap(({ pieces }) => pieces);
+    this.#port.arrived(wanted.file, chunk, inOrder, from);
+  }
+
+  #ask(nowMs: number): void {
+    for (const [peer, lane] of this.#windows)
+      for (let room = lane.room; room > 0 && this.#askOne(peer, lane, room, nowMs); room = lane.room);
+  }
+
+  #askOne(peer: PeerId, lane: RequestWindow, room: number, nowMs: number): boolean {
+    for (const wanted of this.#inOrder()) {
+      const [chunk, attempt] = wanted.chunkFor(peer, this.#unwritten < MAX_UNWRITTEN, nowMs) ?? [];
+      if (chunk === undefined || attempt === undefined) continue;
+      const at = attempt.askedBytes;
+      const part = { file: wanted.file, chunk, at, bytes: Math.min(room, lengthOf(wanted.file, chunk) - at) };
+      attempt.askedBytes += part.bytes;
+      const bytesBefore = lane.asked(part.bytes);
+      const number = this.#port.ask(peer, part);
+      this.#requests.set(number, { ...part, peer, attempt, atMs: nowMs, bytesBefore, heardMs: undefined });
+      return true;
+    }
+    return false;
+  }
+}

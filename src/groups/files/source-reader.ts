@@ -1,0 +1,82 @@
+/** Reads a source chunk by chunk, and finds out what the file is called. */
+import { hash } from '#ciphers';
+import { concat } from '../../base/util/concat.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { readHex } from '../../base/ids.ts';
+import { MAX_FILE_BYTES } from './attachment.ts';
+import { CHUNK_BYTES } from './chunks.ts';
+import type { FileSource } from './storage/file-store.ts';
+import { unreadable } from './io-errors.ts';
+import { badSource, viewOf } from './attach-source.ts';
+
+/** The hashes of a file that somebody reads from its beginning to its end. */
+export class HashList {
+  readonly #hashes: Uint8Array[] = [];
+  #size = 0;
+
+  /** @throws HearsayError `HEARSAY_TOO_LARGE` */
+  async add(chunk: readonly Uint8Array[]): Promise<void> {
+    for (const { length } of chunk) this.#size += length;
+    expectSize(this.#size);
+    this.#hashes.push(await hash(chunk));
+  }
+
+  /** @returns the name of the file, and its hashes @throws HearsayError `HEARSAY_BAD_DATA` if it is empty */
+  async end(): Promise<{ readonly file: string; readonly hashes: Uint8Array }> {
+    if (this.#size === 0) throw badSize('HEARSAY_BAD_DATA', 0);
+    const hashes = concat(this.#hashes);
+    return { file: `${readHex(await hash([hashes]), 0)}-${this.#size}`, hashes };
+  }
+}
+
+/** @throws HearsayError `HEARSAY_TOO_LARGE` */
+export function expectSize(bytes: number): void {
+  if (bytes > MAX_FILE_BYTES) throw badSize('HEARSAY_TOO_LARGE', bytes);
+}
+
+function badSize(code: 'HEARSAY_BAD_DATA' | 'HEARSAY_TOO_LARGE', value: number): HearsayError {
+  return new HearsayError(code, { field: 'source', rule: 'to have 1 byte to 4 GiB', value });
+}
+
+/**
+ * Cuts the content into chunks, each in pieces. They hold until the next one is asked for.
+ * @throws HearsayError `HEARSAY_BAD_DATA` if the source fails, or gives something else than bytes
+ */
+export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGenerator<readonly Uint8Array[]> {
+  let pieces: Uint8Array[] = [];
+  let length = 0;
+  for await (const piece of piecesOf(source)) {
+    let rest = piece;
+    while (length + rest.length >= CHUNK_BYTES) {
+      yield [...pieces, rest.subarray(0, CHUNK_BYTES - length)];
+      rest = rest.subarray(CHUNK_BYTES - length);
+      pieces = [];
+      length = 0;
+    }
+    // A copy, since the source may put its next piece into the same buffer.
+    if (rest.length > 0) pieces.push(new Uint8Array(rest));
+    length += rest.length;
+  }
+  if (length > 0) yield pieces;
+}
+
+async function* piecesOf(source: Exclude<FileSource, string>): AsyncGenerator<Uint8Array> {
+  try {
+    for await (const value of valuesOf(source)) {
+      const piece = viewOf(value);
+      if (piece === undefined) throw badSource(value);
+      yield piece;
+    }
+  } catch (cause) {
+    throw unreadable(cause);
+  }
+}
+
+async function* valuesOf(source: Exclude<FileSource, string>): AsyncGenerator {
+  if (viewOf(source) !== undefined) return yield source;
+  const stream = source instanceof Blob ? source.stream() : source;
+  if (!('getReader' in stream)) return yield* stream as AsyncIterable<unknown>;
+  // Safari cannot iterate over a stream.
+  const reader = stream.getReader();
+  for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+}

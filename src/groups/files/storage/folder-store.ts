@@ -1,0 +1,411 @@
+/**
+ * Files of a group in Node. `<file>` has the content as it was, and `<file>.part` the sender and the hashes. That is
+ * called `<file>.whole` once all of the content is safe. So after a crash we look at each chunk again, and a power cut
+ * leaves no garbage behind.
+ *
+ * Apps get the path of a whole file, so it is read-only, and its time of change is a full hour. A file with another
+ * time was written to since, and is hashed again before it is used.
+ */
+import { chmodSync, openAsBlob, readSync, utimesSync, writevSync } from 'node:fs';
+import {
+  access,
+  chmod,
+  constants,
+  copyFile,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  truncate,
+  writeFile,
+} from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
+import { basename, extname, join } from 'node:path';
+import { hash } from '#ciphers';
+import { concat } from '../../../base/util/concat.ts';
+import { makeDirectory } from '../../../base/util/mkdir.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import { readHex, writeHex } from '../../../base/ids.ts';
+import { lend } from '../../../base/util/buffer-pool.ts';
+import { isFile, MAX_FILE_BYTES, sizeOf } from '../attachment.ts';
+import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from '../chunks.ts';
+import { US } from './file-eviction.ts';
+import type { StoredFile } from './file-eviction.ts';
+import { closed } from '../file-errors.ts';
+import { FileLocks } from './file-locks.ts';
+import { chunksIn, expectSize, HashList } from '../source-reader.ts';
+import type { FileSource, FileStore } from './file-store.ts';
+import { unreadable } from '../io-errors.ts';
+
+/** A path says no more about the type of a file. */
+const TYPES: Readonly<Record<string, string>> = {
+  avif: 'image/avif',
+  gif: 'image/gif',
+  heic: 'image/heic',
+  jpeg: 'image/jpeg',
+  jpg: 'image/jpeg',
+  m4a: 'audio/mp4',
+  mov: 'video/quicktime',
+  mp3: 'audio/mpeg',
+  mp4: 'video/mp4',
+  ogg: 'audio/ogg',
+  png: 'image/png',
+  txt: 'text/plain',
+  wav: 'audio/wav',
+  webm: 'video/webm',
+  webp: 'image/webp',
+};
+/** Begins the names of files that are being attached. */
+const NEW = 'new-';
+/** Open at the same time: a few that come, and a few that members load. */
+const MAX_OPEN = 8;
+/** Of the sender's id, ahead of the hashes. */
+const SENDER_BYTES = 32;
+/** From then on, a disk gets a thread, in ms. Until then, the way there takes longer than a chunk (our choice). */
+const SLOW_MS = 30;
+/** For the owner alone, as `dir` is. */
+const MODE = 0o600;
+const READ_ONLY = 0o400;
+const HOUR_MS = 3_600_000;
+
+/** Our choice: hundreds of photos, or one film. */
+export function affordedBytes(): Promise<number> {
+  return Promise.resolve(2 ** 30);
+}
+
+/** A computer's owner seldom pays by the byte, and Node could not tell. */
+export function paysForData(): boolean {
+  return false;
+}
+
+/** Only pages show films. */
+export function filmAddress(
+  _file: string,
+  _type: string,
+  _read: (place: number) => Promise<Uint8Array>,
+): Promise<string | undefined> {
+  return Promise.resolve(undefined);
+}
+
+export function aboutPath(path: string): { readonly name: string; readonly type: string } {
+  return { name: basename(path), type: TYPES[extname(path).slice(1).toLowerCase()] ?? '' };
+}
+
+/**
+ * @param group names the folder
+ * @param isGuest only reads, since the group may have the same folder open
+ */
+export async function openFileStore(dir: string, group: string, isGuest: boolean = false): Promise<FileStore> {
+  const path = join(dir, 'files', group);
+  if (!isGuest) await makeDirectory(path);
+  const files = new Map<string, StoredFile>();
+  const names = new Set(await readdir(path).catch(unlessMissing));
+  for (const name of names) {
+    const [file = '', state = ''] = name.split('.');
+    const others = state === '' ? [`${name}.part`, `${name}.whole`] : [file];
+    // A crash left it behind.
+    if (name.startsWith(NEW) || (isFile(file) && !others.some((other) => names.has(other)))) {
+      if (!isGuest) await rm(join(path, name), { force: true });
+      continue;
+    }
+    if (!isFile(file) || !['part', 'whole'].includes(state)) continue;
+    const about = await open(join(path, name)).catch(unlessMissing);
+    if (about === undefined) continue;
+    const { buffer } = await about.read(new Uint8Array(SENDER_BYTES), 0, SENDER_BYTES, 0);
+    const { mtimeMs, size } = await about.stat();
+    await about.close();
+    // After a power cut, the hashes may be missing.
+    const isWhole = state === 'whole' && size === SENDER_BYTES + lengthOf(file, HASHES);
+    files.set(file, { by: readHex(buffer, 0), atMs: mtimeMs, isWhole });
+  }
+  return new Folder(path, files);
+}
+
+class Folder implements FileStore {
+  readonly files: Map<string, StoredFile>;
+  readonly #path: string;
+  readonly #open = new Map<string, Promise<FileHandle>>();
+  readonly #locks = new FileLocks();
+  #isClosed = false;
+  #added = 0;
+  /** The disk kept us waiting the last time. */
+  #isSlow = false;
+
+  constructor(path: string, files: Map<string, StoredFile>) {
+    this.#path = path;
+    this.files = files;
+  }
+
+  async add(source: FileSource): Promise<string> {
+    const place = `${NEW}${(this.#added += 1)}`;
+    try {
+      await this.#makeFolder();
+      const list = new HashList();
+      for await (const chunk of typeof source === 'string' ? this.#copy(source, place) : this.#save(source, place))
+        await list.add(chunk);
+      const { file, hashes } = await list.end();
+      await this.#letGo(place);
+      await this.#locks.run(file, () => this.#adopt(place, file, hashes));
+      return file;
+    } catch (error) {
+      await this.#letGo(place);
+      // The next start removes what is left.
+      await rm(this.pathOf(place)).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Makes a new file one of ours. */
+  async #adopt(place: string, file: string, hashes: Uint8Array): Promise<void> {
+    await this.#check(file);
+    const known = this.files.get(file);
+    if (known?.isWhole === true) {
+      // A Blob of the file that is here must not notice.
+      await rm(this.pathOf(place));
+      await writeFile(this.#aboutOf(file), senderOf(US), { flag: 'r+' });
+      this.files.set(file, { ...known, by: US });
+      return;
+    }
+    await this.#letGo(file);
+    await rename(this.pathOf(place), this.pathOf(file));
+    await this.#begin(file, US, hashes);
+    // Windows only syncs a file that is open for writing.
+    await this.#handle(file);
+    await this.#finish(file);
+  }
+
+  /** Copies a file. That takes no room where the disk can share it. */
+  async *#copy(source: string, place: string): AsyncGenerator<readonly Uint8Array[]> {
+    const [about] = await Promise.all([stat(source), access(source, constants.R_OK)]).catch((cause: unknown) => {
+      throw unreadable(cause);
+    });
+    if (!about.isFile()) throw unreadable(new Error(`${source} is a folder or a device, and no file.`));
+    expectSize(about.size);
+    await copyFile(source, this.pathOf(place), constants.COPYFILE_FICLONE);
+    await chmod(this.pathOf(place), MODE);
+    yield* this.#chunksIn(place);
+  }
+
+  async *#save(source: Exclude<FileSource, string>, place: string): AsyncGenerator<readonly Uint8Array[]> {
+    await writeFile(this.pathOf(place), '', { mode: MODE });
+    let chunk = 0;
+    for await (const pieces of chunksIn(source)) {
+      await this.write(place, chunk, pieces);
+      yield pieces;
+      chunk += 1;
+    }
+  }
+
+  /** All that is there, also holes. The bytes change with the next chunk. */
+  async *#chunksIn(place: string): AsyncGenerator<readonly Uint8Array[]> {
+    const buffer = new Uint8Array(CHUNK_BYTES);
+    for (let chunk = 0; ; chunk += 1) {
+      const handle = await this.#handle(place);
+      const { bytesRead } = await handle.read(buffer, 0, CHUNK_BYTES, chunk * CHUNK_BYTES);
+      if (bytesRead > 0) yield [buffer.subarray(0, bytesRead)];
+      if (bytesRead < CHUNK_BYTES) return;
+    }
+  }
+
+  async find(file: string): ReturnType<FileStore['find']> {
+    const about = await readFile(this.#aboutOf(file)).catch(() => undefined);
+    const hashes = about?.subarray(SENDER_BYTES);
+    if (hashes?.length !== lengthOf(file, HASHES) || !file.startsWith(readHex(await hash([hashes]), 0)))
+      return undefined;
+    const chunks: number[] = [];
+    let chunk = 0;
+    for await (const pieces of this.#chunksIn(file)) {
+      const expected = hashes.subarray(chunk * HASH_BYTES, (chunk + 1) * HASH_BYTES);
+      if (Buffer.compare(await hash(pieces), expected) === 0) chunks.push(chunk);
+      chunk += 1;
+    }
+    return { hashes, chunks };
+  }
+
+  begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
+    return this.#locks.run(file, () => this.#begin(file, by, hashes));
+  }
+
+  async #begin(file: string, by: string, hashes: Uint8Array): Promise<void> {
+    if (this.#isWhole(file)) return;
+    await this.#makeFolder();
+    this.files.set(file, { by, atMs: Date.now(), isWhole: false });
+    await writeFile(this.#aboutOf(file), concat([senderOf(by), hashes]), { mode: MODE });
+    await this.#makeWritable(file);
+  }
+
+  /** Somebody may have cleaned up the node's `files`. */
+  async #makeFolder(): Promise<void> {
+    if (!this.#isClosed) await makeDirectory(this.#path);
+  }
+
+  async #makeWritable(file: string): Promise<void> {
+    await chmod(this.pathOf(file), MODE).catch(() => undefined);
+    await (await open(this.pathOf(file), 'a', MODE)).close();
+  }
+
+  async write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
+    const handle = await this.#handle(file);
+    // Our user has attached it meanwhile.
+    if (this.#isWhole(file)) return;
+    const place = chunk * CHUNK_BYTES;
+    const written = await this.#timed(
+      () => writevSync(handle.fd, pieces, place),
+      async () => (await handle.writev(pieces, place)).bytesWritten,
+    );
+    if (written < pieces.reduce((sum, { length }) => sum + length, 0)) throw new Error('There is no more room.');
+  }
+
+  async read(file: string, chunk: number, at: number, bytes: number): Promise<Uint8Array | undefined> {
+    if (chunk === HASHES) return (await readFile(this.#aboutOf(file))).subarray(SENDER_BYTES + at).subarray(0, bytes);
+    const handle = await this.#handle(file);
+    const buffer = new Uint8Array(lend(bytes), 0, bytes);
+    const place = chunk * CHUNK_BYTES + at;
+    const read = await this.#timed(
+      () => readSync(handle.fd, buffer, 0, bytes, place),
+      async () => (await handle.read(buffer, 0, bytes, place)).bytesRead,
+    );
+    return read === bytes ? buffer : undefined;
+  }
+
+  async #timed(atOnce: () => number, inThread: () => Promise<number>): Promise<number> {
+    const startMs = performance.now();
+    const bytes = this.#isSlow ? await inThread() : atOnce();
+    this.#isSlow = performance.now() - startMs > SLOW_MS;
+    return bytes;
+  }
+
+  finish(file: string): Promise<void> {
+    const before = this.files.get(file);
+    if (before === undefined || before.isWhole) return Promise.resolve();
+    // It can be read from now on. A Blob of it must not see a change after that.
+    this.#protect(file);
+    this.files.set(file, { ...before, isWhole: true });
+    return this.#locks.run(file, () => this.#finish(file));
+  }
+
+  async #finish(file: string): Promise<void> {
+    const before = this.files.get(file);
+    if (before === undefined) return;
+    if (!before.isWhole) this.#protect(file);
+    this.files.set(file, { ...before, isWhole: true });
+    try {
+      await (await this.#handle(file)).datasync();
+      await rename(`${this.pathOf(file)}.part`, `${this.pathOf(file)}.whole`);
+    } catch (error) {
+      if (this.files.has(file)) this.files.set(file, { ...before, isWhole: false });
+      throw error;
+    }
+  }
+
+  #protect(file: string): void {
+    const hour = new Date(Date.now() - (Date.now() % HOUR_MS));
+    try {
+      utimesSync(this.pathOf(file), hour, hour);
+      chmodSync(this.pathOf(file), READ_ONLY);
+    } catch {
+      // Some file systems can do neither. Then each check hashes the file.
+    }
+  }
+
+  check(file: string): Promise<void> {
+    return this.#locks.run(file, () => this.#check(file));
+  }
+
+  async #check(file: string): Promise<void> {
+    if (!this.#isWhole(file)) return;
+    const about = await stat(this.pathOf(file)).catch(unlessMissing);
+    const hasSize = about?.size === sizeOf(file);
+    if (hasSize && about.mtimeMs % HOUR_MS === 0) return;
+    await this.#letGo(file);
+    if (hasSize && (await this.find(file))?.chunks.length === chunksOf(file)) return this.#protect(file);
+    const known = this.files.get(file);
+    if (known === undefined) return;
+    // The chunks that are still good stay.
+    this.files.set(file, { ...known, isWhole: false });
+    await this.#letGo(file);
+    await this.#makeFolder();
+    await rename(`${this.pathOf(file)}.whole`, `${this.pathOf(file)}.part`).catch(unlessMissing);
+    await this.#makeWritable(file);
+    if ((about?.size ?? 0) > sizeOf(file)) await truncate(this.pathOf(file), sizeOf(file));
+  }
+
+  async blob(file: string, type: string): Promise<Blob> {
+    const blob = await openAsBlob(this.pathOf(file), { type });
+    if (blob.size === sizeOf(file) || sizeOf(file) < MAX_FILE_BYTES) return blob;
+    const message = 'This version of Node cannot make a Blob of 4 GiB. Use path() or stream().';
+    throw new HearsayError('HEARSAY_TOO_LARGE', { field: 'file', message, value: sizeOf(file) });
+  }
+
+  pathOf(file: string): string {
+    return join(this.#path, file);
+  }
+
+  async remove(file?: string): Promise<void> {
+    if (file === undefined) {
+      await this.close();
+      return rm(this.#path, { recursive: true, force: true });
+    }
+    this.files.delete(file);
+    await this.#locks.run(file, async () => {
+      this.files.delete(file);
+      await this.#letGo(file);
+      for (const end of ['', '.part', '.whole']) await rm(this.pathOf(file) + end, { force: true });
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#locks.settled();
+    this.#isClosed = true;
+    for (const file of [...this.#open.keys()]) await this.#letGo(file);
+  }
+
+  #isWhole(file: string): boolean {
+    return this.files.get(file)?.isWhole === true;
+  }
+
+  #aboutOf(file: string): string {
+    return `${this.pathOf(file)}.${this.#isWhole(file) ? 'whole' : 'part'}`;
+  }
+
+  #handle(file: string): Promise<FileHandle> {
+    if (this.#isClosed) return Promise.reject(closed());
+    const handle = this.#open.get(file) ?? this.#openFile(file);
+    this.#open.delete(file);
+    this.#open.set(file, handle);
+    handle.catch(() => this.#open.delete(file));
+    const [oldest] = this.#open.keys();
+    if (this.#open.size > MAX_OPEN) void this.#letGo(oldest!);
+    return handle;
+  }
+
+  async #openFile(file: string): Promise<FileHandle> {
+    if (this.#isWhole(file)) return open(this.pathOf(file), 'r');
+    // A crash in `finish` leaves a part that is read-only.
+    await chmod(this.pathOf(file), MODE).catch(() => undefined);
+    return open(this.pathOf(file), 'r+');
+  }
+
+  /** Closes a file, once all that goes on there is done. */
+  async #letGo(file: string): Promise<void> {
+    const handle = this.#open.get(file);
+    this.#open.delete(file);
+    await handle?.then(
+      (opened) => opened.close(),
+      () => undefined,
+    );
+  }
+}
+
+function unlessMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'ENOENT') throw error;
+  return undefined;
+}
+
+function senderOf(by: string): Uint8Array {
+  const sender = new Uint8Array(SENDER_BYTES);
+  writeHex(by, sender, 0);
+  return sender;
+}

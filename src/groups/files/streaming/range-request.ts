@@ -1,0 +1,52 @@
+/** How a `<video>` or an `<audio>` asks for a part of a file, which may still be coming. Pure. */
+
+/** Addresses of such files in a page. `film-worker.ts` answers them. */
+export const VIDEO_PATH = '/hearsay-film/';
+
+/** The worker asks the page for the bytes from a place on. */
+export interface VideoRequest {
+  readonly film: string;
+  readonly place: number;
+}
+
+export interface VideoResponse {
+  /** As many as are there in one piece. */
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly type: string;
+}
+
+/** The first and the last byte that a browser asks for. */
+export interface ByteRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/**
+ * Reads the header `Range` of HTTP (RFC 9110, section 14).
+ * @returns `undefined` if the browser wants all of it, or several parts. `'none'` if there is no such part
+ */
+export function rangeOf(header: string | null | undefined, size: number): ByteRange | 'none' | undefined {
+  const [, from = '', to = ''] = /^bytes=(\d*)-(\d*)$/.exec(header ?? '') ?? [];
+  if (from === '' && to === '') return undefined;
+  const first = from === '' ? Math.max(0, size - Number(to)) : Number(from);
+  const last = from === '' || to === '' ? size - 1 : Math.min(Number(to), size - 1);
+  return first <= last ? { first, last } : 'none';
+}
+
+/** The beginning of an answer over HTTP. @param range what it has, or `undefined` for all of the file */
+export function headOf(
+  range: ByteRange | undefined,
+  size: number,
+  type: string,
+): { readonly status: number; readonly headers: Readonly<Record<string, string>> } {
+  const { first, last } = range ?? { first: 0, last: size - 1 };
+  const headers = {
+    'Accept-Ranges': 'bytes',
+    'Cache-Control': 'no-store',
+    'Content-Length': String(last - first + 1),
+    'Content-Type': type,
+    'X-Content-Type-Options': 'nosniff',
+  };
+  if (range === undefined) return { status: 200, headers };
+  return { status: 206, headers: { ...headers, 'Content-Range': `bytes ${first}-${last}/${size}` } };
+}

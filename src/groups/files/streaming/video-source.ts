@@ -1,0 +1,51 @@
+/** The page's side of `film-worker.ts`: gives it the bytes of films that are still coming. */
+import { VIDEO_PATH } from './range-request.ts';
+import type { VideoResponse, VideoRequest } from './range-request.ts';
+
+/** A worker of the app's own does not answer. */
+const ANSWER_MS = 1_000;
+/** Films that the page can show without asking for their address again. */
+const MAX_VIDEOS = 1_000;
+
+type Read = (place: number) => Promise<Uint8Array>;
+
+const videos = new Map<string, { readonly type: string; readonly read: Read }>();
+let isListening = false;
+
+/** @returns an address for a `<video>` or an `<audio>`, or `undefined` if the page has not registered our worker */
+export async function filmAddress(file: string, type: string, read: Read): Promise<string | undefined> {
+  if (!(await hasWorker())) return undefined;
+  videos.delete(file);
+  videos.set(file, { type, read });
+  const [oldest] = videos.keys();
+  if (videos.size > MAX_VIDEOS) videos.delete(oldest!);
+  return VIDEO_PATH + file;
+}
+
+async function hasWorker(): Promise<boolean> {
+  // Pages on http cannot have one, and a worker with a node in it has none of its own.
+  const workers = (navigator as Partial<Navigator>).serviceWorker;
+  if ((await workers?.getRegistration()) === undefined) return false;
+  const { active } = await workers!.ready;
+  if (!isListening) workers!.addEventListener('message', answer);
+  isListening = true;
+  return new Promise((resolve) => {
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = () => resolve(true);
+    active!.postMessage(VIDEO_PATH, [port2]);
+    setTimeout(() => resolve(false), ANSWER_MS);
+  });
+}
+
+function answer({ data, ports: [port] }: MessageEvent<VideoRequest | undefined>): void {
+  const film = videos.get(data?.film ?? '');
+  if (port === undefined || data?.place === undefined) return;
+  const found = film?.read(data.place).then((bytes): VideoResponse => {
+    const copy = bytes.slice();
+    return { bytes: copy, type: film.type };
+  });
+  Promise.resolve(found).then(
+    (reply) => port.postMessage(reply, reply === undefined ? [] : [reply.bytes.buffer]),
+    () => port.postMessage(undefined),
+  );
+}

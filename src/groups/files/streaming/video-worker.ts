@@ -1,0 +1,82 @@
+/**
+ * A service worker that shows films while they come: it asks the page for the bytes that a `<video>` wants. The build
+ * makes one plain script of it, which apps copy beside their page.
+ */
+import { isFile, sizeOf } from '../attachment.ts';
+import { VIDEO_PATH, headOf, rangeOf } from './range-request.ts';
+import type { VideoResponse, VideoRequest } from './range-request.ts';
+
+/** The DOM's types lack those of service workers. */
+interface Waiting extends MessageEvent {
+  waitUntil(work: Promise<unknown>): void;
+}
+interface Fetching extends Event {
+  readonly request: Request;
+  readonly clientId: string;
+  respondWith(response: Promise<Response>): void;
+}
+interface Page {
+  postMessage(question: VideoRequest, ports: readonly MessagePort[]): void;
+}
+interface ServiceWorkerScope {
+  readonly clients: { claim(): Promise<void>; get(id: string): Promise<Page | undefined> };
+  addEventListener(type: 'message', listener: (event: Waiting) => void): void;
+  addEventListener(type: 'fetch', listener: (event: Fetching) => void): void;
+}
+const scope = globalThis as unknown as ServiceWorkerScope;
+
+// A page asks whether we are there. From then on, its requests come to us.
+scope.addEventListener('message', (event) => {
+  const [port] = event.ports;
+  if (event.data === VIDEO_PATH) event.waitUntil(scope.clients.claim().then(() => port?.postMessage(VIDEO_PATH)));
+});
+
+scope.addEventListener('fetch', (event) => {
+  const { origin, pathname } = new URL(event.request.url);
+  if (origin === location.origin && pathname.startsWith(VIDEO_PATH)) event.respondWith(answer(event, pathname));
+});
+
+async function answer({ clientId, request }: Fetching, pathname: string): Promise<Response> {
+  const film = pathname.slice(VIDEO_PATH.length);
+  const page = await scope.clients.get(clientId);
+  if (page === undefined || !isFile(film)) return new Response(null, { status: 404 });
+  const size = sizeOf(film);
+  const header = request.headers.get('Range');
+  const range = rangeOf(header, size);
+  if (range === 'none') return new Response(null, { status: 416, headers: { 'Content-Range': `bytes */${size}` } });
+  const first = range?.first ?? 0;
+  const start = await ask(page, { film, place: first });
+  if (start === undefined) return new Response(null, { status: 404 });
+  // Browsers end a worker whose answer takes long. So whoever asks for the rest gets a piece, and asks again.
+  const isOpen = range !== undefined && header?.endsWith('-') === true;
+  const given = isOpen ? { first, last: first + start.bytes.length - 1 } : range;
+  return new Response(bodyOf(page, film, start, first, given?.last ?? size - 1), headOf(given, size, start.type));
+}
+
+function bodyOf(
+  page: Page,
+  film: string,
+  start: VideoResponse,
+  first: number,
+  last: number,
+): ReadableStream<Uint8Array> {
+  let place = first;
+  return new ReadableStream({
+    async pull(controller) {
+      const found = place === first ? start : await ask(page, { film, place });
+      if (found === undefined) return controller.error(new Error('The file is no longer here.'));
+      const bytes = found.bytes.subarray(0, last + 1 - place);
+      place += bytes.length;
+      controller.enqueue(bytes);
+      if (place > last) controller.close();
+    },
+  });
+}
+
+function ask(page: Page, question: VideoRequest): Promise<VideoResponse | undefined> {
+  return new Promise((resolve) => {
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = ({ data }: MessageEvent<VideoResponse | undefined>) => resolve(data);
+    page.postMessage(question, [port2]);
+  });
+}

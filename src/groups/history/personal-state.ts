@@ -1,0 +1,233 @@
+/**
+ * One user's own state of a group: read marks, receipts and muted people. No other member sees it. It is a state-based
+ * CRDT, so that `node.me` can keep it equal on all of the user's devices.
+ */
+import { Subject } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Message } from '../group.ts';
+import { idOf } from './history.ts';
+import type { History } from './history.ts';
+import type { Entry } from '../messages/log.ts';
+import { MAX_RECEIPT_DEVICES, numbersOf } from '../messages/receipts.ts';
+import { isRecord } from '../sync/summaries.ts';
+
+/** The number of the last message that the user has read, by the start of its author's id. */
+type Marks = Readonly<Record<string, number>>;
+/** A choice for all devices. The higher version wins, and at equal ones muting does. */
+type Mute = readonly [isMuted: boolean, version: number];
+type Values = Readonly<Record<string, unknown>>;
+
+/** The part that all devices of the user share. */
+export interface PersonalState {
+  readonly read: Marks;
+  /** See `Personal.#baseline`. `null` until this device knows it. */
+  readonly baseline: Marks | null;
+  /** Receipts: by person, the last number that the person has of each of our devices. */
+  readonly got: Values;
+  readonly mutes: Readonly<Record<PeerId, Mute>>;
+}
+
+export interface PersonalPort<T> {
+  readonly history: History<T>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  /** The app's view has changed. @param shown messages that an unmuting shows for the first time */
+  changed(shown: readonly Message<T>[]): void;
+}
+
+/** Keys among the app's values. Data format 5 and earlier have one position in the history under `read`. */
+const [MARKS, POSITION, GOT, MUTED, MUTES] = ['marks', 'read', 'got', 'muted', 'mutes'] as const;
+const BASELINE = 'baseline';
+/** Hex digits of an author's id in the marks, which every device of the user stores for every group. */
+const AUTHOR_DIGITS = 16;
+
+export class PersonalStore<T> {
+  readonly #port: PersonalPort<T>;
+  #shell!: GroupShell;
+  #marks: Marks | undefined;
+  /**
+   * The history from before the user joined, which is not unread. Devices merge it by the lowest number, so one that
+   * joins late does not mark what is unread on the others. `null` on a device that waits for that of a sibling.
+   */
+  #baseline: Marks | null = {};
+  #mutes: PersonalState['mutes'] = {};
+  muted: ReadonlySet<PeerId> = new Set();
+  #hasUnsavedReceipts = false;
+  readonly #changes = new Subject<void>();
+  /** Emits when {@link state} has changed on this device. */
+  readonly changes$: Observable<void> = this.#changes.asObservable();
+
+  constructor(port: PersonalPort<T>) {
+    this.#port = port;
+  }
+
+  restore(shell: GroupShell): void {
+    this.#shell = shell;
+    this.#marks = this.#saved(MARKS) as Marks | undefined;
+    const baseline = this.#saved(BASELINE) as Marks | null | undefined;
+    this.#baseline = baseline === undefined ? {} : baseline;
+    this.#readMutes();
+    this.#port.history.restoreReceipts(this.#saved(GOT));
+  }
+
+  /**
+   * Sets the first marks, if there are none.
+   * @param entries all that is stored, each author's by number
+   * @param isMember `false` for a device that has yet to get the membership log
+   */
+  begin(entries: readonly Entry[], isMember: boolean = true): void {
+    if (this.#marks !== undefined) return;
+    const [rank = Infinity, id] = (this.#saved(POSITION) ?? []) as readonly [number?, string?];
+    const isRead = ({ author, number, order }: Entry): boolean => order < rank || idOf(author, number) === id;
+    const marks = Object.fromEntries(entries.filter(isRead).map(({ author, number }) => [keyOf(author), number]));
+    if (rank !== Infinity) this.#marks = marks;
+    else [this.#marks, this.#baseline] = [{}, entries.length > 0 || isMember ? marks : null];
+    // If this fails, the next start computes them again.
+    this.#save().catch(() => undefined);
+  }
+
+  get unread(): readonly Message<T>[] {
+    const isAfter = (marks: Marks | null | undefined, { author, number }: Pick<Entry, 'author' | 'number'>): boolean =>
+      number > (marks?.[keyOf(author)] ?? 0);
+    return this.#port.history.othersWhere((entry) => isAfter(this.#marks, entry) && isAfter(this.#baseline, entry));
+  }
+
+  async markRead(): Promise<void> {
+    if (await this.#raiseMarks(this.#lastNumbers)) this.#changes.next();
+  }
+
+  /** The user has just joined, so the history up to here is not unread. */
+  async setBaseline(): Promise<void> {
+    this.#baseline = this.#lastNumbers;
+    this.#port.changed([]);
+    await this.#save();
+    this.#changes.next();
+  }
+
+  get #lastNumbers(): Marks {
+    return Object.fromEntries([...this.#port.history.lastNumbers].map(([author, last]) => [keyOf(author), last]));
+  }
+
+  async mute(person: PeerId, isMuted: boolean, isEverywhere: boolean): Promise<void> {
+    await this.#setMutes((mutes) => [[person, isMuted, isEverywhere ? (mutes[person]?.[1] ?? 0) + 1 : undefined]]);
+    if (isEverywhere) this.#changes.next();
+  }
+
+  /** A member says which messages it has. */
+  receiveReceipt(device: PeerId, data: unknown): void {
+    const { history } = this.#port;
+    const person = history.personOf(device);
+    if (person !== undefined && history.addReceipt(person.id, numbersOf(data))) this.#hasUnsavedReceipts = true;
+  }
+
+  /** Saves new receipts. Call it now and then. Members repeat them at the next link, so a failure loses nothing. */
+  save(): void {
+    if (!this.#hasUnsavedReceipts) return;
+    this.#hasUnsavedReceipts = false;
+    this.#port.command((core) => core.save({ [GOT]: this.#port.history.receipts })).catch(() => undefined);
+    this.#changes.next();
+  }
+
+  get state(): PersonalState {
+    const got = this.#port.history.receipts;
+    const marks = { read: this.#marks ?? {}, baseline: this.#baseline };
+    return { ...marks, got: Object.keys(got).length > MAX_RECEIPT_DEVICES ? {} : got, mutes: this.#mutes };
+  }
+
+  /** Takes in the {@link state} of another device of our user. */
+  async merge(state: unknown): Promise<void> {
+    const { read, baseline, got, mutes } = isRecord(state) ? state : ({} as Values);
+    for (const [person, numbers] of entriesOf(got))
+      if (isPeerId(person) && this.#port.history.addReceipt(person, numbersOf(numbers))) {
+        this.#hasUnsavedReceipts = true;
+        this.#port.changed([]);
+      }
+    await this.#raiseMarks(marksIn(read));
+    if (isRecord(baseline)) await this.#lowerBaseline(marksIn(baseline));
+    const newer = (ours: PersonalState['mutes']): readonly (readonly [PeerId, ...Mute])[] =>
+      entriesOf(mutes).flatMap(([person, mute]) =>
+        isPeerId(person) && isMute(mute) && rankOf(mute) > rankOf(ours[person]) ? [[person, ...mute] as const] : [],
+      );
+    if (newer(this.#mutes).length > 0) await this.#setMutes(newer);
+  }
+
+  async #lowerBaseline(theirs: Marks): Promise<void> {
+    const ours = Object.entries(this.#baseline ?? theirs);
+    if (this.#baseline !== null && ours.every(([author, last]) => last <= (theirs[author] ?? 0))) return;
+    this.#baseline = Object.fromEntries(ours.map(([author, last]) => [author, Math.min(last, theirs[author] ?? 0)]));
+    this.#port.changed([]);
+    await this.#save();
+  }
+
+  #save(): Promise<void> {
+    return this.#port.command((core) => core.save({ [MARKS]: this.#marks, [BASELINE]: this.#baseline }));
+  }
+
+  /** @returns whether any mark rose */
+  async #raiseMarks(marks: Marks): Promise<boolean> {
+    const before = this.#marks ?? {};
+    const higher = Object.entries(marks).filter(([author, last]) => last > (before[author] ?? 0));
+    if (higher.length === 0) return false;
+    const raised = { ...before, ...Object.fromEntries(higher) };
+    this.#marks = raised;
+    this.#port.changed([]);
+    try {
+      await this.#save();
+    } catch (error) {
+      if (this.#marks === raised) this.#marks = before;
+      this.#port.changed([]);
+      throw error;
+    }
+    return true;
+  }
+
+  /** @param choose runs inside the commit, since another call may come first. Without a version, a choice is local */
+  async #setMutes(
+    choose: (mutes: PersonalState['mutes']) => readonly (readonly [PeerId, boolean, number | undefined])[],
+  ): Promise<void> {
+    await this.#port.command((core) => {
+      const muted = new Set(this.#saved(MUTED) as readonly PeerId[] | undefined);
+      const mutes = { ...(this.#saved(MUTES) as Record<PeerId, Mute> | undefined) };
+      for (const [person, isMuted, version] of choose(mutes)) {
+        if (isMuted) muted.add(person);
+        else muted.delete(person);
+        if (version !== undefined) mutes[person] = [isMuted, version];
+      }
+      core.save({ [MUTED]: [...muted], [MUTES]: mutes });
+    });
+    this.#readMutes();
+    this.#port.changed(this.#port.history.reread({ muted: this.muted }));
+  }
+
+  #readMutes(): void {
+    this.muted = new Set(this.#saved(MUTED) as readonly PeerId[] | undefined);
+    this.#mutes = (this.#saved(MUTES) ?? {}) as PersonalState['mutes'];
+  }
+
+  #saved(key: string): unknown {
+    return this.#shell.savedValue(key);
+  }
+}
+
+function keyOf(author: PeerId): string {
+  return author.slice(0, AUTHOR_DIGITS);
+}
+
+function marksIn(value: unknown): Marks {
+  return Object.fromEntries(entriesOf(value).filter(([, last]) => Number.isSafeInteger(last))) as Marks;
+}
+
+function entriesOf(value: unknown): readonly (readonly [string, unknown])[] {
+  return isRecord(value) ? Object.entries(value) : [];
+}
+
+function isMute(value: unknown): value is Mute {
+  return Array.isArray(value) && value.length === 2 && typeof value[0] === 'boolean' && Number.isSafeInteger(value[1]);
+}
+
+function rankOf([isMuted, version]: Mute = [false, 0]): number {
+  return 2 * version + Number(isMuted);
+}

@@ -1,0 +1,134 @@
+/** Does what the core of a group wants of keepers, and brings it their answers. Shell. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { KeeperLinks } from './keeper-links.ts';
+import type { MemberStores } from '../server/member-stores.ts';
+import type { KeeperStoreLinks } from './store-links.ts';
+import type { KeeperRequest } from './group-keepers.ts';
+import { keeperCode$ } from './keeper-loader.ts';
+import type { KeeperSync } from './keeper-sync.ts';
+import type { Redacted, Redaction } from '../redaction/uploads.ts';
+
+export interface KeeperAdapterPort {
+  readonly our: PeerId;
+  readonly keepers: KeeperLinks;
+  readonly members: MemberStores;
+  isMember(peer: PeerId): boolean;
+  /** Runs an event of the core. */
+  runEvent(run: (keeping: KeeperSync, nowMs: number) => void): void;
+  /** A friend says where it can be dialled. */
+  introduced(keeper: PeerId, addresses: unknown): void;
+  /** A keeper refused a letter, or was gone before it got one. */
+  returned(keeper: PeerId): void;
+  redacted(job: Redaction, how: Redacted): void;
+}
+
+export class KeeperAdapter {
+  readonly #port: KeeperAdapterPort;
+  /** By shelf. */
+  readonly #followed = new Map<string, () => void>();
+  /** Shelves at members. */
+  readonly #inside = new Set<string>();
+  /** What ends each open question, with its shelf. */
+  readonly #asked = new Map<() => void, { readonly shelf: string; readonly chain: string }>();
+  /** Our own shelf for members. */
+  #lent: string | undefined;
+
+  constructor(port: KeeperAdapterPort) {
+    this.#port = port;
+  }
+
+  perform(wish: KeeperRequest): void {
+    const { keeper } = wish;
+    const { our, keepers, runEvent: said, returned, redacted } = this.#port;
+    if (wish.type === 'find') return keepers.find(keeper, wish.addresses);
+    if (wish.type === 'post')
+      return keepers.post(keeper, wish.post, (refused) => {
+        if (refused !== undefined) returned(keeper);
+      });
+    // The wish comes from that code, so it has loaded.
+    if (wish.type === 'redact')
+      return void keeperCode$.value!.redact(keepers, our, wish.job).then((how) => redacted(wish.job, how));
+    const shelf = wish.type === 'put' ? wish.put.shelf : wish.shelf;
+    if (wish.type === 'follow') return this.#follow(keeper, shelf, wish.isInside);
+    const links: KeeperStoreLinks = this.#inside.has(shelf) ? this.#port.members : keepers;
+    switch (wish.type) {
+      case 'unfollow':
+        this.#followed.get(shelf)?.();
+        return void this.#followed.delete(shelf);
+      case 'close':
+        return links.close(keeper, shelf);
+      case 'drop':
+        return this.#port.members.drop(shelf);
+      case 'ask':
+        return this.#ask(shelf, wish.chain, (done) =>
+          links.ask(keeper, shelf, wish.chain, (summary) => {
+            done();
+            said((keeping, nowMs) => keeping.summarized(shelf, wish.chain, summary, nowMs));
+          }),
+        );
+      case 'read':
+        return this.#ask(shelf, wish.chain, (done) =>
+          links.read(keeper, shelf, wish.chain, wish.after, (items, last) => {
+            done();
+            said((keeping, nowMs) => {
+              for (const item of items) keeping.item(shelf, wish.chain, item, nowMs);
+              keeping.ended(shelf, wish.chain, last, nowMs);
+            });
+          }),
+        );
+      case 'put':
+        return links.put(keeper, wish.put, (refused) =>
+          said((keeping, nowMs) => keeping.answered(shelf, wish.put.chain, refused, nowMs)),
+        );
+    }
+  }
+
+  /** There are other members than before. */
+  membersChanged(): void {
+    if (this.#lent !== undefined) this.#port.members.lend(this.#lent, (peer) => this.#port.isMember(peer));
+  }
+
+  /** The core starts again, or the group closes. */
+  end(): void {
+    for (const end of [...this.#followed.values(), ...this.#asked.keys()]) end();
+    this.#followed.clear();
+    this.#asked.clear();
+  }
+
+  #follow(keeper: PeerId, shelf: string, isInside: boolean): void {
+    const { our, keepers, members, runEvent: said } = this.#port;
+    this.#followed.get(shelf)?.();
+    if (isInside) this.#inside.add(shelf);
+    if (keeper === our) {
+      this.#lent = shelf;
+      this.membersChanged();
+    }
+    const end = (isInside ? members : keepers).follow(keeper, shelf, {
+      linked: () => said((keeping) => keeping.linked(shelf)),
+      receivedState: (state) => {
+        if (state.addresses !== undefined) this.#port.introduced(keeper, state.addresses);
+        said((keeping, nowMs) => keeping.receivedState(shelf, state, nowMs));
+      },
+      lost: () => {
+        // Nobody answers them any more.
+        for (const [endOne, on] of this.#asked) if (on.shelf === shelf && this.#asked.delete(endOne)) endOne();
+        said((keeping) => keeping.lost(shelf));
+      },
+      refused: () => said((keeping) => keeping.refused(shelf)),
+    });
+    this.#followed.set(shelf, () => {
+      end();
+      if (keeper !== our) return;
+      this.#lent = undefined;
+      members.takeBack(shelf);
+    });
+  }
+
+  /** One question at a time for each chain: a late answer would pass for that to the next question. */
+  #ask(shelf: string, chain: string, begin: (done: () => void) => () => void): void {
+    for (const [endOne, on] of this.#asked)
+      if (on.shelf === shelf && on.chain === chain && this.#asked.delete(endOne)) endOne();
+    const end = begin(() => void this.#asked.delete(end));
+    this.#asked.set(end, { shelf, chain });
+  }
+}

@@ -1,0 +1,444 @@
+/**
+ * The shelves that a keeper has for groups of its friends, with chains of items that it cannot read. Pure.
+ *
+ * Only members know the id of a shelf, so it is the right to use it. But only friends of the keeper can begin one, and
+ * it counts against their share of the room.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { maxBy, ofLargestOwner } from '../../../base/util/largest-owner.ts';
+import { FILE_CHAIN } from './wire.ts';
+import type { ChainState, Put, KeeperStoreState } from './wire.ts';
+
+export interface KeeperStoreLimits {
+  /** Of everything. Past it, the person who takes up most loses the oldest files, and then the oldest messages. */
+  readonly maxBytes: number;
+  /** Past it, the friend with the most shelves loses the oldest file. Without one, a new shelf is refused. */
+  readonly maxShelves: number;
+  /** On one shelf. */
+  readonly maxChains: number;
+  /** A shelf that nobody uses for so long goes. */
+  readonly unusedMs: number;
+  /**
+   * How long items stay that a newer one replaces. So a member who was just removed cannot take away what the others
+   * have not read.
+   */
+  readonly replacedMs: number;
+}
+
+/** A value on the keeper's disk. `undefined` deletes it. */
+export interface KeeperWrite {
+  readonly key: string;
+  readonly value: unknown;
+}
+
+/** The same with its size, as it is on disk. Of items, the size is enough. */
+export interface KeeperRecord extends KeeperWrite {
+  readonly bytes: number;
+}
+
+/** What follows from an event: first for the disk, then for those who watch a shelf. */
+export interface KeeperOutcome {
+  readonly changes: readonly KeeperWrite[];
+  readonly updates: readonly { readonly shelf: string; readonly state: KeeperStoreState }[];
+}
+
+type PersonOf = (device: string) => string;
+
+interface Chain {
+  readonly name: string;
+  /** Who put the first item there. */
+  readonly by: PeerId;
+  /** The number of the last item. */
+  last: number;
+  tip: string;
+  mark: string;
+  /** The items from this number on add up to everything, and since when. */
+  whole: number;
+  wholeMs: number;
+  summaryBytes: number;
+  /** The size of each item that is still there, by number, oldest first. */
+  readonly items: Map<number, number>;
+  itemBytes: number;
+  /** The same without what was replaced. */
+  neededBytes: number;
+}
+
+interface KeeperStore {
+  readonly id: string;
+  /** The friend who began it, or its own id if members did. */
+  by: string;
+  usedMs: number;
+  isClosed: boolean;
+  readonly chains: Map<string, Chain>;
+}
+
+type SavedKeeperStore = readonly [by: string, usedMs: number, isClosed: boolean];
+type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
+
+const DAY_MS: number = 24 * 60 * 60 * 1000;
+/** What a shelf, a chain or an item takes besides its bytes, in RAM and on disk (our choice, generous). */
+const OVERHEAD_BYTES = 128;
+/** Items that a reader gets at once, and the bytes after which there are no more (our choice: a tenth of a second). */
+const MAX_READ = 4_096;
+const MAX_READ_BYTES: number = 2 ** 20;
+
+export class KeeperStores {
+  readonly #limits: KeeperStoreLimits;
+  readonly #stores = new Map<string, KeeperStore>();
+  #bytes = 0;
+  /** The same by the devices that began the shelves. */
+  readonly #shares = new Map<string, number>();
+  readonly #personOf: PersonOf;
+  /** What the current event has changed. */
+  #changes: KeeperWrite[] = [];
+  readonly #changed = new Map<Chain, KeeperStore>();
+
+  /**
+   * @param saved everything on disk, in any order: keys, values and their sizes
+   * @param personOf names whoever has a device. All devices of a person have one share
+   */
+  constructor(limits: KeeperStoreLimits, saved: readonly KeeperRecord[] = [], personOf: PersonOf = (device) => device) {
+    this.#limits = limits;
+    this.#personOf = personOf;
+    const kinds: Readonly<Record<string, KeeperRecord[]>> = { shelf: [], chain: [], summary: [], item: [] };
+    for (const one of saved) kinds[one.key.slice(0, one.key.indexOf('/'))]?.push(one);
+    const { shelf: shelves = [], chain: chains = [], summary: summaries = [], item: items = [] } = kinds;
+    for (const { key, value } of shelves) this.#add(key.split('/')[1]!, value as SavedKeeperStore);
+    for (const { key, value } of chains) {
+      const [, id, name] = key.split('/');
+      this.#begin(this.#stores.get(id!)!, name!, value as SavedChain);
+    }
+    for (const { key, bytes } of summaries) this.#summarize(...this.#at(key), bytes);
+    this.#restore(items);
+  }
+
+  /** There may be a hundred thousand small ones, and the start of the node waits for this. */
+  #restore(items: readonly KeeperRecord[]): void {
+    const byChain = new Map<string, (readonly [number: number, bytes: number])[]>();
+    for (const { key, bytes } of items) {
+      const end = key.lastIndexOf('/');
+      const chain = key.slice(0, end);
+      const found = byChain.get(chain) ?? [];
+      if (found.length === 0) byChain.set(chain, found);
+      found.push([Number(key.slice(end + 1)), bytes]);
+    }
+    for (const [key, found] of byChain) {
+      const [shelf, chain] = this.#at(key);
+      for (const [number, bytes] of found.sort(([a], [b]) => a - b)) this.#addItem(shelf, chain, number, bytes);
+    }
+  }
+
+  /** The chain that a key on disk is about. */
+  #at(key: string): readonly [KeeperStore, Chain] {
+    const [, id, name] = key.split('/');
+    const shelf = this.#stores.get(id!)!;
+    return [shelf, shelf.chains.get(name!)!];
+  }
+
+  get count(): number {
+    return this.#stores.size;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** How many friends have a shelf here. */
+  get friends(): number {
+    return this.#sharesOfPeople().size;
+  }
+
+  has(id: string): boolean {
+    return this.#stores.has(id);
+  }
+
+  state(id: string): KeeperStoreState {
+    const { isClosed = false, chains = new Map<string, Chain>() } = this.#stores.get(id) ?? {};
+    return { isClosed, chains: statesOf(chains.values()) };
+  }
+
+  /** Somebody follows a shelf, so it stays. */
+  use(id: string, nowMs: number): readonly KeeperWrite[] {
+    const shelf = this.#stores.get(id);
+    if (shelf === undefined || Math.abs(nowMs - shelf.usedMs) < DAY_MS) return [];
+    shelf.usedMs = nowMs;
+    return [saved(shelf)];
+  }
+
+  /**
+   * @param isFriend whether that friend can have shelves. Without it, whoever puts something can begin one
+   * @param tip the hash of the item
+   * @returns why we refuse it, or what follows
+   */
+  put(
+    src: PeerId,
+    isFriend: ((peer: PeerId) => boolean) | undefined,
+    put: Put,
+    tip: string,
+    nowMs: number,
+  ): string | KeeperOutcome {
+    const known = this.#stores.get(put.shelf);
+    const owner = (known ?? this.#stores.get(put.beside ?? ''))?.by;
+    const hasOwner = owner !== undefined && isFriend?.(owner as PeerId) !== false;
+    const by = hasOwner ? owner : isFriend === undefined ? put.shelf : src;
+    if (isFriend?.(by as PeerId) === false) return 'forbidden';
+    const before = known?.chains.get(put.chain);
+    const refusal = this.#refusalOf(known, before, put.after);
+    if (refusal !== undefined) return refusal;
+    this.#changes = [...this.use(put.shelf, nowMs)];
+    if (known === undefined && this.#stores.size >= this.#limits.maxShelves && !this.#freeStore()) return 'full';
+    const shelf = known ?? this.#add(put.shelf, [by, nowMs, false]);
+    if (known === undefined) this.#changes.push(saved(shelf));
+    else if (shelf.by !== by) this.#give(shelf, by);
+    this.#write(shelf, before ?? this.#begin(shelf, put.chain, [0, '', '', 1, nowMs, src]), put, tip, nowMs);
+    while (this.#bytes > this.#limits.maxBytes) this.#makeRoom();
+    return { changes: this.#changes, updates: this.#takeUpdates() };
+  }
+
+  #refusalOf(shelf: KeeperStore | undefined, chain: Chain | undefined, after: string): string | undefined {
+    if (shelf?.isClosed === true) return 'closed';
+    if ((chain?.tip ?? '') !== after) return 'behind';
+    return chain === undefined && (shelf?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
+  }
+
+  /** From now on, members can only read what is there. */
+  close(id: string): KeeperOutcome {
+    const shelf = this.#stores.get(id);
+    if (shelf === undefined || shelf.isClosed) return { changes: [], updates: [] };
+    shelf.isClosed = true;
+    return { changes: [saved(shelf)], updates: [{ shelf: id, state: { isClosed: true, chains: {} } }] };
+  }
+
+  /** Deletes a shelf. */
+  drop(id: string): readonly KeeperWrite[] {
+    this.#changes = [];
+    const shelf = this.#stores.get(id);
+    if (shelf !== undefined) this.#remove(shelf);
+    this.#changed.clear();
+    return this.#changes;
+  }
+
+  /** Deletes a file for the person who put it there. Others know its shelf too, also members who were removed since. */
+  release(src: PeerId, id: string): 'not-yours' | readonly KeeperWrite[] {
+    const chains = [...(this.#stores.get(id)?.chains.values() ?? [])];
+    const isTheirs = ({ name, by }: Chain): boolean =>
+      name === FILE_CHAIN && this.#personOf(by) === this.#personOf(src);
+    if (!chains.every(isTheirs)) return 'not-yours';
+    return chains.length === 0 ? [] : this.drop(id);
+  }
+
+  /** @returns the numbers of the items after that one, or of all if we never had it */
+  after(id: string, name: string, number: number): readonly number[] {
+    const chain = this.#stores.get(id)?.chains.get(name);
+    const found: number[] = [];
+    let room = MAX_READ_BYTES;
+    for (const [each, bytes] of chain?.items ?? []) {
+      if (each <= number && number <= chain!.last) continue;
+      if (room <= 0 || found.length >= MAX_READ) break;
+      found.push(each);
+      room -= bytes;
+    }
+    return found;
+  }
+
+  /** Drops what nobody uses, and what was replaced long ago. */
+  tidy(nowMs: number): readonly KeeperWrite[] {
+    this.#changes = [];
+    for (const shelf of [...this.#stores.values()]) {
+      if (shelf.usedMs + this.#limits.unusedMs < nowMs) this.#remove(shelf);
+      for (const chain of shelf.chains.values()) {
+        if (chain.wholeMs + this.#limits.replacedMs >= nowMs) continue;
+        for (const number of [...chain.items.keys()]) if (number < chain.whole) this.#drop(shelf, chain, number);
+      }
+    }
+    this.#changed.clear();
+    return this.#changes;
+  }
+
+  #remove(shelf: KeeperStore): void {
+    for (const chain of [...shelf.chains.values()]) this.#end(shelf, chain);
+    this.#stores.delete(shelf.id);
+    this.#resize(shelf, -OVERHEAD_BYTES);
+    this.#changes.push({ key: `shelf/${shelf.id}`, value: undefined });
+  }
+
+  #write(shelf: KeeperStore, chain: Chain, { item, summary, mark, whole }: Put, tip: string, nowMs: number): void {
+    const place = `${shelf.id}/${chain.name}`;
+    if (item.length > 0) {
+      chain.last += 1;
+      chain.tip = tip;
+      this.#addItem(shelf, chain, chain.last, item.length);
+      this.#changes.push({ key: `item/${place}/${chain.last}`, value: item });
+    }
+    if (summary.length > 0) {
+      this.#summarize(shelf, chain, summary.length);
+      this.#changes.push({ key: `summary/${place}`, value: summary });
+    }
+    if (whole > 0) {
+      Object.assign(chain, { whole: Math.max(1, chain.last + 1 - whole), wholeMs: nowMs, neededBytes: 0 });
+      for (const [number, bytes] of chain.items) if (number >= chain.whole) chain.neededBytes += bytes;
+    }
+    chain.mark = mark;
+    const toSave: SavedChain = [chain.last, chain.tip, chain.mark, chain.whole, chain.wholeMs, chain.by];
+    this.#changes.push({ key: `chain/${place}`, value: toSave });
+    this.#changed.set(chain, shelf);
+  }
+
+  /**
+   * Drops something of the friend who takes up most, and there of the person who has put most: the oldest file, or else
+   * the oldest item of the largest chain. Shelves that a new secret has closed come first, since their items are older.
+   */
+  #makeRoom(): void {
+    const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
+    const shelves = [...this.#stores.values()].filter(({ by }) => this.#personOf(by) === most);
+    const all = shelves.flatMap((shelf) => [...shelf.chains.values()].map((chain) => ({ shelf, chain })));
+    if (all.length === 0) return this.#remove(shelves[0]!);
+    const chains = ofLargestOwner(
+      all,
+      ({ chain }) => this.#personOf(chain.by),
+      ({ chain }) => bytesOf(chain),
+    );
+    const file = oldestFile(chains.map(({ shelf }) => shelf));
+    if (file !== undefined) return this.#dropFile(file);
+    const closed = chains.filter(({ shelf }) => shelf.isClosed);
+    const { shelf, chain } = maxBy(closed.length > 0 ? closed : chains, (one) => bytesOf(one.chain))!;
+    const [oldest] = chain.items.keys();
+    if (oldest === undefined) this.#end(shelf, chain);
+    else this.#drop(shelf, chain, oldest);
+  }
+
+  /** A file goes whole. Its shelf stays, closed and empty, so that its writer does not put it again. */
+  #dropFile(shelf: KeeperStore): void {
+    this.#end(shelf, shelf.chains.get(FILE_CHAIN)!);
+    shelf.isClosed = true;
+    this.#changes.push(saved(shelf));
+  }
+
+  /** Many small files must not keep groups from beginning shelves. @returns whether a shelf went */
+  #freeStore(): boolean {
+    const all = [...this.#stores.values()];
+    const most = ofLargestOwner(all, ({ by }) => this.#personOf(by));
+    const shelf = all.find(({ chains }) => chains.size === 0) ?? oldestFile(most);
+    if (shelf !== undefined) this.#remove(shelf);
+    return shelf !== undefined;
+  }
+
+  #sharesOfPeople(): ReadonlyMap<string, number> {
+    const shares = new Map<string, number>();
+    for (const [device, bytes] of this.#shares) {
+      const person = this.#personOf(device);
+      shares.set(person, (shares.get(person) ?? 0) + bytes);
+    }
+    return shares;
+  }
+
+  #takeUpdates(): KeeperOutcome['updates'] {
+    const shelves = new Set(this.#changed.values());
+    const news = [...shelves].map((shelf) => {
+      const chains = [...this.#changed].flatMap(([chain, { id }]) => (id === shelf.id ? [chain] : []));
+      return { shelf: shelf.id, state: { isClosed: shelf.isClosed, chains: statesOf(chains) } };
+    });
+    this.#changed.clear();
+    return news;
+  }
+
+  /** Whoever began it is no friend any more, so it counts against another one. */
+  #give(shelf: KeeperStore, by: string): void {
+    const bytes = [...shelf.chains.values()].reduce((sum, chain) => sum + bytesOf(chain), OVERHEAD_BYTES);
+    this.#resize(shelf, -bytes);
+    shelf.by = by;
+    this.#resize(shelf, bytes);
+    this.#changes.push(saved(shelf));
+  }
+
+  #add(id: string, [by, usedMs, isClosed]: SavedKeeperStore): KeeperStore {
+    const shelf: KeeperStore = { id, by, usedMs, isClosed, chains: new Map() };
+    this.#stores.set(id, shelf);
+    this.#resize(shelf, OVERHEAD_BYTES);
+    return shelf;
+  }
+
+  #begin(shelf: KeeperStore, name: string, [last, tip, mark, whole, wholeMs, by]: SavedChain): Chain {
+    const chain: Chain = {
+      name,
+      by,
+      last,
+      tip,
+      mark,
+      whole,
+      wholeMs,
+      summaryBytes: 0,
+      items: new Map(),
+      itemBytes: 0,
+      neededBytes: 0,
+    };
+    shelf.chains.set(name, chain);
+    this.#resize(shelf, OVERHEAD_BYTES);
+    return chain;
+  }
+
+  #end(shelf: KeeperStore, chain: Chain): void {
+    for (const number of [...chain.items.keys()]) this.#drop(shelf, chain, number);
+    shelf.chains.delete(chain.name);
+    this.#resize(shelf, -OVERHEAD_BYTES - chain.summaryBytes);
+    const place = `${shelf.id}/${chain.name}`;
+    this.#changes.push({ key: `chain/${place}`, value: undefined }, { key: `summary/${place}`, value: undefined });
+    // For those who follow it, it begins anew.
+    Object.assign(chain, { last: 0, tip: '', mark: '' });
+    this.#changed.set(chain, shelf);
+  }
+
+  #addItem(shelf: KeeperStore, chain: Chain, number: number, bytes: number): void {
+    chain.items.set(number, bytes);
+    chain.itemBytes += bytes;
+    if (number >= chain.whole) chain.neededBytes += bytes;
+    this.#resize(shelf, OVERHEAD_BYTES + bytes);
+  }
+
+  #drop(shelf: KeeperStore, chain: Chain, number: number): void {
+    const bytes = chain.items.get(number)!;
+    chain.items.delete(number);
+    chain.itemBytes -= bytes;
+    if (number >= chain.whole) chain.neededBytes -= bytes;
+    this.#resize(shelf, -OVERHEAD_BYTES - bytes);
+    this.#changes.push({ key: `item/${shelf.id}/${chain.name}/${number}`, value: undefined });
+    this.#changed.set(chain, shelf);
+  }
+
+  #summarize(shelf: KeeperStore, chain: Chain, bytes: number): void {
+    this.#resize(shelf, bytes - chain.summaryBytes);
+    chain.summaryBytes = bytes;
+  }
+
+  #resize({ by }: KeeperStore, bytes: number): void {
+    this.#bytes += bytes;
+    const share = (this.#shares.get(by) ?? 0) + bytes;
+    if (share > 0) this.#shares.set(by, share);
+    else this.#shares.delete(by);
+  }
+}
+
+function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
+  const value: SavedKeeperStore = [by, usedMs, isClosed];
+  return { key: `shelf/${id}`, value };
+}
+
+/** Files that release 9ff840f saved have no time of their own. Among them, the last use counts. */
+function oldestFile(shelves: readonly KeeperStore[]): KeeperStore | undefined {
+  const sinceMs = ({ chains }: KeeperStore): number => chains.get(FILE_CHAIN)!.wholeMs;
+  const files = shelves.filter(({ chains }) => chains.has(FILE_CHAIN));
+  return files.sort((a, b) => sinceMs(a) - sinceMs(b) || a.usedMs - b.usedMs)[0];
+}
+
+function statesOf(chains: Iterable<Chain>): KeeperStoreState['chains'] {
+  return Object.fromEntries(
+    [...chains].map(({ name, last, tip, mark, whole, items, neededBytes }) => {
+      const [first = last + 1] = items.keys();
+      return [name, [last, tip, mark, neededBytes, first > whole]] as const satisfies readonly [string, ChainState];
+    }),
+  );
+}
+
+function bytesOf({ itemBytes, summaryBytes, items }: Chain): number {
+  return itemBytes + summaryBytes + OVERHEAD_BYTES * (items.size + 1);
+}

@@ -1,0 +1,76 @@
+/**
+ * Shelves that members of a group have at each other, for shared data that the app of one does not open. Shell. A
+ * device also has one at itself: whatever others left there is for its own app, too.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-agents.ts';
+import { KeeperStoreLinks } from '../client/store-links.ts';
+import { DROP, MEMBERS } from './wire.ts';
+
+/** The agents of our own node. */
+export interface OwnAgents {
+  watch(
+    name: string,
+    path: string,
+    on: Pick<Watcher, 'acked' | 'kicked'> & { fact(mark: string, data: unknown): void },
+  ): () => void;
+  poke(name: string, mark: string, data: unknown): Promise<void>;
+}
+
+export class MemberStores extends KeeperStoreLinks {
+  readonly #our: PeerId;
+  readonly #own: OwnAgents;
+  /** Who may use our shelves, by their ids. */
+  readonly #lent = new Map<string, (peer: PeerId) => boolean>();
+
+  /** @param topic of the agent {@link MEMBERS} on the wire */
+  constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {
+    super(withOwn(our, own, peers), topic);
+    this.#our = our;
+    this.#own = own;
+  }
+
+  /** Lets members use our shelf. Call it again when there are others. */
+  lend(shelf: string, isMember: (peer: PeerId) => boolean): void {
+    this.#lent.set(shelf, isMember);
+    this.peers.reconsider(this.topic, [`/shelf/${shelf}`]);
+  }
+
+  takeBack(shelf: string): void {
+    this.#lent.delete(shelf);
+  }
+
+  mayUse(peer: PeerId, shelf: string): boolean {
+    return peer === this.#our || this.#lent.get(shelf)?.(peer) === true;
+  }
+
+  /** Deletes everything on our shelf. */
+  drop(shelf: string): void {
+    this.#own.poke(MEMBERS, DROP, shelf).catch(() => undefined);
+  }
+}
+
+/** Our own node answers like any other. */
+function withOwn(our: PeerId, own: OwnAgents, peers: RemoteAgents): RemoteAgents {
+  return {
+    watch: (peer, topic, path, watcher) => {
+      if (peer !== our) return peers.watch(peer, topic, path, watcher);
+      const end = own.watch(MEMBERS, path, {
+        acked: (refused) => watcher.acked(refused),
+        fact: (mark, data) => watcher.fact(mark, encodePayload(data, Infinity)),
+        kicked: (reason) => watcher.kicked(reason),
+      });
+      return { receipts: () => undefined, end };
+    },
+    poke: (peer, topic, mark, payload, answer) => {
+      if (peer !== our) return peers.poke(peer, topic, mark, payload, answer);
+      own.poke(MEMBERS, mark, dataIn(payload)).then(
+        () => answer(undefined),
+        ({ value }: { readonly value?: unknown }) => answer(typeof value === 'string' ? value : 'failed'),
+      );
+    },
+    disconnect: (peer, reason) => peers.disconnect(peer, reason),
+    reconsider: (topic, paths, peer) => peers.reconsider(topic, paths, peer),
+  };
+}

@@ -1,0 +1,311 @@
+/** The messages of a group that this device stores, and what makes room for new ones. */
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { AppEntries } from './app-entries.ts';
+import { isOfApp } from './app-log.ts';
+import { Blocks } from './blocks.ts';
+import type { Eraser } from './erasure/eraser.ts';
+import { brokenKey } from './forks.ts';
+import { floorKey } from './log.ts';
+import type { Entry, MessageLog } from './log.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
+import type { EventOutcome } from '../core/event-outcome.ts';
+import type { GroupProtocol } from '../protocol.ts';
+import { Tombstones, TOMBSTONES } from './tombstones.ts';
+import type { TombstonesPort } from './tombstones.ts';
+import type { VoidQuota } from '../roles/void-quota.ts';
+import { HAS_EXTENDED } from '../core/saved-group.ts';
+import { isLinkTo } from '../keys/group-crypto.ts';
+
+/** How much this device stores. */
+export interface Retention {
+  readonly messages: number;
+  readonly bytes: number;
+  /** There is no room for any message of others. */
+  readonly isFull?: boolean;
+}
+
+/** The part of the messages that stays on a device that is full (our choice). */
+const STILL_FITS = 0.8;
+/** It stores at least this many bytes, or nothing (our choice: a message with a small photo). */
+const MIN_RETAINED_BYTES: number = 64 * 1_024;
+
+/** The group's saved values, and the contexts of its signatures. */
+interface Stored {
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly contexts: readonly Uint8Array[];
+  /** The most that the group may have on disk. */
+  readonly maxSavedBytes: number;
+  /** The tombstones have changed. */
+  tombstonesChanged(): void;
+  /** The content of this entry has to leave the store's files and the keepers, too. */
+  erased(author: PeerId, number: number): void;
+}
+
+export class MessageStore {
+  readonly #our: PeerId;
+  readonly #log: MessageLog;
+  readonly #members: MembershipLog;
+  readonly #protocol: GroupProtocol;
+  /** `undefined` if this version of the group protocol only hides messages. */
+  readonly #eraser: Eraser | undefined;
+  readonly #outcome: () => EventOutcome;
+  #retention: Retention;
+  readonly blocks: Blocks;
+  readonly tombstones: Tombstones;
+  readonly apps: AppEntries;
+  /** Set in a group with roles. */
+  voids: VoidQuota | undefined;
+  /** New for the app. */
+  #fresh: Entry[] = [];
+  /** Entries whose erased forms are in {@link #fresh}. */
+  readonly #replaced: Entry[] = [];
+
+  /** @param outcome what follows from the current event */
+  constructor(
+    our: PeerId,
+    log: MessageLog,
+    members: MembershipLog,
+    protocol: GroupProtocol,
+    keep: Retention,
+    outcome: () => EventOutcome,
+    { saved, contexts, maxSavedBytes, tombstonesChanged: retracted, erased }: Stored,
+  ) {
+    [this.#our, this.#log, this.#members, this.#protocol] = [our, log, members, protocol];
+    [this.#retention, this.#outcome] = [keep, outcome];
+    this.blocks = new Blocks({
+      get: (author, number) => log.get(author, number),
+      save: (key, value) => this.#save(key, value),
+      joined: (author, index) => this.apps.joined(author, index),
+    });
+    this.apps = new AppEntries({
+      our,
+      log,
+      saved,
+      maxSavedBytes,
+      isFull: () => this.#retention.isFull === true,
+      voids: () => this.voids,
+      read: (list) => protocol.messages.entriesIn(list, contexts),
+      outcome,
+    });
+    const isOutsideLog = ({ author, number }: Entry): boolean => log.get(author, number) === undefined;
+    const port: TombstonesPort = {
+      personOf: (device) => members.members.get(device)?.person,
+      read: (list) => protocol.messages.entriesIn(list, contexts),
+      save: (list) => {
+        this.#save(TOMBSTONES, list);
+        retracted();
+      },
+      came: (entries) => {
+        this.#eraser?.retained(entries, true);
+        this.#fresh.push(...entries.filter(isOutsideLog));
+      },
+      evicted: (entries) => {
+        this.#eraser?.dropped(entries);
+        this.#notifyDropped(entries.filter(isOutsideLog));
+      },
+    };
+    const tombstones = (saved.get(TOMBSTONES) ?? []) as readonly Uint8Array[];
+    this.tombstones = new Tombstones(
+      port,
+      tombstones.flatMap((signed) => protocol.messages.entryOf(signed) ?? []),
+    );
+    this.#eraser = protocol.eraser?.({
+      log,
+      members,
+      saved,
+      erased,
+      tombstones: () => this.tombstones.entries,
+      save: (key, value) => this.#save(key, value),
+      replace: (entry, rest) => this.#replace(entry, rest),
+      take: (entry) => this.take(entry, entry.seenAt!),
+      trim: (author) => this.blocks.trim(author, log.floor(author)),
+    });
+  }
+
+  /** All that the app may read, tombstones included. Each author's are by number. */
+  get entries(): readonly Entry[] {
+    const all = this.#log.entries;
+    // To look at each takes longer than everything else at the start.
+    const entries = this.#log.hasExtended ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
+    const more = this.tombstones.entries.filter(({ author, number }) => this.#log.get(author, number) === undefined);
+    if (more.length === 0) return entries;
+    return [...entries, ...more].sort((a, b) =>
+      a.author === b.author ? a.number - b.number : a.author < b.author ? -1 : 1,
+    );
+  }
+
+  get retention(): Retention {
+    return this.#retention;
+  }
+
+  set retention(keep: Retention) {
+    this.#retention = keep;
+    this.#prune();
+  }
+
+  /** Tells the app that the device is full. @returns what it can still store */
+  shrink(): Retention {
+    const bytes = Math.floor(this.#log.bytes * STILL_FITS);
+    const isFull = bytes < MIN_RETAINED_BYTES || this.#retention.isFull === true;
+    const reason = `this device is full, so it ${isFull ? 'stores no messages of others' : 'stores fewer messages'}`;
+    this.#outcome().news.push({ type: 'event', event: { name: 'not-saved', reason } });
+    return { ...this.#retention, ...(isFull ? { isFull } : { bytes }) };
+  }
+
+  /** False for an entry without content, unless it holds a take-back by the same person. */
+  accepts(entry: Entry): boolean {
+    return this.#eraser?.accepts(entry) !== false;
+  }
+
+  /** @returns whether the message is stored, and was not before */
+  take(given: Entry, nowMs: number): boolean {
+    const arrived = seen(given, nowMs);
+    const entry = this.#eraser === undefined ? arrived : this.#eraser.arrived(arrived);
+    return entry !== undefined && this.#store(entry, given.follows);
+  }
+
+  /** @param follows see {@link Entry.follows} */
+  #store(entry: Entry, follows: Uint8Array | undefined): boolean {
+    const { author, number, signed: bytes } = entry;
+    if (this.#retention.isFull === true && author !== this.#our) {
+      if (!isOfApp(entry)) this.#fresh.push(entry);
+      return false;
+    }
+    const { hasExtended: hasLater } = this.#log;
+    const hasRoom = !isOfApp(entry) || author === this.#our || this.apps.hasRoomFor(entry);
+    if (!this.#log.add(entry, hasRoom)) return false;
+    if (!hasRoom) return true;
+    this.voids?.changed([entry]);
+    if (this.#log.hasExtended && !hasLater) this.#save(HAS_EXTENDED, true);
+    this.blocks.save(author, number, bytes.length);
+    this.#eraser?.stored(entry);
+    if (isOfApp(entry)) this.apps.added(entry);
+    else if (entry.isUnreadable !== true) this.#fresh.push(entry);
+    if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().news.push({ type: 'moved' });
+    const before = this.#log.get(author, number - 1);
+    if (follows === undefined || follows !== before?.signed) this.#compare(before, entry);
+    this.#compare(entry, this.#log.get(author, number + 1));
+    this.#prune();
+    this.blocks.join();
+    return true;
+  }
+
+  /** The members changed, and with them the messages that count. @returns the dropped ones */
+  recount(): readonly Entry[] {
+    const dropped = this.#log.recount();
+    this.#drop(dropped, false);
+    const unproven = this.#eraser?.recount() ?? [];
+    for (const entry of unproven) this.#log.remove(entry);
+    this.#drop(unproven, false);
+    return [...dropped, ...unproven];
+  }
+
+  /** Saves what came with this event, and tells the app. */
+  flush(): void {
+    if (this.#eraser?.flush() === true) {
+      // A take-back may be longer than the content that it replaces.
+      this.#prune();
+      this.blocks.join();
+    }
+    this.#eraser?.saveIndex();
+    this.blocks.flush();
+    this.apps.flush();
+    this.#notifyFresh();
+  }
+
+  #notifyFresh(): void {
+    if (this.#replaced.length > 0) this.#notifyDropped(this.#replaced.splice(0));
+    if (this.#fresh.length > 0) this.#outcome().news.push({ type: 'messages', entries: this.#fresh.splice(0) });
+  }
+
+  /** Each message names the one before it. */
+  #compare(before: Entry | undefined, after: Entry | undefined): void {
+    if (before === undefined || after === undefined || after.link === '' || isLinkTo(after.link, before.signed)) return;
+    this.#save(brokenKey(after.author), before.number);
+    const person = this.#members.members.get(after.author)?.person ?? after.author;
+    const reason = `signed two different messages with the number ${before.number}`;
+    this.#outcome().news.push({ type: 'event', event: { name: 'two-faced', person, reason } });
+  }
+
+  /** To the app, the message is dropped and an erased one comes, so that no cache holds on to the content. */
+  #replace(entry: Entry, erased: Entry): void {
+    this.#log.replace(erased);
+    this.voids?.changed([erased]);
+    this.blocks.replace(entry.author, entry.number);
+    this.#replaced.push(entry);
+    this.#fresh.push(erased);
+  }
+
+  #prune(): void {
+    const voids = this.voids?.prune(this.#retention) ?? [];
+    const { messages, bytes } = this.voids?.beside(this.#retention) ?? this.#retention;
+    if (voids.length === 0 && this.#log.count <= messages && this.#log.bytes <= bytes) return;
+    const personOf = (author: PeerId): PeerId => this.#members.members.get(author)?.person ?? author;
+    const dropped = [...voids, ...this.#log.prune(messages, bytes, personOf)];
+    const floors = new Set<PeerId>();
+    for (const entry of dropped) {
+      const target = this.#changedBy(entry);
+      if (target === undefined) continue;
+      // Without its take-back or its edit, the original would show again.
+      dropped.push(...this.#log.dropUpTo(...target));
+      floors.add(target[0]);
+    }
+    this.#drop(dropped, true);
+    for (const author of floors) this.#save(floorKey(author), this.#log.floor(author));
+  }
+
+  /** The message of another device of the same person that this entry edits or takes back. */
+  #changedBy(entry: Entry): readonly [author: PeerId, number: number] | undefined {
+    const { members } = this.#members;
+    const [author, digits] = entry.changes?.id.split('/') ?? [];
+    const number = Number(digits);
+    if (!isPeerId(author) || author === entry.author || !Number.isSafeInteger(number)) return undefined;
+    const isOwn = members.has(author) && members.get(author)?.person === members.get(entry.author)?.person;
+    return isOwn && number > this.#log.floor(author) ? [author, number] : undefined;
+  }
+
+  /** @param forGood they must not come back */
+  #drop(entries: readonly Entry[], forGood: boolean): void {
+    if (entries.length === 0) return;
+    this.voids?.changed(entries);
+    // One event can bring more messages than the log holds. The app still gets each of them before it is pruned.
+    if (forGood && entries.some((entry) => this.#fresh.includes(entry))) this.#notifyFresh();
+    for (const { author, number } of entries) {
+      // A block may hold app entries, which outlive the chat around them.
+      this.blocks.drop(author, number, forGood && !this.#log.apps.lines.has(author));
+      if (forGood) this.#save(floorKey(author), number);
+    }
+    this.apps.revoke(entries.filter(isOfApp));
+    const chat = entries.filter((entry) => !isOfApp(entry));
+    this.#eraser?.dropped(chat);
+    const tombstones = new Set(this.tombstones.retain(chat));
+    this.#eraser?.retained([...tombstones], false);
+    this.#notifyDropped(chat.filter((entry) => !tombstones.has(entry)));
+  }
+
+  #notifyDropped(entries: readonly Entry[]): void {
+    if (entries.length === 0) return;
+    const dropped = new Set(entries);
+    this.#fresh = this.#fresh.filter((entry) => !dropped.has(entry));
+    this.#outcome().news.push({ type: 'dropped', entries });
+  }
+
+  #save(key: string, value: unknown): void {
+    this.#outcome().saves.push([key, value]);
+  }
+}
+
+/** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
+function seen(given: Entry, seenAt: number): Entry {
+  if (isRare(given)) return Object.assign({}, given, { seenAt, follows: undefined });
+  const { author, number, at, order, data, link, signed, previousApp, changes } = given;
+  if (changes !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp, changes };
+  if (previousApp !== undefined) return { author, number, at, order, data, link, signed, seenAt, previousApp };
+  return { author, number, at, order, data, link, signed, seenAt };
+}
+
+function isRare({ origin, takeBack, isBlank, isExtended: isLater, size }: Entry): boolean {
+  return origin !== undefined || takeBack !== undefined || isBlank === true || isLater === true || size !== undefined;
+}

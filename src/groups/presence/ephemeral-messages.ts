@@ -1,0 +1,148 @@
+/**
+ * What only matters now, in one group: cursors, typing, signs of life. Sends ours, and judges those of others. Nothing
+ * of it is on disk but the last number, so whoever is away never gets it.
+ */
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import { EphemeralLimiter } from './ephemeral-limiter.ts';
+import type { MessageLog } from '../messages/log.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import type { GroupUpdate } from '../core/updates.ts';
+import type { EventOutcome } from '../core/event-outcome.ts';
+import { EphemeralNumbers } from './ephemeral-numbers.ts';
+import type { HeartbeatPlan } from './presence.ts';
+import { LAST_EPHEMERAL } from '../core/saved-group.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
+import { authorOf } from '../keys/group-crypto.ts';
+import { HeartbeatTracker } from './heartbeat-tracker.ts';
+import { isSame } from '../sync/summaries.ts';
+import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
+import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
+
+/** In place of an author whom we do not know. All of them have one share. */
+const SOMEBODY = 'somebody';
+/** More than signing and encrypting add to a message. */
+const ENVELOPE_BYTES = 256;
+/** Under this name, a newcomer gets the last signs of life of all. */
+export const HEARTBEATS = 'signs';
+
+export interface EphemeralMessagesPort {
+  readonly our: PeerId;
+  readonly maxRumorBytes: number;
+  readonly members: MembershipLog;
+  readonly log: MessageLog;
+  readonly ring: Keyring;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'speaks'>;
+  sign(body: unknown): Uint8Array;
+  isGenuine(bytes: Uint8Array): boolean;
+  /** What follows from the current event. */
+  outcome(): EventOutcome;
+  give(to: PeerId, message: SyncMessage): void;
+  /** Takes genuine statements about members. */
+  learn(statements: readonly Uint8Array[]): void;
+}
+
+export class EphemeralMessages {
+  readonly heartbeats: HeartbeatTracker;
+  readonly #port: EphemeralMessagesPort;
+  readonly #limiter = new EphemeralLimiter();
+  readonly #numbers: EphemeralNumbers;
+  /** The status in our last heartbeat. */
+  #status: unknown;
+
+  /** @param lastNumber on disk */
+  constructor(port: EphemeralMessagesPort, lastNumber: number | undefined, nowMs: number) {
+    this.#port = port;
+    this.heartbeats = new HeartbeatTracker(port.log, port.members);
+    this.#numbers = new EphemeralNumbers(lastNumber, nowMs);
+  }
+
+  /** @returns its number, unless it is refused @throws HearsayError `HEARSAY_TOO_LARGE` */
+  send(kind: string, data: unknown, nowMs: number, isRoutine: boolean = false): number | undefined {
+    const { our, members, ring, maxRumorBytes } = this.#port;
+    const outcome = this.#port.outcome();
+    const refuse = (reason: string): undefined => void (outcome.refused ??= reason);
+    if (kind.length > MAX_KIND_CHARACTERS) return refuse('too-long');
+    if (!members.isIn(our)) return refuse('not-a-member');
+    const number = this.#numbers.next(nowMs);
+    if (!this.#limiter.admits(our, number, nowMs)) return refuse('too-many');
+    const bytes = this.#port.sign([kind, number, data]);
+    const sealed = ring.seal('now', bytes);
+    if (sealed !== undefined && sealed.length > maxRumorBytes)
+      throw new HearsayError('HEARSAY_TOO_LARGE', {
+        field: 'data',
+        message: `Members who are online can get at most ${maxRumorBytes} bytes at once, with \`ephemeral: true\` and \`show\`. This has ${sealed.length}.`,
+      });
+    if (kind === 'here') this.heartbeats.remember({ author: our, kind, number, data, signed: bytes }, nowMs);
+    const { toSave } = this.#numbers;
+    if (toSave !== undefined) outcome.saves.push([LAST_EPHEMERAL, toSave]);
+    if (sealed !== undefined) outcome.published.push(['now', sealed, isRoutine]);
+    return number;
+  }
+
+  /** A sign of life, with the number of our last message. */
+  sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined, nowMs: number): void {
+    const { our, sync, maxRumorBytes } = this.#port;
+    const sign = this.heartbeats.next(our, status, plan, sync.neighbours);
+    // Beside a large status, statements wait for a later sign. Neighbours get them by anti-entropy anyway.
+    const fits = !('statements' in sign) || encodePayload(sign).length + ENVELOPE_BYTES <= maxRumorBytes;
+    const isRoutine = plan?.isRoutine === true && !('statements' in sign) && isSame(status, this.#status);
+    this.send('here', fits ? sign : { ...sign, statements: undefined }, nowMs, isRoutine);
+    this.#status = status;
+    if (fits && this.#port.outcome().published.length > 0) this.heartbeats.sent();
+  }
+
+  /**
+   * An author's own link proves as much as its signature, so that is not checked. None of this is stored, and whoever
+   * gets it from us checks the signature: with a wrong one, the author only keeps its own words from travelling on.
+   * @param from the neighbour whose link brought it
+   * @returns whether it may travel on
+   */
+  receive(bytes: Uint8Array, nowMs: number, from?: PeerId): boolean {
+    const { our, members } = this.#port;
+    const passing = authorOf(bytes) === from || this.#port.isGenuine(bytes) ? ephemeralOf(bytes) : undefined;
+    if (passing === undefined || !this.#isWelcome(passing, nowMs)) return false;
+    const { author, kind } = passing;
+    const isMember = members.isIn(author);
+    if (isMember && kind === 'gone') this.heartbeats.left(author);
+    const teller = isMember && kind === 'here' ? this.#receiveHeartbeat(passing, nowMs) : undefined;
+    this.#notify({ type: 'now', passing });
+    if (teller !== our || !members.mayRead(author)) return true;
+    const signs = encodePayload(this.heartbeats.all(author, nowMs));
+    this.#port.give(author, { type: 'give', name: HEARTBEATS, part: 0, of: 1, bytes: signs });
+    return true;
+  }
+
+  /** A neighbour gives us the last signs of those who were there before us. */
+  receiveForwarded(signs: readonly Uint8Array[], nowMs: number): void {
+    for (const passing of signs.flatMap((one) => (this.#port.isGenuine(one) ? (ephemeralOf(one) ?? []) : []))) {
+      if (passing.kind !== 'here' || !this.#port.members.isIn(passing.author) || !this.heartbeats.isNewer(passing))
+        continue;
+      this.#receiveHeartbeat(passing, nowMs);
+      this.#notify({ type: 'now', passing: { ...passing, kind: 'told' } });
+    }
+  }
+
+  /** Not if it is by somebody who was removed, too much, or too old. */
+  #isWelcome({ author, number }: EphemeralMessage, nowMs: number): boolean {
+    const { members } = this.#port;
+    // Their clocks differ, so the number of one says nothing about that of another.
+    if (!members.members.has(author)) return this.#limiter.admits(SOMEBODY, nowMs, nowMs);
+    return members.isIn(author) && this.#limiter.admits(author, number, nowMs);
+  }
+
+  /** @returns who shall tell the author who is there */
+  #receiveHeartbeat(passing: EphemeralMessage, nowMs: number): unknown {
+    const { version, statements, teller } = this.heartbeats.receive(passing, nowMs);
+    this.#port.sync.speaks(passing.author, version);
+    const news = statements.filter((one) => !this.#port.members.knows(this.#port.members.idOf(one)));
+    if (news.length > 0) this.#port.learn(news.filter((one) => this.#port.isGenuine(one)));
+    return teller;
+  }
+
+  #notify(news: GroupUpdate): void {
+    this.#port.outcome().news.push(news);
+  }
+}

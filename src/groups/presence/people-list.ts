@@ -1,0 +1,49 @@
+/** Who is in a group, and who of them is here now, as the app sees it. */
+import { BehaviorSubject } from 'rxjs';
+import type { PeerId } from '../../base/ids.ts';
+import type { Person } from '../group.ts';
+import type { KnownPerson } from '../core/updates.ts';
+import type { Presence } from './presence.ts';
+
+export interface PresenceSnapshot {
+  readonly our: PeerId;
+  readonly nowMs: number;
+  readonly presence: Presence;
+  /** We are online if we have a link to somebody. */
+  readonly hasNeighbours: boolean;
+}
+
+export class PeopleList {
+  readonly people$: BehaviorSubject<readonly Person[]> = new BehaviorSubject<readonly Person[]>([]);
+  /** The devices that are online. */
+  readonly online$: BehaviorSubject<ReadonlySet<PeerId>> = new BehaviorSubject<ReadonlySet<PeerId>>(new Set());
+
+  /** @param status what our user shows */
+  list(known: readonly KnownPerson[], muted: ReadonlySet<PeerId>, status: unknown, now: PresenceSnapshot): void {
+    const { our, nowMs, presence } = now;
+    const people = known
+      .filter(({ isIn }) => isIn)
+      .map(({ id, name, role = 'member', inside: devices }): Person => {
+        const me = devices.includes(our);
+        const sign = me ? { status } : presence.statusOf(devices, nowMs);
+        const online = sign !== undefined;
+        return { id, name, me, role, devices, online, muted: muted.has(id), status: sign?.status ?? null };
+      });
+    const before = this.people$.value;
+    const isSame =
+      people.length === before.length &&
+      people.every((person, i) =>
+        Object.entries(person).every(([field, value]) => before[i]![field as keyof Person] === value),
+      );
+    if (!isSame) this.people$.next(people);
+    this.listOnline(now);
+  }
+
+  /** @param but somebody who was gone for a moment */
+  listOnline({ our, nowMs, presence, hasNeighbours }: PresenceSnapshot, but?: PeerId): void {
+    const devices = this.people$.value.flatMap((person) => person.devices);
+    const online = devices.filter((device) => (device === our ? hasNeighbours : presence.isOnline(device, nowMs)));
+    const [before, now] = [this.online$.value, new Set(online.filter((device) => device !== but))];
+    if (now.size !== before.size || [...now].some((device) => !before.has(device))) this.online$.next(now);
+  }
+}

@@ -1,0 +1,27 @@
+/** What a group asks of keepers, and what it forgets when they are gone. */
+import { expect, test } from '@jest/globals';
+import { KeeperAdapter } from '../../../../src/groups/keepers/client/keeper-adapter.ts';
+import type { KeeperAdapterPort } from '../../../../src/groups/keepers/client/keeper-adapter.ts';
+import type { PeerId } from '../../../../src/base/ids.ts';
+import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/store-links.ts';
+
+const [ANN, CAT, DAN] = ['a', 'c', 'd'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
+
+test('a question to a keeper whose link is lost ends with the link', () => {
+  const ended: string[] = [];
+  let events: KeeperStoreEvents | undefined;
+  const keepers = {
+    follow: (_keeper: PeerId, _shelf: string, on: KeeperStoreEvents) => {
+      events = on;
+      return () => undefined;
+    },
+    ask: (_keeper: PeerId, shelf: string) => () => void ended.push(shelf),
+  };
+  const port = { our: ANN, keepers, members: keepers, said: () => undefined } as unknown as KeeperAdapterPort;
+  const talk = new KeeperAdapter(port);
+  talk.perform({ type: 'ask', keeper: DAN, shelf: 'another', chain: 'log' });
+  talk.perform({ type: 'follow', keeper: CAT, shelf: 'trip', isInside: false });
+  talk.perform({ type: 'ask', keeper: CAT, shelf: 'trip', chain: 'log' });
+  events!.lost();
+  expect(ended).toEqual(['trip']);
+});
