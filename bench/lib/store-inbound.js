@@ -10,7 +10,7 @@ import { defineMarks, withGossip } from 'hearsay';
 import * as z from 'zod';
 import { nowMs } from './message.js';
 
-/** @import { Message } from '../../src/network/peers/wire/messages.ts' */
+/** @import { NodeMessage } from '../../src/network/peers/wire/messages.ts' */
 /** @import { PeerId } from 'hearsay' */
 
 const built = (/** @type {string} */ path) => import(new URL(`../../dist/${path}.js`, import.meta.url).href);
@@ -26,7 +26,7 @@ const { Host } = /** @type {typeof import('../../src/runtime/host/host.ts')} */ 
 const { decodeMessage, encodeMessage } = /** @type {typeof import('../../src/network/peers/wire/messages.ts')} */ (
   await built('network/peers/wire/messages')
 );
-const { Router } = /** @type {typeof import('../../src/network/peers/wire/router.ts')} */ (
+const { MessageRouter } = /** @type {typeof import('../../src/network/peers/wire/router.ts')} */ (
   await built('network/peers/wire/router')
 );
 const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/topic-names.ts')} */ (
@@ -82,7 +82,7 @@ const host = new Host({
   lost: nothing,
   report: nothing,
 });
-const router = new Router({
+const router = new MessageRouter({
   names: new TopicNames(OUR, () => host.topics),
   clock: systemClock,
   limits: DEFAULT_NODE_LIMITS,
@@ -109,7 +109,7 @@ const router = new Router({
 
 /**
  * Answers as the pal.
- * @param {Message} message
+ * @param {NodeMessage} message
  */
 function answer(message) {
   if (message.type === 'Watch' && message.path === '/~/gossip/gossip') {

@@ -64,7 +64,8 @@ describe('node messages', () => {
   test('the row of every message names its fields, in order', () => {
     const section = protocol.split('\n## Node messages\n')[1]?.split('\n## ')[0] ?? '';
     const rows = [...section.matchAll(/^\| `(\w+)` \| \d+ \| ([^|]*) \|/gm)];
-    const [, declared = ''] = /export type Message =(.*?);\n\n/s.exec(source('network/peers/wire/messages.ts')) ?? [];
+    const [, declared = ''] =
+      /export type NodeMessage =(.*?);\n\n/s.exec(source('network/peers/wire/messages.ts')) ?? [];
     const fields = declared
       .split("readonly type: '")
       .slice(1)

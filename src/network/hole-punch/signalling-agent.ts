@@ -42,7 +42,7 @@ export interface SignallingMessage {
 
 export interface SignallingPort {
   /** A peer tells us about its end. @returns why not, if we refuse it */
-  received(word: SignallingMessage): string | undefined;
+  received(message: SignallingMessage): string | undefined;
   /** That peer refused our word. */
   refused(peer: PeerId): void;
 }
@@ -51,9 +51,9 @@ export function signallingAgent(port: SignallingPort): Agent {
   return {
     open: { pokes: Object.values(MARKS) },
     onPoke: ({ mark, data }, { src }) => {
-      const said = signalSchema.safeParse(data);
-      if (!said.success) return refuse('bad-form');
-      const { number, ...end } = said.data;
+      const parsed = signalSchema.safeParse(data);
+      if (!parsed.success) return refuse('bad-form');
+      const { number, ...end } = parsed.data;
       const refused = port.received({
         peer: src,
         number,

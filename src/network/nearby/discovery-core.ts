@@ -50,11 +50,16 @@ export interface DiscoveredPerson {
 
 export type NearbyInput =
   /** We have a new name and a new port. */
-  | { readonly type: 'Renewed'; readonly id: string }
+  | { readonly type: 'Rotated'; readonly id: string }
   /** Somebody asks who is there. */
-  | { readonly type: 'Asked' }
+  | { readonly type: 'QueryReceived' }
   /** A host announces a node. `isGone`: it takes that back. */
-  | { readonly type: 'Told'; readonly host: string; readonly announcement: Announcement; readonly isGone: boolean }
+  | {
+      readonly type: 'AnnouncementReceived';
+      readonly host: string;
+      readonly announcement: Announcement;
+      readonly isGone: boolean;
+    }
   /** A pal is missing, a topic has no neighbour, or we are in another network. */
   | { readonly type: 'Missed' }
   | { readonly type: 'TopicOpened' }
@@ -63,10 +68,10 @@ export type NearbyInput =
   | { readonly type: 'TimerFired' };
 
 export type NearbyEffect =
-  | { readonly type: 'Ask' }
-  | { readonly type: 'Tell' }
+  | { readonly type: 'Query' }
+  | { readonly type: 'Announce' }
   /** Take a new name, port and salt. */
-  | { readonly type: 'Renew' }
+  | { readonly type: 'Rotate' }
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
   /** Somebody there seems to be in a topic in which we have no neighbour. */
   | { readonly type: 'Visit'; readonly topic: string; readonly host: string; readonly announcement: Announcement }
@@ -128,11 +133,11 @@ export class DiscoveryCore {
 
   #dispatch(input: NearbyInput): void {
     switch (input.type) {
-      case 'Renewed':
-        return this.#onRenewed(input.id);
-      case 'Asked':
+      case 'Rotated':
+        return this.#onRotated(input.id);
+      case 'QueryReceived':
         return this.#announce(1);
-      case 'Told':
+      case 'AnnouncementReceived':
         return this.#onAnnouncement(input.host, input.announcement, input.isGone);
       case 'Missed':
         return this.#onMissed();
@@ -149,7 +154,7 @@ export class DiscoveryCore {
     }
   }
 
-  #onRenewed(id: string): void {
+  #onRotated(id: string): void {
     this.#own = id;
     this.#rotateAtMs = this.#nowMs + ROTATE_MS;
     this.#announce(SEND_COUNT);
@@ -166,7 +171,7 @@ export class DiscoveryCore {
     this.#isLooking = isLooking;
     this.#people.clear();
     // So that the name, which anybody can read, does not tell what we announce before and after.
-    this.#effects.push({ type: 'Renew' });
+    this.#effects.push({ type: 'Rotate' });
     if (isLooking) this.#query(SEND_COUNT);
   }
 
@@ -256,13 +261,13 @@ export class DiscoveryCore {
   #due(): void {
     if (this.#rotateAtMs <= this.#nowMs) {
       this.#rotateAtMs = Infinity;
-      this.#effects.push({ type: 'Renew' });
+      this.#effects.push({ type: 'Rotate' });
     }
     if (this.#announceAtMs <= this.#nowMs) {
       this.#announcementsLeft -= 1;
       this.#announcedMs = this.#nowMs;
       this.#announceAtMs = this.#announcementsLeft > 0 ? this.#nowMs + RESEND_MS : Infinity;
-      if (this.#own !== '') this.#effects.push({ type: 'Tell' });
+      if (this.#own !== '') this.#effects.push({ type: 'Announce' });
     }
     if (this.#queryAtMs <= this.#nowMs) this.#queryNow();
     const next = Math.min(this.#rotateAtMs, this.#announceAtMs, this.#queryAtMs);
@@ -273,7 +278,7 @@ export class DiscoveryCore {
     this.#queriesLeft -= 1;
     this.#queriedMs = this.#nowMs;
     this.#queryAtMs = this.#nowMs + (this.#queriesLeft > 0 ? RESEND_MS : this.#isLooking ? LOOK_INTERVAL_MS : Infinity);
-    this.#effects.push({ type: 'Ask' });
+    this.#effects.push({ type: 'Query' });
     const gone = [...this.#people.values()].filter(({ seenMs }) => this.#nowMs - seenMs >= GONE_MS);
     for (const { id } of gone) this.#people.delete(id);
     if (gone.length > 0) this.#show();

@@ -127,10 +127,10 @@ class MdnsNearby implements Nearby {
     if (this.#mdns !== undefined) return;
     const makeSocket = await loadMulticast();
     this.#mdns = new Mdns(makeSocket, this.#hosts(), {
-      onQuery: () => this.#step({ type: 'Asked' }),
+      onQuery: () => this.#step({ type: 'QueryReceived' }),
       onAnnouncement: (host, service, isGone) => {
         const announcement = readService(service);
-        if (announcement !== undefined) this.#step({ type: 'Told', host, announcement, isGone });
+        if (announcement !== undefined) this.#step({ type: 'AnnouncementReceived', host, announcement, isGone });
       },
       onError: (error) => this.#failed(error),
     });
@@ -165,8 +165,8 @@ class MdnsNearby implements Nearby {
     const { id, name, showsPals, host } = this.#port;
     const { shown, key } = blindedIdOf(id, randomDigits());
     const ownId = randomDigits();
-    const marks = this.#topicTags(ownId);
-    const keys = new Set([key, ...[...marks.values()].flat().map((mark) => mark.key)]);
+    const tags = this.#topicTags(ownId);
+    const keys = new Set([key, ...[...tags.values()].flat().map((tag) => tag.key)]);
     const gate = await this.#port.openGate(
       `ws://${host}:0`,
       (given) => this.#search !== undefined || (showsPals && keys.has(given)),
@@ -179,10 +179,10 @@ class MdnsNearby implements Nearby {
       ...(this.#search !== undefined && { name }),
     };
     const members = new Map(
-      showsPals ? Array.from(marks, ([at, each]) => [at, withDecoys(each.map(({ tag }) => tag))]) : [],
+      showsPals ? Array.from(tags, ([at, each]) => [at, withDecoys(each.map(({ tag }) => tag))]) : [],
     );
     this.#own = { announcement, members, gate };
-    this.#step({ type: 'Renewed', id: announcement.id });
+    this.#step({ type: 'Rotated', id: announcement.id });
   }
 
   /** How members of our topics recognise us at each of our addresses. */
@@ -190,8 +190,8 @@ class MdnsNearby implements Nearby {
     // With more topics, chance chooses: the hashes are new each time.
     const topics = this.#port
       .topics()
-      .map(({ topic }) => ({ topic, dice: topicTag(topic, id, '').key }))
-      .sort((a, b) => (a.dice < b.dice ? -1 : 1))
+      .map(({ topic }) => ({ topic, rank: topicTag(topic, id, '').key }))
+      .sort((a, b) => (a.rank < b.rank ? -1 : 1))
       .slice(0, MAX_TAGS);
     return new Map(this.#hosts().map((host) => [host, topics.map(({ topic }) => topicTag(topic, id, host))]));
   }
@@ -223,11 +223,11 @@ class MdnsNearby implements Nearby {
 
   #perform(effect: NearbyEffect): void {
     switch (effect.type) {
-      case 'Ask':
+      case 'Query':
         return this.#mdns?.query();
-      case 'Tell':
+      case 'Announce':
         return this.#announce();
-      case 'Renew':
+      case 'Rotate':
         return this.#inBackground(() => this.#rotate());
       case 'Meet':
         return this.#port.meet(

@@ -21,7 +21,7 @@ export interface PairingPort {
   failed(peer: PeerId, reason: string): void;
 }
 
-export function pairingAgent(greetings: Pairing, port: PairingPort): Agent {
+export function pairingAgent(pairing: Pairing, port: PairingPort): Agent {
   const perform = (effect: PairingEffect): readonly Effect[] => {
     switch (effect.type) {
       case 'SendCommitment':
@@ -44,7 +44,7 @@ export function pairingAgent(greetings: Pairing, port: PairingPort): Agent {
     open: { pokes: [COMMITMENT, NONCE] },
     onPoke: ({ mark, data }, { src, our }) => {
       const input = src === our ? (data as PairingInput) : readInput(src, mark, data);
-      return input === undefined ? refuse('bad-form') : greetings.step(input).flatMap(perform);
+      return input === undefined ? refuse('bad-form') : pairing.step(input).flatMap(perform);
     },
     onAgent: (_wire, sign, { src }) => {
       if (sign.type === 'poke-ack' && sign.refused !== undefined) port.failed(src, sign.refused);

@@ -83,49 +83,49 @@ export class Pairing {
     this.#tries += 1;
     const before = this.#attempts.get(peer);
     // A peer that has seen a nonce of ours must commit itself anew.
-    const greeting: PairingAttempt = {
+    const attempt: PairingAttempt = {
       nonce,
       isNonceSent: false,
       commitment: before?.isNonceSent === true ? undefined : before?.commitment,
     };
-    this.#attempts.set(peer, greeting);
+    this.#attempts.set(peer, attempt);
     return [
       { type: 'SendCommitment', to: peer, commitment: this.#hashes.commitment(this.#self, nonce) },
-      ...this.#reveal(peer, greeting),
+      ...this.#reveal(peer, attempt),
     ];
   }
 
   #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
-    const greeting = this.#attempts.get(from);
-    if (greeting === undefined || greeting.isNonceSent) {
+    const attempt = this.#attempts.get(from);
+    if (attempt === undefined || attempt.isNonceSent) {
       // The peer begins anew. Our user has to greet it again, with another nonce.
       this.#attempts.delete(from);
       this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
       this.#trim();
-      return greeting === undefined ? [] : [{ type: 'Fail', peer: from }];
+      return attempt === undefined ? [] : [{ type: 'Fail', peer: from }];
     }
-    greeting.commitment = commitment;
-    return this.#reveal(from, greeting);
+    attempt.commitment = commitment;
+    return this.#reveal(from, attempt);
   }
 
   #onNonceReceived(from: PeerId, nonce: string): readonly PairingEffect[] {
-    const greeting = this.#attempts.get(from);
-    if (greeting?.nonce === undefined || greeting.commitment === undefined)
+    const attempt = this.#attempts.get(from);
+    if (attempt?.nonce === undefined || attempt.commitment === undefined)
       return [{ type: 'Refuse', reason: 'unexpected' }];
     this.#attempts.delete(from);
-    if (this.#hashes.commitment(from, nonce) !== greeting.commitment)
+    if (this.#hashes.commitment(from, nonce) !== attempt.commitment)
       return [
         { type: 'Fail', peer: from },
         { type: 'Refuse', reason: 'unexpected' },
       ];
     this.#compared.add(from);
-    return [{ type: 'Compare', peer: from, code: this.#hashes.code([this.#self, greeting.nonce], [from, nonce]) }];
+    return [{ type: 'Compare', peer: from, code: this.#hashes.code([this.#self, attempt.nonce], [from, nonce]) }];
   }
 
-  #reveal(peer: PeerId, greeting: PairingAttempt): readonly PairingEffect[] {
-    if (greeting.nonce === undefined || greeting.commitment === undefined) return [];
-    greeting.isNonceSent = true;
-    return [{ type: 'SendNonce', to: peer, nonce: greeting.nonce }];
+  #reveal(peer: PeerId, attempt: PairingAttempt): readonly PairingEffect[] {
+    if (attempt.nonce === undefined || attempt.commitment === undefined) return [];
+    attempt.isNonceSent = true;
+    return [{ type: 'SendNonce', to: peer, nonce: attempt.nonce }];
   }
 
   #trim(): void {

@@ -55,8 +55,8 @@ export class PeopleSearch {
     await this.#app?.close();
   }
 
-  person(neighbour: DiscoveredPerson): NearbyPerson {
-    return { id: neighbour.id, name: neighbour.name, greet: () => this.#greet(neighbour) };
+  person(person: DiscoveredPerson): NearbyPerson {
+    return { id: person.id, name: person.name, greet: () => this.#greet(person) };
   }
 
   async #greet({ host, port }: DiscoveredPerson): Promise<Greeted> {

@@ -465,7 +465,8 @@ export class Peers {
       admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
       stun: () => stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
       acceptsMdnsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
-      signal: (word: SignallingMessage) => host.deliver(SIGNALLING_AGENT, SIGNAL_WIRE, 'word', word, () => undefined),
+      signal: (message: SignallingMessage) =>
+        host.deliver(SIGNALLING_AGENT, SIGNAL_WIRE, 'word', message, () => undefined),
       opened: (peer, connection, begins) => this.#links.add(peer, connection, begins),
     });
   }

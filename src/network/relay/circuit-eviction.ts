@@ -11,13 +11,13 @@ import { maxBy } from '../../base/util/largest-owner.ts';
 export function circuitToEvict<Call extends { readonly hostPrefix: string }>(
   calls: readonly Call[],
   hostPrefix: string,
-  endedSoon: (hostPrefix: string) => number,
+  shortCalls: (hostPrefix: string) => number,
 ): Call | undefined {
   const shares = new Map<string, number>();
   for (const call of calls)
-    shares.set(call.hostPrefix, (shares.get(call.hostPrefix) ?? endedSoon(call.hostPrefix)) + 1);
+    shares.set(call.hostPrefix, (shares.get(call.hostPrefix) ?? shortCalls(call.hostPrefix)) + 1);
   const [busiest, most] = maxBy([...shares], ([, share]) => share)!;
-  return most > (shares.get(hostPrefix) ?? endedSoon(hostPrefix)) + 1
+  return most > (shares.get(hostPrefix) ?? shortCalls(hostPrefix)) + 1
     ? calls.findLast((call) => call.hostPrefix === busiest)
     : undefined;
 }

@@ -47,15 +47,15 @@ export class Circuit {
     for (const end of this.#ends) end.terminate();
   }
 
-  #splice(from: Connection, to: Connection, way: Pipe, back: Pipe): void {
+  #splice(from: Connection, to: Connection, pipe: Pipe, back: Pipe): void {
     from.listen({
       onMessage: (message) => {
         this.#wasUsed = true;
-        way.forward(message);
+        pipe.forward(message);
       },
       onSent: () => back.resumeIfReady(),
       onClose: (reason) => {
-        way.stop();
+        pipe.stop();
         if (reason === 'closed') to.close();
         else to.terminate();
         this.#openEnds -= 1;

@@ -37,15 +37,17 @@ export function withRelayClient(inner: Transport, clock: Clock = systemClock): T
       if (!address.startsWith(SCHEME)) return inner.listen(address, onConnection, ...others);
       const [at = '', digits = ''] = address.slice(SCHEME.length).split(/\/(?=[^/]*$)/);
       const secret = Buffer.from(digits, 'hex');
-      const door = relayAddress(at, reservationIdOf(secret));
-      if (inUse.has(door))
+      const dialAddress = relayAddress(at, reservationIdOf(secret));
+      if (inUse.has(dialAddress))
         throw new HearsayError('HEARSAY_PORT_IN_USE', {
           field: 'listen address',
           message: 'This node waits at that door already.',
-          value: door,
+          value: dialAddress,
         });
-      inUse.add(door);
-      const listening = new RelayListener(inner, clock, { at, secret, door }, onConnection, () => inUse.delete(door));
+      inUse.add(dialAddress);
+      const listening = new RelayListener(inner, clock, { at, secret, dialAddress }, onConnection, () =>
+        inUse.delete(dialAddress),
+      );
       await listening.open();
       return listening;
     },
@@ -57,7 +59,7 @@ interface ReservationInfo {
   readonly at: string;
   readonly secret: Uint8Array;
   /** The address for others to dial. */
-  readonly door: string;
+  readonly dialAddress: string;
 }
 
 class RelayListener implements Listening {
@@ -79,7 +81,7 @@ class RelayListener implements Listening {
   constructor(
     inner: Transport,
     clock: Clock,
-    { at, secret, door }: ReservationInfo,
+    { at, secret, dialAddress }: ReservationInfo,
     onConnection: (connection: Connection) => void,
     onEnd: () => void,
   ) {
@@ -87,7 +89,7 @@ class RelayListener implements Listening {
     this.#clock = clock;
     this.#at = at;
     this.#secret = secret;
-    this.address = door;
+    this.address = dialAddress;
     this.#onConnection = onConnection;
     this.#onEnd = onEnd;
     this.lost = new Promise((resolve) => (this.#lose = resolve));
@@ -148,14 +150,14 @@ class RelayListener implements Listening {
       .finally(() => (this.#dialling -= 1));
     this.#waiting.add(connection);
     connection.send(this.#secret);
-    const greeted = new Promise<void>((resolve, reject) => this.#listenTo(connection, resolve, reject));
+    const accepted = new Promise<void>((resolve, reject) => this.#listenTo(connection, resolve, reject));
     // Closed while the transport was connecting us.
     if (this.#abort.signal.aborted) connection.terminate();
-    await greeted;
+    await accepted;
   }
 
-  #listenTo(connection: Connection, greeted: () => void, refused: (error: Error) => void): void {
-    let isGreeted = false;
+  #listenTo(connection: Connection, accepted: () => void, refused: (error: Error) => void): void {
+    let isAccepted = false;
     let cancelSilence = this.#clock.after(SILENCE_MS, () => connection.terminate());
     const handed = new HandoverConnection(connection, {
       onMessage: (message) => {
@@ -163,14 +165,14 @@ class RelayListener implements Listening {
         if (message.length === TAG_BYTES) return this.#called(connection, handed, message);
         if (message.length > 0) return connection.terminate();
         cancelSilence = this.#clock.after(SILENCE_MS, () => connection.terminate());
-        if (isGreeted) this.#failures = 0;
-        isGreeted = true;
-        greeted();
+        if (isAccepted) this.#failures = 0;
+        isAccepted = true;
+        accepted();
       },
       onClose: (reason) => {
         cancelSilence();
         this.#waiting.delete(connection);
-        if (isGreeted) this.#failed();
+        if (isAccepted) this.#failed();
         else refused(new Error(reason));
       },
     });

@@ -16,9 +16,9 @@ const encoder = new TextEncoder();
  * Our secret for one carrier. It follows from our identity, so that our address there stays the same after a restart.
  * Each carrier gets another one, because one that knew all of them could wait in our place elsewhere.
  */
-export function secretFor(carrier: PeerId, identity: Identity): Uint8Array {
+export function secretFor(relay: PeerId, identity: Identity): Uint8Array {
   return primitives()
-    .sha256(identity.sign(encoder.encode(`hearsay/1 door\0${carrier}`)))
+    .sha256(identity.sign(encoder.encode(`hearsay/1 door\0${relay}`)))
     .subarray(0, SECRET_BYTES);
 }
 

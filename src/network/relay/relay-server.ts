@@ -49,7 +49,7 @@ interface Callee {
 
 interface Caller {
   readonly hostPrefix: string;
-  take(line: StandbyConnection | undefined): void;
+  take(standby: StandbyConnection | undefined): void;
 }
 
 interface Call {
@@ -57,14 +57,14 @@ interface Call {
   readonly hostPrefix: string;
   readonly sinceMs: number;
   /** The connection on which the callee is asked, or answered. */
-  line: StandbyConnection | undefined;
+  standby: StandbyConnection | undefined;
   joined: Circuit | undefined;
   idleRounds: number;
 }
 
 interface Unidentified {
   readonly hostPrefix: string;
-  readonly line: StandbyConnection;
+  readonly standby: StandbyConnection;
 }
 
 export class RelayServer {
@@ -127,7 +127,7 @@ export class RelayServer {
     this.#closed = true;
     this.#cancelRound?.();
     for (const { peer } of [...this.#callees.values()]) this.forget(peer);
-    for (const { line } of this.#unidentified) line.connection.terminate();
+    for (const { standby } of this.#unidentified) standby.connection.terminate();
   }
 
   /** Pals come first: one of them takes the place of a stranger. */
@@ -144,45 +144,45 @@ export class RelayServer {
 
   #admitCallee(visitor: Visitor): void {
     const prefix = hostPrefix(visitor.remoteHost);
-    if (!makeRoom([...this.#unidentified], MAX_UNIDENTIFIED, prefix, ({ line }) => line.connection.terminate()))
+    if (!makeRoom([...this.#unidentified], MAX_UNIDENTIFIED, prefix, ({ standby }) => standby.connection.terminate()))
       return visitor.refuse();
     const admitted = visitor.admit();
     if (admitted === undefined) return;
     let callee: Callee | undefined;
-    const isNamed = (): void => {
+    const identified = (): void => {
       cancelTimeout();
-      this.#unidentified.delete(nameless);
+      this.#unidentified.delete(unidentified);
     };
-    const line = new StandbyConnection(admitted, {
+    const standby = new StandbyConnection(admitted, {
       identified: (secret) => {
-        isNamed();
+        identified();
         callee = this.#callees.get(reservationIdOf(secret));
         if (callee === undefined || callee.waiting.length >= MAX_WAITING) return false;
-        this.#addStandby(callee, line);
+        this.#addStandby(callee, standby);
         return true;
       },
       gone: () => {
-        isNamed();
-        const at = callee?.waiting.indexOf(line) ?? -1;
+        identified();
+        const at = callee?.waiting.indexOf(standby) ?? -1;
         if (at < 0 || callee === undefined) return;
         callee.waiting.splice(at, 1);
         callee.isAway = callee.waiting.length === 0;
       },
     });
-    const nameless = { hostPrefix: prefix, line };
-    const cancelTimeout = this.#clock.after(SECRET_TIMEOUT_MS, () => line.connection.terminate());
-    this.#unidentified.add(nameless);
+    const unidentified = { hostPrefix: prefix, standby };
+    const cancelTimeout = this.#clock.after(SECRET_TIMEOUT_MS, () => standby.connection.terminate());
+    this.#unidentified.add(unidentified);
   }
 
-  #addStandby(callee: Callee, line: StandbyConnection): void {
-    line.sendKeepalive();
+  #addStandby(callee: Callee, standby: StandbyConnection): void {
+    standby.sendKeepalive();
     callee.isAway = false;
     // The range that called least comes first.
     const [caller] = [...callee.callers].sort(
       (a, b) => this.#countShortCalls(a.hostPrefix) - this.#countShortCalls(b.hostPrefix),
     );
-    if (caller === undefined) callee.waiting.push(line);
-    else caller.take(line);
+    if (caller === undefined) callee.waiting.push(standby);
+    else caller.take(standby);
   }
 
   // Callers.
@@ -198,7 +198,7 @@ export class RelayServer {
       callee,
       hostPrefix: prefix,
       sinceMs: this.#clock.now(),
-      line: undefined,
+      standby: undefined,
       joined: undefined,
       idleRounds: 0,
     };
@@ -206,15 +206,15 @@ export class RelayServer {
     // A callee who sleeps must not hold up the page's way to others here. If nobody answers, the call just ends.
     const mayAnswer = callee.waiting.length > 0 || !callee.isAway;
     const early = visitor.isPage === true && mayAnswer ? visitor.admit() : undefined;
-    const line = await this.#ringCallee(call);
+    const standby = await this.#ringCallee(call);
     // Meanwhile the call may have made room for another one, and the caller may have gone.
-    const caller = line !== undefined && this.#calls.has(call) ? (early ?? visitor.admit()) : undefined;
-    if (line !== undefined && caller !== undefined) {
-      call.joined = new Circuit(caller, line.connection, this.#clock, this.#limits, () => this.#ended(call));
+    const caller = standby !== undefined && this.#calls.has(call) ? (early ?? visitor.admit()) : undefined;
+    if (standby !== undefined && caller !== undefined) {
+      call.joined = new Circuit(caller, standby.connection, this.#clock, this.#limits, () => this.#ended(call));
       return;
     }
     this.#ended(call);
-    line?.connection.terminate();
+    standby?.connection.terminate();
     if (early === undefined) visitor.refuse();
     else early.close();
   }
@@ -223,16 +223,16 @@ export class RelayServer {
     const { maxCalls, maxCallsPerCallee } = this.#limits;
     const end = (call: Call): void => this.#end(call);
     const ofCallee = [...this.#calls].filter((call) => call.callee === callee);
-    const endedSoon = (hostPrefix: string): number => this.#countShortCalls(hostPrefix);
+    const shortCalls = (hostPrefix: string): number => this.#countShortCalls(hostPrefix);
     return (
-      makeRoom(ofCallee, maxCallsPerCallee, prefix, end, endedSoon) &&
-      makeRoom([...this.#calls], maxCalls, prefix, end, endedSoon)
+      makeRoom(ofCallee, maxCallsPerCallee, prefix, end, shortCalls) &&
+      makeRoom([...this.#calls], maxCalls, prefix, end, shortCalls)
     );
   }
 
   #end(call: Call): void {
     this.#ended(call);
-    if (call.joined === undefined) call.line?.connection.terminate();
+    if (call.joined === undefined) call.standby?.connection.terminate();
     else call.joined.terminate();
   }
 
@@ -255,22 +255,22 @@ export class RelayServer {
     const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
     for (let tries = 0; tries < 2; tries += 1) {
       // Callers of a callee who is away would all reach it when it comes back, and find that it has called them.
-      const line = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
-      if (line === undefined || !this.#calls.has(call)) return line;
-      call.line = line;
-      if (await this.#answers(line, tag)) return line;
-      line.connection.terminate();
+      const standby = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
+      if (standby === undefined || !this.#calls.has(call)) return standby;
+      call.standby = standby;
+      if (await this.#answers(standby, tag)) return standby;
+      standby.connection.terminate();
     }
     return undefined;
   }
 
   #nextOf({ callers }: Callee, hostPrefix: string): Promise<StandbyConnection | undefined> {
     return new Promise((resolve) => {
-      const take = (line: StandbyConnection | undefined): void => {
+      const take = (standby: StandbyConnection | undefined): void => {
         cancel();
         const at = callers.indexOf(caller);
         if (at >= 0) callers.splice(at, 1);
-        resolve(line);
+        resolve(standby);
       };
       const caller = { hostPrefix, take };
       callers.push(caller);
@@ -278,10 +278,10 @@ export class RelayServer {
     });
   }
 
-  #answers(line: StandbyConnection, tag: Uint8Array): Promise<boolean> {
+  #answers(standby: StandbyConnection, tag: Uint8Array): Promise<boolean> {
     return new Promise((resolve) => {
       const cancel = this.#clock.after(ANSWER_TIMEOUT_MS, () => resolve(false));
-      line.ring(tag, (isReady) => {
+      standby.ring(tag, (isReady) => {
         cancel();
         resolve(isReady);
       });
@@ -297,7 +297,7 @@ export class RelayServer {
     }
     const inUse = new Set([...this.#calls].map(({ callee }) => callee));
     for (const callee of [...this.#callees.values()]) {
-      for (const line of callee.waiting) line.sendKeepalive();
+      for (const standby of callee.waiting) standby.sendKeepalive();
       callee.idleRounds = callee.waiting.length === 0 && !inUse.has(callee) ? callee.idleRounds + 1 : 0;
       if (callee.idleRounds >= IDLE_ROUNDS) this.forget(callee.peer);
     }
@@ -311,10 +311,10 @@ function makeRoom<Item extends { readonly hostPrefix: string }>(
   max: number,
   prefix: string,
   end: (item: Item) => void,
-  endedSoon: (hostPrefix: string) => number = () => 0,
+  shortCalls: (hostPrefix: string) => number = () => 0,
 ): boolean {
   if (items.length < max) return true;
-  const surplus = circuitToEvict(items, prefix, endedSoon);
+  const surplus = circuitToEvict(items, prefix, shortCalls);
   if (surplus !== undefined) end(surplus);
   return surplus !== undefined;
 }

@@ -35,10 +35,15 @@ export class LinkEffectRunner {
   readonly #openLinks = new Map<PeerId, OpenLink>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(options: LinksOptions, connections: OpenConnections, outbox: LinkEventQueue, port: LinkEffectRunnerPort) {
+  constructor(
+    options: LinksOptions,
+    connections: OpenConnections,
+    eventQueue: LinkEventQueue,
+    port: LinkEffectRunnerPort,
+  ) {
     this.#options = options;
     this.#connections = connections;
-    this.#eventQueue = outbox;
+    this.#eventQueue = eventQueue;
     this.#port = port;
   }
 

@@ -31,7 +31,7 @@ export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections:
 }
 
 /** Where the friend listens who has a door at this address. */
-function relayOf(door: string): string {
-  const { url } = parseAddress(door);
+function relayOf(address: string): string {
+  const { url } = parseAddress(address);
   return url.slice(0, url.length - pathSuffixIn(url).length);
 }

@@ -78,10 +78,10 @@ export class OpenConnections {
   /** Over connections that have ended. */
   #past: Traffic = { sentBytes: 0, receivedBytes: 0 };
 
-  constructor(options: LinksOptions, outbox: LinkEventQueue, port: OpenConnectionsPort) {
+  constructor(options: LinksOptions, eventQueue: LinkEventQueue, port: OpenConnectionsPort) {
     const { identity, networkId, networkKey, now, transports } = options;
     this.#options = options;
-    this.#eventQueue = outbox;
+    this.#eventQueue = eventQueue;
     this.#port = port;
     this.#staticKey = new StaticKey(identity, { id: networkId, key: networkKey }, now());
     this.#transports = new TransportsByScheme(transports);

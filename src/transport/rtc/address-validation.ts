@@ -38,7 +38,7 @@ export interface Caller extends UdpSender {
 }
 
 interface Challenged extends Caller {
-  readonly question: Buffer;
+  readonly challenge: Buffer;
 }
 
 /** `<our name>:<the caller's name>` */
@@ -61,7 +61,7 @@ export class AddressValidator {
   received(packet: Buffer, from: UdpSender): Caller | undefined {
     const key = keyOf(from);
     const known = this.#challenged.get(key);
-    if (known !== undefined && readSuccess(packet)?.equals(known.question) === true) {
+    if (known !== undefined && readSuccess(packet)?.equals(known.challenge) === true) {
       this.#challenged.delete(key);
       return known;
     }
@@ -69,15 +69,15 @@ export class AddressValidator {
     const caller = request === undefined ? undefined : callerOf(request.username, packet, from);
     if (caller === undefined) return undefined;
     const asked =
-      known?.called === caller.called ? { ...known, packet } : { ...caller, question: randomBytes(TRANSACTION_BYTES) };
+      known?.called === caller.called ? { ...known, packet } : { ...caller, challenge: randomBytes(TRANSACTION_BYTES) };
     this.#challenged.set(key, asked);
     keepNewest(this.#challenged, MAX_CHALLENGES);
-    const question = writeRequest(
-      { transaction: asked.question, username: `${asked.name}:${asked.called}` },
+    const challenge = writeRequest(
+      { transaction: asked.challenge, username: `${asked.name}:${asked.called}` },
       asked.password,
     );
     // Nobody can use us to send a victim more than he sends us.
-    if (question.length <= packet.length) this.#send(question, from);
+    if (challenge.length <= packet.length) this.#send(challenge, from);
     return undefined;
   }
 }

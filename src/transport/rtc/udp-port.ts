@@ -52,18 +52,18 @@ export class UdpPort {
   }
 
   #onPacket(packet: Buffer, from: UdpSender): void {
-    const route = this.#proxies.get(keyOf(from));
-    if (route !== undefined) return route.toNative(packet);
+    const proxy = this.#proxies.get(keyOf(from));
+    if (proxy !== undefined) return proxy.toNative(packet);
     const answer = this.#stun.to(packet, from);
     if (answer !== undefined) return this.#sockets.send(answer, from);
     const caller = this.reception === undefined ? undefined : this.#validator.received(packet, from);
     if (caller === undefined) return;
-    const routes = [...this.#proxies.values()];
+    const proxies = [...this.#proxies.values()];
     // A caller with several addresses says the same from each. One is enough.
     if (
-      routes.some((other) => other.caller.called === caller.called) ||
+      proxies.some((other) => other.caller.called === caller.called) ||
       !makeRoom(
-        routes.filter(({ isOpen }) => !isOpen),
+        proxies.filter(({ isOpen }) => !isOpen),
         caller.host,
       )
     )
@@ -73,35 +73,35 @@ export class UdpPort {
 
   #open(caller: Caller): void {
     const key = keyOf(caller);
-    const route = new LoopbackProxy(caller, {
+    const proxy = new LoopbackProxy(caller, {
       toCaller: (packet) => this.#sockets.send(packet, caller),
-      ready: () => this.#receive(route),
+      ready: () => this.#receive(proxy),
       over: () => {
         this.#proxies.delete(key);
         this.closeIfEmpty();
       },
     });
-    this.#proxies.set(key, route);
+    this.#proxies.set(key, proxy);
   }
 
-  #receive(route: LoopbackProxy): void {
-    const { host, door } = route.caller;
-    if (this.reception === undefined) return route.end();
+  #receive(proxy: LoopbackProxy): void {
+    const { host, door } = proxy.caller;
+    if (this.reception === undefined) return proxy.end();
     const { onConnection, onVisitor } = this.reception;
-    if (door === '' || onVisitor === undefined) return void this.#connect(route, onConnection);
+    if (door === '' || onVisitor === undefined) return void this.#connect(proxy, onConnection);
     // A refused caller hears nothing, and gives up.
     onVisitor({
       path: door,
       remoteHost: host,
-      admit: () => (route.isOver ? undefined : this.#connect(route, ignore)),
+      admit: () => (proxy.isOver ? undefined : this.#connect(proxy, ignore)),
       refuse: ignore,
     });
   }
 
   /** Opens a native end for the caller. @returns `undefined` if the system has no room for one */
-  #connect(route: LoopbackProxy, onOpen: (connection: Connection) => void): Connection | undefined {
+  #connect(proxy: LoopbackProxy, onOpen: (connection: Connection) => void): Connection | undefined {
     const { certificate, key } = this.certificate;
-    const { host, called, name, password } = route.caller;
+    const { host, called, name, password } = proxy.caller;
     const config = {
       bindAddress: LOOPBACK,
       certificatePemFile: certificate,
@@ -109,8 +109,8 @@ export class UdpPort {
       disableFingerprintVerification: true,
     };
     const opened = (): void => {
-      route.opened();
-      if (route.connection !== undefined) onOpen(route.connection);
+      proxy.opened();
+      if (proxy.connection !== undefined) onOpen(proxy.connection);
     };
     // The handshake inside tells who it is, so its certificate does not matter.
     const offer = {
@@ -118,21 +118,21 @@ export class UdpPort {
       password,
       fingerprint: '0'.repeat(64),
       part: 'offer',
-      candidates: [{ host: LOOPBACK, port: route.innerPort }],
+      candidates: [{ host: LOOPBACK, port: proxy.innerPort }],
     } as const;
     const own = { name: called, password: passwordOf(this.certificate) };
     try {
       const end = openNative(
         this.#library,
-        { remoteHost: host, stun: [], onOpen: opened, onLost: () => route.end() },
+        { remoteHost: host, stun: [], onOpen: opened, onLost: () => proxy.end() },
         config,
         own,
       );
-      route.connection = end.connection;
+      proxy.connection = end.connection;
       void end.begin(offer);
       return end.connection;
     } catch {
-      route.cancel();
+      proxy.cancel();
       return undefined;
     }
   }

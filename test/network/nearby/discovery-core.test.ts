@@ -34,7 +34,7 @@ const told = (
   given: { readonly disguise?: string; readonly name?: string } = {},
   host = HOST,
   isGone = false,
-): NearbyInput => ({ type: 'Told', host, announcement: { id: id(n), port: 7_700, ...given }, isGone });
+): NearbyInput => ({ type: 'AnnouncementReceived', host, announcement: { id: id(n), port: 7_700, ...given }, isGone });
 const only = (effects: readonly NearbyEffect[], type: NearbyEffect['type']): readonly NearbyEffect[] =>
   effects.filter((effect) => effect.type === type);
 const names = (effects: readonly NearbyEffect[]): readonly string[] | undefined =>
@@ -43,23 +43,23 @@ const names = (effects: readonly NearbyEffect[]): readonly string[] | undefined 
 describe('announcements of this node', () => {
   test('a new name is announced twice, a second apart, and lasts 15 minutes', () => {
     const { step } = neighbourhood();
-    expect(step({ type: 'Renewed', id: id(1) })).toEqual([{ type: 'Tell' }, { type: 'SetTimer', delayMs: 1_000 }]);
+    expect(step({ type: 'Rotated', id: id(1) })).toEqual([{ type: 'Announce' }, { type: 'SetTimer', delayMs: 1_000 }]);
     expect(step({ type: 'TimerFired' }, 1_000)).toEqual([
-      { type: 'Tell' },
+      { type: 'Announce' },
       { type: 'SetTimer', delayMs: ROTATE_MS - 1_000 },
     ]);
-    expect(step({ type: 'TimerFired' }, ROTATE_MS)).toEqual([{ type: 'Renew' }]);
+    expect(step({ type: 'TimerFired' }, ROTATE_MS)).toEqual([{ type: 'Rotate' }]);
   });
 
   test('a flood of questions gets four answers a second', () => {
     const { step } = neighbourhood();
-    step({ type: 'Renewed', id: id(1) });
-    const answers = Array.from({ length: 10_000 }, (_, i) => step({ type: 'Asked' }, 2_000 + i / 10));
-    expect(answers.flatMap((effects) => only(effects, 'Tell'))).toHaveLength(4);
+    step({ type: 'Rotated', id: id(1) });
+    const answers = Array.from({ length: 10_000 }, (_, i) => step({ type: 'QueryReceived' }, 2_000 + i / 10));
+    expect(answers.flatMap((effects) => only(effects, 'Announce'))).toHaveLength(4);
   });
 
   test('a question gets no answer while we have nothing to announce', () => {
-    expect(neighbourhood().step({ type: 'Asked' })).toEqual([]);
+    expect(neighbourhood().step({ type: 'QueryReceived' })).toEqual([]);
   });
 });
 
@@ -93,7 +93,7 @@ describe('pals', () => {
     {
       name: 'our own announcement means nothing to us',
       missing: [BOB],
-      inputs: [{ type: 'Renewed', id: id(2) }, told(2, { disguise: disguise(BOB) })],
+      inputs: [{ type: 'Rotated', id: id(2) }, told(2, { disguise: disguise(BOB) })],
     },
   ])('$name', ({ missing, inputs }) => {
     const { step } = neighbourhood(missing);
@@ -111,9 +111,9 @@ describe('pals', () => {
     step(told(2, { disguise: disguise(BOB) }));
     missing.push(BOB);
     expect(only(step(told(2, { disguise: disguise(BOB) })), 'Meet')).toEqual([]);
-    expect(step({ type: 'Missed' })).toEqual([{ type: 'Ask' }, { type: 'SetTimer', delayMs: 1_000 }]);
+    expect(step({ type: 'Missed' })).toEqual([{ type: 'Query' }, { type: 'SetTimer', delayMs: 1_000 }]);
     expect(only(step(told(2, { disguise: disguise(BOB) })), 'Meet')).toHaveLength(1);
-    expect(step({ type: 'TimerFired' }, 1_000)).toEqual([{ type: 'Ask' }]);
+    expect(step({ type: 'TimerFired' }, 1_000)).toEqual([{ type: 'Query' }]);
   });
 
   test('when nobody is missing, we ask nobody', () => {
@@ -146,12 +146,12 @@ describe('members of our topics', () => {
 
   test('when we open a topic, we announce ourselves anew within a second, and ask who is there', () => {
     const { step } = neighbourhood([], ['news']);
-    step({ type: 'Renewed', id: id(1) });
+    step({ type: 'Rotated', id: id(1) });
     step(told(2, members));
     step({ type: 'TimerFired' }, 1_000);
-    expect(step({ type: 'TopicOpened' }, 5_000)).toContainEqual({ type: 'Ask' });
+    expect(step({ type: 'TopicOpened' }, 5_000)).toContainEqual({ type: 'Query' });
     expect(only(step(told(2, members), 5_500), 'Visit')).toHaveLength(1);
-    expect(only(step({ type: 'TimerFired' }, 6_000), 'Renew')).toHaveLength(1);
+    expect(only(step({ type: 'TimerFired' }, 6_000), 'Rotate')).toHaveLength(1);
   });
 });
 
@@ -188,15 +188,15 @@ describe('people', () => {
     const { step } = neighbourhood();
     expect(names(step(told(2, { name: 'Bob' })))).toBeUndefined();
     expect(step({ type: 'LookChanged', isLooking: true })).toEqual([
-      { type: 'Renew' },
-      { type: 'Ask' },
+      { type: 'Rotate' },
+      { type: 'Query' },
       { type: 'SetTimer', delayMs: 1_000 },
     ]);
     expect(step(told(2, { name: 'Bob' }))).toContainEqual({
       type: 'Show',
       people: [{ id: id(2), name: 'Bob', host: HOST, port: 7_700 }],
     });
-    expect(only(step({ type: 'LookChanged', isLooking: false }), 'Renew')).toHaveLength(1);
+    expect(only(step({ type: 'LookChanged', isLooking: false }), 'Rotate')).toHaveLength(1);
     expect(names(step(told(3, { name: 'Cat' })))).toBeUndefined();
   });
 
@@ -214,7 +214,7 @@ describe('people', () => {
     step(told(2, { name: 'Bob' }));
     step({ type: 'TimerFired' }, 1_000);
     for (const atMs of [11_000, 21_000, 31_000])
-      expect(step({ type: 'TimerFired' }, atMs)).toEqual([{ type: 'Ask' }, { type: 'SetTimer', delayMs: 10_000 }]);
+      expect(step({ type: 'TimerFired' }, atMs)).toEqual([{ type: 'Query' }, { type: 'SetTimer', delayMs: 10_000 }]);
     expect(names(step({ type: 'TimerFired' }, 41_000))).toEqual([]);
   });
 });

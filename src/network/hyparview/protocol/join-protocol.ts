@@ -26,15 +26,15 @@ export class JoinProtocol {
   constructor(
     config: OverlayConfig,
     step: StepContext,
-    members: PartialViews,
-    seeking: NeighborSearch,
-    linking: NeighborProtocol,
+    views: PartialViews,
+    search: NeighborSearch,
+    neighborProtocol: NeighborProtocol,
   ) {
     this.#config = config;
     this.#step = step;
-    this.#views = members;
-    this.#search = seeking;
-    this.#neighborProtocol = linking;
+    this.#views = views;
+    this.#search = search;
+    this.#neighborProtocol = neighborProtocol;
   }
 
   /**

@@ -15,11 +15,11 @@ export class NeighborProtocol {
   /** The peer we refused last, to be introduced to the next one. */
   #lastRefused: { readonly contact: OverlayContact; readonly atMs: number } | undefined;
 
-  constructor(config: OverlayConfig, step: StepContext, members: PartialViews, seeking: NeighborSearch) {
+  constructor(config: OverlayConfig, step: StepContext, views: PartialViews, search: NeighborSearch) {
     this.#config = config;
     this.#step = step;
-    this.#views = members;
-    this.#search = seeking;
+    this.#views = views;
+    this.#search = search;
   }
 
   /**

@@ -7,7 +7,7 @@ import type { AnyLinks } from '../../../transport/links/links.ts';
 import { mayBeFirewalled, localAddresses, withoutRedundantIpv4 } from './local-addresses.ts';
 import { reachOf } from './reachability.ts';
 import type { Reach } from './reachability.ts';
-import type { RouterPorts } from './port-mappings.ts';
+import type { PortMappings } from './port-mappings.ts';
 
 const load = /* @__PURE__ */ lazily(() => import('./listening-chunk.ts'));
 
@@ -25,7 +25,7 @@ export class DirectAddresses {
   readonly #changed: () => void;
   readonly #listening: string[] = [];
   /** Set if the node listens. */
-  #portMappings: RouterPorts | undefined;
+  #portMappings: PortMappings | undefined;
   #direct: readonly string[] = [];
   #isSettled = false;
 
@@ -54,10 +54,10 @@ export class DirectAddresses {
 
   async #listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
-    const { listenAt, listenOnOwnPort, RouterPorts } = await load();
-    this.#portMappings = new RouterPorts();
+    const { listenAt, listenOnPersistentPort, PortMappings } = await load();
+    this.#portMappings = new PortMappings();
     const listening = this.#listening;
-    if (listensByDefault) listening.push(...(await listenOnOwnPort(links, store)));
+    if (listensByDefault) listening.push(...(await listenOnPersistentPort(links, store)));
     for (const address of withoutRedundantIpv4(listen)) {
       const place = listening.length;
       const moved = (now: string): void => {

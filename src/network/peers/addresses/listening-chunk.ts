@@ -1,3 +1,3 @@
 /** The code-splitting entry for a node that listens. Most pages do not. */
-export { listenAt, listenOnOwnPort } from '../links/persistent-port.ts';
-export { RouterPorts } from './port-mappings.ts';
+export { listenAt, listenOnPersistentPort } from '../links/persistent-port.ts';
+export { PortMappings } from './port-mappings.ts';

@@ -3,7 +3,7 @@ import { openPort } from '#platform';
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { PortMappingStatus } from './reachability.ts';
 
-export class RouterPorts {
+export class PortMappings {
   answer: PortMappingStatus = 'not-asked';
   /** Where others can dial us, by the address that we listen on. */
   readonly #forwarded = new Map<string, string>();

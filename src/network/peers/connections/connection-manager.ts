@@ -99,13 +99,13 @@ export class ConnectionManager {
 
   /** Where others can dial us through carriers. */
   get relayAddresses(): readonly string[] {
-    return [...this.#relays].flatMap(({ door }) => door?.address ?? []);
+    return [...this.#relays].flatMap(({ reservation }) => reservation?.address ?? []);
   }
 
   /** Whether we are about to have a door: `undefined` if we asked nobody yet. */
   get isReservationPending(): boolean | undefined {
     const failed = [...this.#linked].filter(({ next }) => next?.how === 'door');
-    if ([...this.#relays].some(({ door }) => door?.address === undefined)) return true;
+    if ([...this.#relays].some(({ reservation }) => reservation?.address === undefined)) return true;
     if (failed.length === 0) return undefined;
     return failed.some(({ next, link }) => next?.why === 'broken' && (link?.failures ?? 0) <= MAX_AWAITED_LOSSES);
   }
@@ -158,11 +158,11 @@ export class ConnectionManager {
         return this.#planRelaysAndHolePunches();
       case 'Woken':
         return this.#onWoken();
-      case 'DoorOpened':
+      case 'ReservationOpened':
         return this.#onReservationOpened(this.#stateOf(input.peer), input.address);
-      case 'DoorClosed':
+      case 'ReservationClosed':
         return this.#onReservationClosed(this.#stateOf(input.peer), input.address, input.why);
-      case 'Met':
+      case 'HolePunchEnded':
         return this.#onHolePunchEnded(input.peer);
       case 'TimerFired':
         return this.#onTimerFired();
@@ -188,31 +188,31 @@ export class ConnectionManager {
   }
 
   #onNeeded(target: string, peer: PeerId | undefined, why: LinkReason): void {
-    const aim = isPeerId(target)
+    const entry = isPeerId(target)
       ? this.#stateOf(target)
       : (this.#addressTargets.get(target) ?? newDialTarget(target, peer));
-    if (aim.target !== aim.peer) this.#addressTargets.set(target, aim);
-    const wasWanted = isWanted(aim);
-    aim.reasons.add(why);
+    if (entry.target !== entry.peer) this.#addressTargets.set(target, entry);
+    const wasWanted = isWanted(entry);
+    entry.reasons.add(why);
     if (wasWanted) return;
-    this.#search(aim);
+    this.#search(entry);
     // Two tabs in a group may know each other only through the friend who let both in.
     if (isPeerId(target) && !this.#isLinked(target)) for (const other of this.#linked) this.#ask(other.peer, [target]);
   }
 
   #onReleased(target: string, why: LinkReason): void {
-    const aim = this.#addressTargets.get(target) ?? this.#peers.get(target as PeerId);
-    aim?.reasons.delete(why);
-    if (aim !== undefined) this.#releaseIfUnwanted(aim);
+    const entry = this.#addressTargets.get(target) ?? this.#peers.get(target as PeerId);
+    entry?.reasons.delete(why);
+    if (entry !== undefined) this.#releaseIfUnwanted(entry);
   }
 
   /** A reason for the link is gone. */
-  #releaseIfUnwanted(aim: DialTarget): void {
-    if (isWanted(aim)) return;
-    this.#addressTargets.delete(aim.target);
-    aim.failures = 0;
-    if (aim.next?.how === 'dial') aim.next = undefined;
-    const known = aim.peer === undefined ? undefined : this.#peers.get(aim.peer);
+  #releaseIfUnwanted(entry: DialTarget): void {
+    if (isWanted(entry)) return;
+    this.#addressTargets.delete(entry.target);
+    entry.failures = 0;
+    if (entry.next?.how === 'dial') entry.next = undefined;
+    const known = entry.peer === undefined ? undefined : this.#peers.get(entry.peer);
     if (known === undefined) return;
     this.#onUnused(known.peer);
     this.#changed(known);
@@ -226,18 +226,18 @@ export class ConnectionManager {
 
   // Dials.
 
-  #search(aim: DialTarget): void {
-    if (aim.next?.how === 'dial') aim.next = undefined;
-    if (this.#isLinked(aim.peer)) return this.#found(aim);
-    if (this.#searches.has(aim.target) || aim.peer === this.#options.self) return;
-    if (!this.#mayDial(aim)) return this.#backOff(aim, 'full');
-    this.#searches.add(aim.target);
-    this.#emit({ type: 'Search', target: aim.target });
+  #search(entry: DialTarget): void {
+    if (entry.next?.how === 'dial') entry.next = undefined;
+    if (this.#isLinked(entry.peer)) return this.#found(entry);
+    if (this.#searches.has(entry.target) || entry.peer === this.#options.self) return;
+    if (!this.#mayDial(entry)) return this.#backOff(entry, 'full');
+    this.#searches.add(entry.target);
+    this.#emit({ type: 'Search', target: entry.target });
   }
 
   /** Whether there is room for one more link. Strangers get half of the searches, and their links give way. */
-  #mayDial(aim: DialTarget): boolean {
-    const room = this.#options.limits.maxLinks / (isStranger(aim) ? 2 : 1) - this.#searches.size;
+  #mayDial(entry: DialTarget): boolean {
+    const room = this.#options.limits.maxLinks / (isStranger(entry) ? 2 : 1) - this.#searches.size;
     if (this.#linked.size < room) return true;
     return [...this.#linked].filter(({ peer }) => this.needOf(peer) === 'needed').length < room;
   }
@@ -250,15 +250,15 @@ export class ConnectionManager {
 
   #onSearched(target: string, peer: PeerId | undefined, isForeign: boolean): void {
     this.#searches.delete(target);
-    const aim: DialTarget | undefined = this.#addressTargets.get(target) ?? this.#peers.get(target as PeerId);
-    if (aim === undefined || !isWanted(aim)) return;
+    const entry: DialTarget | undefined = this.#addressTargets.get(target) ?? this.#peers.get(target as PeerId);
+    if (entry === undefined || !isWanted(entry)) return;
     // A name may move, and the login page of a hotel that answers in place of a node goes away. But neither happens
     // soon. Where a node answered before, its proxy answers for the moment of a restart.
-    if (isForeign && aim.peer === undefined) aim.failures = Infinity;
-    aim.peer = peer ?? aim.peer;
+    if (isForeign && entry.peer === undefined) entry.failures = Infinity;
+    entry.peer = peer ?? entry.peer;
     // The link may be gone already.
-    if (this.#isLinked(aim.peer)) this.#found(aim);
-    else this.#backOff(aim, 'no-answer');
+    if (this.#isLinked(entry.peer)) this.#found(entry);
+    else this.#backOff(entry, 'no-answer');
   }
 
   #onAddressesChanged(known: PeerState | undefined): void {
@@ -270,28 +270,28 @@ export class ConnectionManager {
 
   /** Dials whoever is missing: searches may have failed only because we were offline. */
   #onWoken(): void {
-    for (const aim of this.#dialled()) {
-      aim.failures = 0;
-      if (aim.next?.how === 'dial') this.#search(aim);
+    for (const entry of this.#dialled()) {
+      entry.failures = 0;
+      if (entry.next?.how === 'dial') this.#search(entry);
     }
   }
 
-  #backOff(aim: DialTarget, why: NextAction['why'], fromMs?: number): void {
-    this.#plan(aim, 'dial', why, aim.failures, fromMs);
-    aim.failures += 1;
+  #backOff(entry: DialTarget, why: NextAction['why'], fromMs?: number): void {
+    this.#plan(entry, 'dial', why, entry.failures, fromMs);
+    entry.failures += 1;
     this.#askLater();
   }
 
   // The life of a link.
 
   #onLinked(known: PeerState, address: string | undefined, isCarried: boolean): void {
-    const { door, peer } = known;
+    const { reservation, peer } = known;
     if (known.link === undefined) known.sinceMs = this.#nowMs;
     known.link = Object.assign(known.link ?? {}, { address, isCarried, failures: 0 });
     known.next = undefined;
     this.#linked.add(known);
     // It may have restarted, and forgotten its promise.
-    if (door !== undefined && door.at === address) this.#emit({ type: 'OpenDoor', peer });
+    if (reservation !== undefined && reservation.at === address) this.#emit({ type: 'Reserve', peer });
     else if (address !== undefined) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
   }
@@ -301,19 +301,20 @@ export class ConnectionManager {
     known.sinceMs = this.#nowMs;
     known.link = known.next = undefined;
     this.#linked.delete(known);
-    if (known.door?.address === undefined) this.#dropReservation(known);
+    if (known.reservation?.address === undefined) this.#dropReservation(known);
     // A link that held restarts the backoff. So does one that broke early, but only from the time when it would have
     // held. Then a bad line is redialled within seconds, and pretending to have one gains a peer nothing: it could as
     // well keep the link. Letting us in and sending us away is not a success.
     const mayRestart = restartMs === this.#nowMs || isBroken;
-    for (const aim of this.#dialled()) {
-      if (aim.peer !== known.peer || this.#searches.has(aim.target)) continue;
+    for (const entry of this.#dialled()) {
+      if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;
       const restarts =
-        mayRestart && restartMs + this.#capMs(aim, 'dial', 0) < this.#nowMs + this.#capMs(aim, 'dial', aim.failures);
-      if (restarts) aim.failures = 0;
+        mayRestart &&
+        restartMs + this.#capMs(entry, 'dial', 0) < this.#nowMs + this.#capMs(entry, 'dial', entry.failures);
+      if (restarts) entry.failures = 0;
       // The node at this address is full, so we leave it alone for a while. Pals are redialled as usual.
-      if (reason === CROWDED && aim !== known) aim.failures = Infinity;
-      this.#backOff(aim, 'lost', restarts ? restartMs : this.#nowMs);
+      if (reason === CROWDED && entry !== known) entry.failures = Infinity;
+      this.#backOff(entry, 'lost', restarts ? restartMs : this.#nowMs);
     }
     this.#changed(known);
   }
@@ -352,11 +353,15 @@ export class ConnectionManager {
         // The smaller id begins.
         if (canMeet && self < peer && this.isMutual(peer) && this.#holePunching !== peer)
           this.#plan(known, 'direct', undefined, link.failures);
-      } else if (link.address !== undefined && known.door === undefined && this.#relays.size < MAX_RESERVATIONS) {
+      } else if (
+        link.address !== undefined &&
+        known.reservation === undefined &&
+        this.#relays.size < MAX_RESERVATIONS
+      ) {
         if (!this.#mayRelay(known) || !isUseful(link.address)) continue;
-        known.door = { at: link.address, address: undefined };
+        known.reservation = { at: link.address, address: undefined };
         this.#relays.add(known);
-        this.#emit({ type: 'OpenDoor', peer });
+        this.#emit({ type: 'Reserve', peer });
       }
     }
   }
@@ -366,25 +371,25 @@ export class ConnectionManager {
   }
 
   #onReservationOpened(known: PeerState, address: string): void {
-    const { door } = known;
+    const { reservation } = known;
     // It took so long that we asked again meanwhile, or do not want it any more.
-    if (door === undefined || door.address !== undefined || !address.startsWith(`${door.at}/`))
-      this.#emit({ type: 'LeaveDoor', address });
+    if (reservation === undefined || reservation.address !== undefined || !address.startsWith(`${reservation.at}/`))
+      this.#emit({ type: 'DropReservation', address });
     else {
-      known.door = { at: door.at, address };
-      this.#emit({ type: 'DoorsChanged' });
+      known.reservation = { at: reservation.at, address };
+      this.#emit({ type: 'RelayAddressesChanged' });
     }
     this.#changed(known);
   }
 
   /** We ask again soon, or much later if the peer refused. */
   #onReservationClosed(known: PeerState, address: string | undefined, why: 'refused' | 'broken'): void {
-    const { door, link } = known;
+    const { reservation, link } = known;
     // If the link broke, we may have asked twice.
-    if (door !== undefined && door.address === address) {
-      known.door = undefined;
+    if (reservation !== undefined && reservation.address === address) {
+      known.reservation = undefined;
       this.#relays.delete(known);
-      if (address !== undefined) this.#emit({ type: 'DoorsChanged' });
+      if (address !== undefined) this.#emit({ type: 'RelayAddressesChanged' });
       if (link?.address !== undefined && !link.isCarried) {
         this.#plan(known, 'door', why, why === 'refused' ? Infinity : link.failures);
         link.failures += 1;
@@ -394,18 +399,18 @@ export class ConnectionManager {
   }
 
   #dropReservation(known: PeerState): void {
-    const address = known.door?.address;
-    known.door = undefined;
+    const address = known.reservation?.address;
+    known.reservation = undefined;
     this.#relays.delete(known);
     if (address === undefined) return;
-    this.#emit({ type: 'LeaveDoor', address });
-    this.#emit({ type: 'DoorsChanged' });
+    this.#emit({ type: 'DropReservation', address });
+    this.#emit({ type: 'RelayAddressesChanged' });
   }
 
   #holePunch(known: PeerState): void {
     if (this.#holePunching !== undefined) return this.#plan(known, 'direct', undefined, 0);
     this.#holePunching = known.peer;
-    this.#emit({ type: 'Meet', peer: known.peer });
+    this.#emit({ type: 'HolePunch', peer: known.peer });
   }
 
   #onHolePunchEnded(peer: PeerId): void {
@@ -422,41 +427,41 @@ export class ConnectionManager {
     const dialled = this.#dialled();
     const strangers = dialled.filter(isStranger).length;
     this.#dialCounts = { pals: dialled.length - strangers, strangers };
-    for (const aim of [...dialled, ...this.#linked]) this.#due(aim);
+    for (const entry of [...dialled, ...this.#linked]) this.#due(entry);
     if (this.#roundMs <= this.#nowMs) this.#askAll();
     else this.#wakeBy(this.#roundMs);
   }
 
-  #due(aim: DialTarget | PeerState): void {
-    const { next } = aim;
+  #due(entry: DialTarget | PeerState): void {
+    const { next } = entry;
     if (next === undefined) return;
     if (next.atMs > this.#nowMs) return this.#wakeBy(next.atMs);
-    aim.next = undefined;
-    if (next.how === 'dial') this.#search(aim);
-    else if (next.how === 'direct') this.#holePunch(aim as PeerState);
+    entry.next = undefined;
+    if (next.how === 'dial') this.#search(entry);
+    else if (next.how === 'direct') this.#holePunch(entry as PeerState);
     // Something may have needed the link again meanwhile.
-    else if (next.how === 'end' && this.needOf(aim.peer!) === 'idle') this.#emit({ type: 'End', peer: aim.peer! });
+    else if (next.how === 'end' && this.needOf(entry.peer!) === 'idle') this.#emit({ type: 'End', peer: entry.peer! });
     else this.#planRelaysAndHolePunches();
   }
 
   /** The next step comes after a random time between two thirds of the cap and the cap. */
   #plan(
-    aim: DialTarget,
+    entry: DialTarget,
     how: NextAction['how'],
     why: NextAction['why'],
     failures: number,
     fromMs: number = this.#nowMs,
   ): void {
-    const capMs = this.#capMs(aim, how, failures);
+    const capMs = this.#capMs(entry, how, failures);
     const leastMs = Math.floor((capMs * 2) / 3);
     const atMs = fromMs + leastMs + this.#random.below(capMs - leastMs + 1);
-    aim.next = { how, atMs, ...(why !== undefined && { why }) };
+    entry.next = { how, atMs, ...(why !== undefined && { why }) };
     this.#wakeBy(atMs);
   }
 
-  #capMs(aim: DialTarget, how: NextAction['how'], failures: number): number {
+  #capMs(entry: DialTarget, how: NextAction['how'], failures: number): number {
     const { redialFirstMs, redialMaxMs, directAfterMs, maxMissingPals } = this.#options.limits;
-    const crowd = Math.max(1, this.#dialCounts[isStranger(aim) ? 'strangers' : 'pals'] / maxMissingPals);
+    const crowd = Math.max(1, this.#dialCounts[isStranger(entry) ? 'strangers' : 'pals'] / maxMissingPals);
     if (how === 'dial') return backoff(redialFirstMs, failures, redialMaxMs * crowd);
     if (how === 'end') return LINGER_MS;
     if (how === 'door') return backoff(RESERVATION_RETRY_MS.first, failures, RESERVATION_RETRY_MS.max);
@@ -479,7 +484,7 @@ export class ConnectionManager {
       hasAddedUs: false,
       link: undefined,
       sinceMs: undefined,
-      door: undefined,
+      reservation: undefined,
       nudgedMs: -Infinity,
     };
     this.#peers.set(peer, known);
@@ -490,13 +495,13 @@ export class ConnectionManager {
   #changed(known: PeerState): void {
     if (!this.#mayRelay(known)) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
-    const { peer, hasAddedUs, link, door } = known;
-    if (!isWanted(known) && !hasAddedUs && link === undefined && door === undefined) this.#peers.delete(peer);
+    const { peer, hasAddedUs, link, reservation } = known;
+    if (!isWanted(known) && !hasAddedUs && link === undefined && reservation === undefined) this.#peers.delete(peer);
   }
 
   /** Whether the peer is at an address that our user named. */
   #isNamed(peer: PeerId): boolean {
-    return [...this.#addressTargets.values()].some((place) => place.peer === peer);
+    return [...this.#addressTargets.values()].some((addressTarget) => addressTarget.peer === peer);
   }
 
   #isLinked(peer: PeerId | undefined): boolean {
@@ -505,8 +510,8 @@ export class ConnectionManager {
 
   /** Everything that we dial now, or later. */
   #dialled(): readonly DialTarget[] {
-    const people = [...this.#peers.values()].filter((known) => isWanted(known) && known.link === undefined);
-    return [...people, ...this.#addressTargets.values()];
+    const peers = [...this.#peers.values()].filter((known) => isWanted(known) && known.link === undefined);
+    return [...peers, ...this.#addressTargets.values()];
   }
 
   #emit(effect: ConnectionEffect): void {
@@ -518,11 +523,11 @@ function newDialTarget(target: string, peer: PeerId | undefined): DialTarget {
   return { target, peer, reasons: new Set(), failures: 0, next: undefined };
 }
 
-function isWanted(aim: DialTarget | PeerState): boolean {
-  return aim.reasons.size > 0 || ('isPal' in aim && aim.isPal);
+function isWanted(entry: DialTarget | PeerState): boolean {
+  return entry.reasons.size > 0 || ('isPal' in entry && entry.isPal);
 }
 
 /** No pal, and not at an address that our user named. */
-function isStranger(aim: DialTarget | PeerState): boolean {
-  return 'isPal' in aim && !aim.isPal;
+function isStranger(entry: DialTarget | PeerState): boolean {
+  return 'isPal' in entry && !entry.isPal;
 }

@@ -44,7 +44,7 @@ export interface PeerState extends DialTarget {
   /** Since when there is a link, or none any more. */
   sinceMs: number | undefined;
   /** How others call us through it. Outlives the link. */
-  door: Reservation | undefined;
+  reservation: Reservation | undefined;
   /** When new addresses last began a search. */
   nudgedMs: number;
 }
@@ -97,16 +97,16 @@ export type ConnectionInput =
   /** This computer was asleep until now, or is in another network. */
   | { readonly type: 'Woken' }
   /** Others can dial us at `address`, through that peer. */
-  | { readonly type: 'DoorOpened'; readonly peer: PeerId; readonly address: string }
-  /** An `OpenDoor` failed, or the door at `address` is gone. */
+  | { readonly type: 'ReservationOpened'; readonly peer: PeerId; readonly address: string }
+  /** An `Reserve` failed, or the door at `address` is gone. */
   | {
-      readonly type: 'DoorClosed';
+      readonly type: 'ReservationClosed';
       readonly peer: PeerId;
       readonly address: string | undefined;
       readonly why: 'refused' | 'broken';
     }
-  /** A `Meet` is over. If it succeeded, the link has moved. */
-  | { readonly type: 'Met'; readonly peer: PeerId }
+  /** A `HolePunch` is over. If it succeeded, the link has moved. */
+  | { readonly type: 'HolePunchEnded'; readonly peer: PeerId }
   | { readonly type: 'TimerFired' };
 
 /** Something the shell must now do. */
@@ -120,12 +120,12 @@ export type ConnectionEffect =
   /** Ask a pal where another one is. */
   | { readonly type: 'Find'; readonly at: PeerId; readonly sought: PeerId }
   /** Ask a peer to let others call us through it, and wait for them there. If there is a door, only ask. */
-  | { readonly type: 'OpenDoor'; readonly peer: PeerId }
-  | { readonly type: 'LeaveDoor'; readonly address: string }
+  | { readonly type: 'Reserve'; readonly peer: PeerId }
+  | { readonly type: 'DropReservation'; readonly address: string }
   /** Others can dial us through other carriers than before. */
-  | { readonly type: 'DoorsChanged' }
+  | { readonly type: 'RelayAddressesChanged' }
   /** Try once to move a carried link to a direct connection. */
-  | { readonly type: 'Meet'; readonly peer: PeerId }
+  | { readonly type: 'HolePunch'; readonly peer: PeerId }
   /** Set the core's only timer, replacing an earlier one. */
   | { readonly type: 'SetTimer'; readonly delayMs: number };
 

@@ -69,7 +69,7 @@ export class ConnectionDriver {
     if (refused === undefined) return void this.#listenAtRelay(peer);
     // Without an answer, its line or ours may have broken.
     this.dispatch({
-      type: 'DoorClosed',
+      type: 'ReservationClosed',
       peer,
       address: undefined,
       why: refused === 'unreachable' ? 'broken' : 'refused',
@@ -95,7 +95,7 @@ export class ConnectionDriver {
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer();
-    for (const door of this.#relayListeners.values()) void door.close();
+    for (const reservation of this.#relayListeners.values()) void reservation.close();
     for (const check of this.#waiting) check();
   }
 
@@ -111,15 +111,17 @@ export class ConnectionDriver {
         return port.links.isDialled(effect.peer) ? port.links.disconnect(effect.peer, 'unneeded') : undefined;
       case 'Find':
         return port.find(effect.at, effect.sought);
-      case 'OpenDoor':
+      case 'Reserve':
         return port.requestReservation(effect.peer, reservationIdOf(secretFor(effect.peer, port.identity)));
-      case 'LeaveDoor':
+      case 'DropReservation':
         void this.#relayListeners.get(effect.address)?.close();
         return void this.#relayListeners.delete(effect.address);
-      case 'DoorsChanged':
+      case 'RelayAddressesChanged':
         return port.relayAddressesChanged();
-      case 'Meet':
-        return void port.holePunch(effect.peer).then(() => this.dispatch({ type: 'Met', peer: effect.peer }));
+      case 'HolePunch':
+        return void port
+          .holePunch(effect.peer)
+          .then(() => this.dispatch({ type: 'HolePunchEnded', peer: effect.peer }));
       case 'SetTimer':
         this.#cancelTimer();
         this.#cancelTimer = port.clock.after(effect.delayMs, () => this.dispatch({ type: 'TimerFired' }));
@@ -136,22 +138,24 @@ export class ConnectionDriver {
   /** Waits at the door that the peer promised, until it is lost. */
   async #listenAtRelay(peer: PeerId): Promise<void> {
     const { people, links, identity } = this.#port;
-    const door = people.get(peer)?.door;
-    if (door === undefined || door.address !== undefined) return;
-    const opening = links.openDoor(relayListenAddress(door.at, secretFor(peer, identity)), peer);
+    const reservation = people.get(peer)?.reservation;
+    if (reservation === undefined || reservation.address !== undefined) return;
+    const opening = links.openDoor(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
     const listening = await opening.catch((error: HearsayError) => error);
     if (listening instanceof HearsayError) {
       // If the link to the peer broke, we may have asked twice. Then the first answer opens the door.
       const isOpening = listening.code === 'HEARSAY_PORT_IN_USE';
-      return isOpening ? undefined : this.dispatch({ type: 'DoorClosed', peer, address: undefined, why: 'broken' });
+      return isOpening
+        ? undefined
+        : this.dispatch({ type: 'ReservationClosed', peer, address: undefined, why: 'broken' });
     }
     const { address } = listening;
     if (this.#isClosed) return listening.close();
     this.#relayListeners.set(address, listening);
-    this.dispatch({ type: 'DoorOpened', peer, address });
+    this.dispatch({ type: 'ReservationOpened', peer, address });
     await listening.lost;
     if (this.#relayListeners.get(address) !== listening || listening.lost === undefined) return;
     this.#relayListeners.delete(address);
-    this.dispatch({ type: 'DoorClosed', peer, address, why: 'broken' });
+    this.dispatch({ type: 'ReservationClosed', peer, address, why: 'broken' });
   }
 }

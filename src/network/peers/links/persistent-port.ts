@@ -13,7 +13,10 @@ type PortStore = Pick<Store, 'readMeta' | 'writeMeta'>;
  * Listens on all networks of this computer, IPv4 and IPv6.
  * @returns where, or nothing if it does not let us, as in a browser
  */
-export async function listenOnOwnPort(links: Pick<Links, 'listen'>, store: PortStore): Promise<readonly string[]> {
+export async function listenOnPersistentPort(
+  links: Pick<Links, 'listen'>,
+  store: PortStore,
+): Promise<readonly string[]> {
   // Some systems have no IPv6.
   const listen = async (port: number): Promise<string | undefined> => {
     for (const host of ['[::]', '0.0.0.0']) {

@@ -66,9 +66,9 @@ export class Callers {
       this.#callers[node]!.hasLeft = true;
       for (const friend of this.#friends[node]!) {
         const peer = peerOf(node);
-        const address = this.#callers[friend]!.people.get(peer)?.door?.address;
+        const address = this.#callers[friend]!.people.get(peer)?.reservation?.address;
         this.#tell(friend, { type: 'LinkLost', peer, reason: 'lost', isBroken: true });
-        this.#tell(friend, { type: 'DoorClosed', peer, address, why: 'broken' });
+        this.#tell(friend, { type: 'ReservationClosed', peer, address, why: 'broken' });
       }
     }
   }
@@ -116,13 +116,13 @@ export class Callers {
       const timer = (caller.timer = {});
       later(effect.delayMs, () => caller.timer === timer && this.#tell(index, { type: 'TimerFired' }));
     }
-    if (effect.type === 'LeaveDoor') this.#callers[Number.parseInt(effect.address, 10)]!.carried.delete(index);
-    if (effect.type !== 'OpenDoor') return;
+    if (effect.type === 'DropReservation') this.#callers[Number.parseInt(effect.address, 10)]!.carried.delete(index);
+    if (effect.type !== 'Reserve') return;
     const { peer } = effect;
     later(3 * LATENCY_MS, () => {
       const why = this.#promise(nodeOf(peer), index);
-      if (why === undefined) this.#tell(index, { type: 'DoorOpened', peer, address: `${peer}/to/${index}` });
-      else this.#tell(index, { type: 'DoorClosed', peer, address: undefined, why });
+      if (why === undefined) this.#tell(index, { type: 'ReservationOpened', peer, address: `${peer}/to/${index}` });
+      else this.#tell(index, { type: 'ReservationClosed', peer, address: undefined, why });
     });
   }
 

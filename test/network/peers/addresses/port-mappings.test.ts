@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { RouterPorts } from '../../../../src/network/peers/addresses/port-mappings.ts';
+import { PortMappings } from '../../../../src/network/peers/addresses/port-mappings.ts';
 
 type Answer = { readonly host: string; readonly port: number } | undefined;
 
@@ -7,7 +7,7 @@ const RTC = `rtc://0.0.0.0:7701/${'F'.repeat(43)}`;
 
 /** A router whose answers the test gives, by port. */
 function stage(listening: readonly string[]): {
-  readonly ports: RouterPorts;
+  readonly ports: PortMappings;
   readonly kinds: ReadonlyMap<number, readonly string[]>;
   readonly news: boolean[];
   answer(port: number, open: Answer): void;
@@ -15,7 +15,7 @@ function stage(listening: readonly string[]): {
   const kinds = new Map<number, readonly string[]>();
   const answers = new Map<number, (open: Answer) => void>();
   const news: boolean[] = [];
-  const ports = new RouterPorts((port, wanted, changed) => {
+  const ports = new PortMappings((port, wanted, changed) => {
     kinds.set(port, wanted);
     answers.set(port, changed);
     return () => Promise.resolve();

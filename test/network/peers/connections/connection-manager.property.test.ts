@@ -23,7 +23,7 @@ const input = fc.oneof(
     .record({ type: fc.constantFrom('Needed', 'Released'), target: peer, why })
     .map((each) => ({ ...each, peer: each.target })),
   fc.record({ type: fc.constantFrom('Needed', 'Released'), target: place, peer: maybe, why }),
-  fc.record({ type: fc.constantFrom('Unused', 'Greeted', 'AddressesChanged', 'Met'), peer }),
+  fc.record({ type: fc.constantFrom('Unused', 'Greeted', 'AddressesChanged', 'HolePunchEnded'), peer }),
   fc.record({ type: fc.constant('Linked'), peer, address, isCarried: fc.boolean() }),
   fc.record({
     type: fc.constant('LinkLost'),
@@ -35,9 +35,9 @@ const input = fc.oneof(
   fc
     .record({ target: peer, isFound: fc.boolean() })
     .map(({ target, isFound }) => ({ type: 'Searched', target, peer: isFound ? target : undefined, isForeign: false })),
-  fc.record({ type: fc.constant('DoorOpened'), peer, address: fc.constantFrom('ws://a/to/1', 'ws://b/to/2') }),
+  fc.record({ type: fc.constant('ReservationOpened'), peer, address: fc.constantFrom('ws://a/to/1', 'ws://b/to/2') }),
   fc.record({
-    type: fc.constant('DoorClosed'),
+    type: fc.constant('ReservationClosed'),
     peer,
     address: fc.constantFrom('ws://a/to/1', 'ws://b/to/2', undefined),
     why: fc.constantFrom('refused', 'broken'),
@@ -67,10 +67,10 @@ class Shell {
     if (next.type === 'Linked' && next.peer === self) return;
     if (next.type === 'Linked') this.#linked.add(next.peer);
     if (next.type === 'Searched' && !this.#searches.delete(next.target)) return;
-    if (next.type === 'Met' && this.#meeting !== next.peer) return;
-    if (next.type === 'Met') this.#meeting = undefined;
-    if (next.type === 'DoorOpened') this.#doors.add(next.address);
-    if (next.type === 'DoorClosed' && next.address !== undefined) this.#doors.delete(next.address);
+    if (next.type === 'HolePunchEnded' && this.#meeting !== next.peer) return;
+    if (next.type === 'HolePunchEnded') this.#meeting = undefined;
+    if (next.type === 'ReservationOpened') this.#doors.add(next.address);
+    if (next.type === 'ReservationClosed' && next.address !== undefined) this.#doors.delete(next.address);
     this.#nowMs += laterMs;
     for (const effect of this.people.step(next, this.#nowMs)) this.#perform(effect);
     check(
@@ -87,8 +87,8 @@ class Shell {
       this.#searches.add(effect.target);
     }
     if (effect.type === 'SetTimer') check(effect.delayMs >= 0 && Number.isFinite(effect.delayMs), 'a bad timer');
-    if (effect.type === 'LeaveDoor') this.#doors.delete(effect.address);
-    if (effect.type === 'Meet') {
+    if (effect.type === 'DropReservation') this.#doors.delete(effect.address);
+    if (effect.type === 'HolePunch') {
       check(this.#meeting === undefined && this.#linked.has(effect.peer), 'two at a time, or one without a link');
       this.#meeting = effect.peer;
     }

@@ -389,9 +389,13 @@ describe('missing pals', () => {
 
 describe('doors', () => {
   const [AT_ANN, AT_BOB, AT_CAT] = ['ws://ann', 'ws://bob', 'ws://cat'] as const;
-  const opens = (peer: PeerId, at: string): ConnectionInput => ({ type: 'DoorOpened', peer, address: `${at}/to/us` });
+  const opens = (peer: PeerId, at: string): ConnectionInput => ({
+    type: 'ReservationOpened',
+    peer,
+    address: `${at}/to/us`,
+  });
   const closes = (peer: PeerId, why: 'refused' | 'broken', at?: string): ConnectionInput => ({
-    type: 'DoorClosed',
+    type: 'ReservationClosed',
     peer,
     address: at === undefined ? undefined : `${at}/to/us`,
     why,
@@ -401,20 +405,20 @@ describe('doors', () => {
 
   test('we ask the two pals whose links are the oldest, and the third when one refuses', () => {
     const story = new Story().befriends(ann, AT_ANN).befriends(bob, AT_BOB).befriends(cat, AT_CAT);
-    expect(doors(story)).toEqual(['OpenDoor ann', 'OpenDoor bob']);
-    expect(doors(story.happens(closes(ann, 'refused')))).toEqual(['OpenDoor cat']);
+    expect(doors(story)).toEqual(['Reserve ann', 'Reserve bob']);
+    expect(doors(story.happens(closes(ann, 'refused')))).toEqual(['Reserve cat']);
   });
 
   test('we ask no strangers, nobody whose address does not help, and nobody whose link a friend carries', () => {
     const story = new Story().adds(ann).links(ann, AT_ANN).befriends(bob, 'ws://useless').befriends(cat, AT_CAT, true);
     expect(doors(story)).toEqual([]);
-    expect(doors(story.isAddedBy(ann))).toEqual(['OpenDoor ann']);
+    expect(doors(story.isAddedBy(ann))).toEqual(['Reserve ann']);
   });
 
   test('the node at an address that our user named may give us a door', () => {
     expect(doors(new Story().needs(PLACE).links(ann, PLACE).finds(PLACE, ann))).toEqual([
       `Found ${PLACE} ann`,
-      'OpenDoor ann',
+      'Reserve ann',
     ]);
   });
 
@@ -424,8 +428,8 @@ describe('doors', () => {
     const waitMs = story.untilNext();
     expect(waitMs).toBeGreaterThanOrEqual(20 * MINUTE_MS);
     expect(waitMs).toBeLessThanOrEqual(30 * MINUTE_MS);
-    expect(doors(story)).toEqual(['OpenDoor ann']);
-    expect(doors(story.happens(closes(ann, 'refused')).isAddedBy(ann))).toEqual(['OpenDoor ann']);
+    expect(doors(story)).toEqual(['Reserve ann']);
+    expect(doors(story.happens(closes(ann, 'refused')).isAddedBy(ann))).toEqual(['Reserve ann']);
   });
 
   test('a door that was lost, or did not open, is asked for again soon, then less and less often; a new link starts anew', () => {
@@ -435,26 +439,26 @@ describe('doors', () => {
     expect(story.happens(opens(ann, AT_ANN)).people.relayAddresses).toEqual([`${AT_ANN}/to/us`]);
     story.did();
     expect(story.happens(closes(ann, 'broken', AT_ANN)).people.relayAddresses).toEqual([]);
-    expect(doors(story)).toEqual(['DoorsChanged']);
+    expect(doors(story)).toEqual(['RelayAddressesChanged']);
     expect(story.untilNext()).toBe(1_333);
-    expect(doors(story.loses(ann).links(ann, AT_ANN))).toEqual(['OpenDoor ann', 'OpenDoor ann']);
+    expect(doors(story.loses(ann).links(ann, AT_ANN))).toEqual(['Reserve ann', 'Reserve ann']);
     expect(story.happens(closes(ann, 'broken')).untilNext()).toBe(666);
   });
 
   test('a door outlives the link, its promise is renewed with the next one, and it goes with the friendship', () => {
     const story = new Story().befriends(ann, AT_ANN).happens(opens(ann, AT_ANN)).loses(ann);
     expect(story.people.relayAddresses).toEqual([`${AT_ANN}/to/us`]);
-    expect(doors(story.links(ann, AT_ANN))).toEqual(['OpenDoor ann', 'DoorsChanged', 'OpenDoor ann']);
+    expect(doors(story.links(ann, AT_ANN))).toEqual(['Reserve ann', 'RelayAddressesChanged', 'Reserve ann']);
     expect(doors(story.happens(closes(ann, 'refused')))).toEqual([]);
-    expect(doors(story.drops(ann))).toEqual([`LeaveDoor ${AT_ANN}/to/us`, 'DoorsChanged']);
+    expect(doors(story.drops(ann))).toEqual([`DropReservation ${AT_ANN}/to/us`, 'RelayAddressesChanged']);
   });
 
   test('a door that opens when its friend has gone, or is elsewhere, is left', () => {
     const story = new Story().befriends(ann, AT_ANN).loses(ann).happens(opens(ann, AT_ANN));
-    expect(doors(story)).toEqual(['OpenDoor ann', `LeaveDoor ${AT_ANN}/to/us`]);
+    expect(doors(story)).toEqual(['Reserve ann', `DropReservation ${AT_ANN}/to/us`]);
     expect(doors(story.links(ann, AT_BOB).happens(opens(ann, AT_ANN)))).toEqual([
-      'OpenDoor ann',
-      `LeaveDoor ${AT_ANN}/to/us`,
+      'Reserve ann',
+      `DropReservation ${AT_ANN}/to/us`,
     ]);
   });
 
@@ -473,7 +477,7 @@ describe('doors', () => {
 });
 
 describe('direct ways', () => {
-  const met = (peer: PeerId): ConnectionInput => ({ type: 'Met', peer });
+  const met = (peer: PeerId): ConnectionInput => ({ type: 'HolePunchEnded', peer });
 
   test('a carried link is tried after 1 s, again after 2 s, and then less and less often, down to once a day', () => {
     const story = new Story().befriends(ann, undefined, true);
@@ -481,7 +485,7 @@ describe('direct ways', () => {
     const caps = [1, 2, 8, 32, 128, 512, 2_048, 8_192, 32_768, 86_400, 86_400];
     for (const seconds of caps) {
       expect(story.untilNext(Infinity)).toBe(Math.floor((seconds * 2_000) / 3));
-      expect(story.did()).toEqual(['Meet ann']);
+      expect(story.did()).toEqual(['HolePunch ann']);
       story.happens(met(ann));
     }
   });
@@ -491,7 +495,7 @@ describe('direct ways', () => {
     story.did();
     expect(story.untilNext()).toBe(Infinity);
     story.isAddedBy(bob).untilNext();
-    expect(story.did()).toEqual(['Meet bob']);
+    expect(story.did()).toEqual(['HolePunch bob']);
     story.links(bob).happens(met(bob));
     expect(story.untilNext()).toBe(Infinity);
   });
@@ -499,8 +503,8 @@ describe('direct ways', () => {
   test('one peer is tried at a time', () => {
     const story = new Story().befriends(ann, undefined, true).befriends(bob, undefined, true);
     story.did();
-    expect(story.pass(10_000).did()).toEqual(['Meet ann']);
-    expect(story.links(ann).happens(met(ann)).pass(1_000).did()).toEqual(['Meet bob']);
+    expect(story.pass(10_000).did()).toEqual(['HolePunch ann']);
+    expect(story.links(ann).happens(met(ann)).pass(1_000).did()).toEqual(['HolePunch bob']);
   });
 
   test('the smaller id begins', () => {

@@ -1,6 +1,6 @@
 /** A node keeps the port that it once chose. */
 import { expect, test } from '@jest/globals';
-import { listenAt, listenOnOwnPort } from '../../../../src/network/peers/links/persistent-port.ts';
+import { listenAt, listenOnPersistentPort } from '../../../../src/network/peers/links/persistent-port.ts';
 
 /** A computer that gives 5000 to whoever wants any port. */
 function computer(...busy: number[]) {
@@ -23,15 +23,15 @@ test('a node that chose its port has the same one next time, also if it only lis
   const { links, store, asked } = computer();
   const listen = (): Promise<string> => listenAt(links, store, 'ws://localhost:0', () => undefined);
   expect([await listen(), await listen()]).toEqual(['ws://localhost:5000', 'ws://localhost:5000']);
-  expect(await listenOnOwnPort(links, store)).toEqual(['ws://[::]:5000']);
+  expect(await listenOnPersistentPort(links, store)).toEqual(['ws://[::]:5000']);
   expect(asked).toEqual(['ws://localhost:0', 'ws://localhost:5000', 'ws://[::]:5000']);
 });
 
 test('if another program has the port meanwhile, the node takes another one', async () => {
   const { links, store, asked, busy } = computer();
-  await listenOnOwnPort(links, store);
+  await listenOnPersistentPort(links, store);
   busy.push(5000);
-  await listenOnOwnPort(links, store);
+  await listenOnPersistentPort(links, store);
   expect(asked.slice(1)).toEqual(['ws://[::]:5000', 'ws://0.0.0.0:5000', 'ws://[::]:0']);
 });
 
