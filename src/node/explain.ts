@@ -17,19 +17,19 @@ export interface ExplainPort {
 
 export function explain(id: string, port: ExplainPort): Explanation | undefined {
   const { our, rumors, held, peers, refusal } = port;
-  const way = rumors.routeOf(id);
-  const waits = way === undefined ? held(id) : undefined;
-  if (way === undefined && waits === undefined) return undefined;
+  const route = rumors.routeOf(id);
+  const waits = route === undefined ? held(id) : undefined;
+  if (route === undefined && waits === undefined) return undefined;
   const refused = (peer: PeerId, reason: WhyNot): PeerExplanation => ({ peer, state: 'refused', reason });
   const found = new Map<PeerId, PeerExplanation>();
   for (const [peer, isLinked] of peers)
-    found.set(peer, refused(peer, way?.stops ?? refusal(peer) ?? (isLinked ? 'not-listening' : 'offline')));
-  for (const each of way?.peers ?? rumors.waitingFor()) {
+    found.set(peer, refused(peer, route?.stops ?? refusal(peer) ?? (isLinked ? 'not-listening' : 'offline')));
+  for (const each of route?.peers ?? rumors.waitingFor()) {
     // One that is away may have lost its right to hear us meanwhile.
     const reason = each.state === 'away' ? refusal(each.peer) : undefined;
     found.set(each.peer, reason === undefined ? each : refused(each.peer, reason));
   }
   if (waits?.proxy !== undefined) found.set(waits.proxy, { peer: waits.proxy, state: 'sent', reason: 'passing' });
-  const { hops, from } = way ?? waits!;
-  return { from: way?.isOurs === true ? our : from, at: way?.at, hops, peers: [...found.values()] };
+  const { hops, from } = route ?? waits!;
+  return { from: route?.isOurs === true ? our : from, at: route?.at, hops, peers: [...found.values()] };
 }

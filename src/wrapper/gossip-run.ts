@@ -54,7 +54,7 @@ const MAX_PUBLISHED = 16;
 
 export class GossipRun {
   readonly #inner: Agent;
-  readonly #code: StaticSettings;
+  readonly #settings: StaticSettings;
   readonly #core: GossipCore<Body>;
   readonly #intake: Intake;
   readonly #unreadableHeld: readonly string[];
@@ -71,7 +71,7 @@ export class GossipRun {
 
   constructor(inner: Agent, code: StaticSettings, bowl: Bowl) {
     this.#inner = inner;
-    this.#code = code;
+    this.#settings = code;
     const quarantined = readQuarantine(bowl).entries.map(({ id, order, rumor }) => ({
       id,
       order,
@@ -108,7 +108,7 @@ export class GossipRun {
       return [
         ...this.#followed,
         ...this.#step({ type: 'Started' }, now),
-        ...(this.#code.pinConfig && now.trust !== undefined ? [CHOSEN] : []),
+        ...(this.#settings.pinConfig && now.trust !== undefined ? [CHOSEN] : []),
         ...this.#warnings(now),
         ...(arm === 'onLoad' ? this.#readAgain(now) : []),
       ];
@@ -222,8 +222,8 @@ export class GossipRun {
    */
   #forward(effects: Effects, bowl: Bowl, own?: (bowl: Bowl) => readonly Effect[], serving?: PeerId): Effects {
     if (effects === undefined) return own?.(bowl) ?? NO_EFFECTS;
-    if (own === undefined && isPublication(effects, this.#code))
-      return this.#step(publication(effects, this.#code, this.config, bowl), bowl);
+    if (own === undefined && isPublication(effects, this.#settings))
+      return this.#step(publication(effects, this.#settings, this.config, bowl), bowl);
     const each: Transform = (given, now) => this.#transform(given, now, undefined, serving);
     const whole: Transform = (given, now) => this.#transform(given, now, own, serving);
     return mapEffects(effects, bowl, each, own === undefined ? each : whole);
@@ -238,13 +238,13 @@ export class GossipRun {
     if (given.length === 0) return own?.(bowl) ?? NO_EFFECTS;
     // An event that fails is dropped whole, so it has to fail before the core takes a step.
     const effects = bowl.check(given);
-    const orders = routeEffects(effects, this.#code, this.config, bowl, serving);
+    const routed = routeEffects(effects, this.#settings, this.config, bowl, serving);
     const refusal = effects.find(isRefusal);
     if (refusal !== undefined) return [refusal]; // A refusal drops all other effects, so the core must not see them.
     const ahead = own?.(bowl) ?? [];
     if (ahead.some(isRefusal)) return ahead;
     const result = [...ahead];
-    for (const order of orders) {
+    for (const order of routed) {
       if ('effect' in order) result.push(order.effect);
       else if (order.input.type === 'Configured') result.push(...this.#choose(order.input.change, bowl));
       else result.push(...this.#step(order.input, bowl));
@@ -267,7 +267,7 @@ export class GossipRun {
 
   #configure(given: unknown, bowl: Bowl): Effects {
     if (!bowl.admin) return refuse('forbidden');
-    const { maxHops, given: code, hopsToPass, needsAuthors } = this.#code;
+    const { maxHops, given: code, hopsToPass, needsAuthors } = this.#settings;
     try {
       const change = configChange(given, maxHops, this.config, code, hopsToPass);
       if (needsAuthors) expectNoPass(change);
@@ -367,16 +367,16 @@ export class GossipRun {
     if (sign.type === 'kick') return this.#step({ type: 'PalsKicked', list }, bowl);
     if (sign.type === 'watch-ack' && sign.refused !== undefined)
       return this.#step({ type: 'PalsRefused', list, reason: sign.refused }, bowl);
-    const said = sign.type === 'fact' ? palsEffect(sign) : undefined;
-    return said && this.#step({ type: 'PalChanged', ...said }, bowl);
+    const update = sign.type === 'fact' ? palsEffect(sign) : undefined;
+    return update && this.#step({ type: 'PalChanged', ...update }, bowl);
   }
 
   #onOverlaySign(sign: Sign, bowl: Bowl): Effects {
     if (sign.type === 'kick') return this.#step({ type: 'OverlayKicked' }, bowl);
     if (sign.type === 'watch-ack' && sign.refused !== undefined)
       return this.#step({ type: 'OverlayRefused', reason: sign.refused }, bowl);
-    const said = sign.type === 'fact' ? overlayEffect(sign) : undefined;
-    return said && this.#step({ type: 'NeighborChanged', ...said }, bowl);
+    const update = sign.type === 'fact' ? overlayEffect(sign) : undefined;
+    return update && this.#step({ type: 'NeighborChanged', ...update }, bowl);
   }
 
   /** After an upgrade: takes out of quarantine what this code can read. */

@@ -2,9 +2,10 @@
  * The control socket of a running node, for the `hearsay` command. Only the user who runs the node can open it.
  * `#control` in package.json picks this file on Node, and none.ts elsewhere.
  */
-import { chmod, rm } from 'node:fs/promises';
+import { chmod, rm, stat } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
+import { join } from 'node:path';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -12,8 +13,6 @@ import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
 import type { ControlPort, ControlServer } from './port.ts';
 import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';
-
-export { folderId } from './folder-id.ts';
 
 /** Most nodes never get a request. `lazily` keeps its function for good, so that must not refer to a node. */
 const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
@@ -61,6 +60,16 @@ export async function openControl(dir: string, port: ControlPort): Promise<Contr
       await closed;
     },
   };
+}
+
+/**
+ * Another value for each copy. `undefined` if the system does not say.
+ * @param dir in use by this node
+ */
+export async function folderId(dir: string): Promise<string | undefined> {
+  // A new folder may get the number of a deleted one, but not its time.
+  const found = await stat(join(dir, 'db')).catch(() => undefined);
+  return found && `${found.ino}/${found.birthtimeMs}`;
 }
 
 async function listen(server: Server, path: string): Promise<void> {

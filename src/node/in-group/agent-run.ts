@@ -41,7 +41,7 @@ export type RuleOf = (mark: string) => RuledMark | undefined;
 export class AgentRun implements GroupRun {
   isInside = false;
   readonly #inner: Agent;
-  readonly #code: StaticSettings;
+  readonly #settings: StaticSettings;
   readonly #ruleOf: RuleOf;
   readonly #channel: AppChannel;
   readonly #session: string;
@@ -52,8 +52,8 @@ export class AgentRun implements GroupRun {
   readonly #handled: HandledMessages;
   readonly outbox: TransactionalOutbox;
 
-  constructor(inner: Agent, code: StaticSettings, ruleOf: RuleOf, channel: AppChannel, { random, saved }: Bowl) {
-    [this.#inner, this.#code, this.#ruleOf, this.#channel] = [inner, code, ruleOf, channel];
+  constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, channel: AppChannel, { random, saved }: Bowl) {
+    [this.#inner, this.#settings, this.#ruleOf, this.#channel] = [inner, settings, ruleOf, channel];
     this.#session = newSession(random);
     this.#handled = new HandledMessages(saved, () => channel.me);
     this.outbox = new TransactionalOutbox(saved, channel);
@@ -114,8 +114,8 @@ export class AgentRun implements GroupRun {
     const { entries } = channel.log;
     const waiting = channel.waiting();
     const logged = [...entries.flatMap((entry) => channel.read(entry) ?? []), ...waiting];
-    const unsaid = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));
-    const gone = this.#handled.besides([...logged, ...unsaid]);
+    const unsent = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));
+    const gone = this.#handled.besides([...logged, ...unsent]);
     this.#revoking += gone.length;
     const contentOf = finderIn(gone.length === 0 ? [] : [...channel.revoked(), ...logged]);
     return [
@@ -180,7 +180,7 @@ export class AgentRun implements GroupRun {
       const paths = effect.paths.filter((path) => path !== SOURCE_PATH);
       return paths.length === 0 ? [] : { ...effect, paths };
     });
-    const plain = routeEffects(others, this.#code, this.#code.given, bowl, undefined).map((order) => {
+    const plain = routeEffects(others, this.#settings, this.#settings.given, bowl, undefined).map((order) => {
       if ('input' in order) throw noConfig();
       return order.effect;
     });

@@ -43,7 +43,7 @@ export function facadeInGroup({ name, running, wrapped, group, host, status, eve
   };
   const { changed$, published$, received$, relayed$, config$, trace$ } = running;
   const isInside = (): boolean => host.run?.isInside === true;
-  const face = {
+  const facade = {
     name,
     events$,
     ...{ changed$, published$, received$, relayed$, config$, trace$ },
@@ -62,5 +62,5 @@ export function facadeInGroup({ name, running, wrapped, group, host, status, eve
     close,
     [Symbol.asyncDispose]: close,
   };
-  return face;
+  return facade;
 }

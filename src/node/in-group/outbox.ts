@@ -70,8 +70,8 @@ export class TransactionalOutbox {
    */
   review(logged: readonly LoggedMessage[]): readonly AppMessage[] {
     const { me } = this.#channel;
-    const said = new Set(this.#due.size === 0 ? [] : logged.filter(({ by }) => by === me).map(nameOf));
-    for (const key of this.#due) if (said.has(nameOf(this.#at(key)!))) this.#forget(key);
+    const appended = new Set(this.#due.size === 0 ? [] : logged.filter(({ by }) => by === me).map(nameOf));
+    for (const key of this.#due) if (appended.has(nameOf(this.#at(key)!))) this.#forget(key);
     void this.flush();
     return this.#keys.map((key) => this.#at(key)!);
   }
@@ -91,11 +91,11 @@ export class TransactionalOutbox {
 
   async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
-    const saying = this.#channel.append(message);
+    const appending = this.#channel.append(message);
     // The log counts it now.
     this.#uncount(key);
     try {
-      await saying;
+      await appending;
       this.#forget(key);
     } catch (cause) {
       this.#due.add(key);

@@ -107,9 +107,9 @@ export class TopicBridge implements Bridge {
   #backlogs: ReadonlyMap<BridgeEnd, TopicBacklog | undefined> | undefined;
   #closed: Promise<void> | undefined;
 
-  constructor(ways: readonly Direction[]) {
-    this.#sources = ways.map(([from]) => from);
-    for (const [from, to, options, waitMs = 0] of ways) {
+  constructor(directions: readonly Direction[]) {
+    this.#sources = directions.map(([from]) => from);
+    for (const [from, to, options, waitMs = 0] of directions) {
       this.#subscription.add(
         from.allMessages$.subscribe({
           next: (message) => {

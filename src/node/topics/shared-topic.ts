@@ -203,23 +203,23 @@ export class SharedTopic {
   }
 
   /** @param isCopy from a bridge, which may deliver its backlog while this topic or its node closes */
-  async publish(saying: PublishRequest, isCopy: boolean): Promise<Published> {
-    if (isCopy ? !this.#isPublishing : this.isClosed) return refused(saying, 'left');
-    const { id } = saying;
+  async publish(request: PublishRequest, isCopy: boolean): Promise<Published> {
+    if (isCopy ? !this.#isPublishing : this.isClosed) return refused(request, 'left');
+    const { id } = request;
     const app = this.#app ?? (await this.#ready);
     this.#publishing.set(id, undefined);
-    const poke = this.isClosed ? this.#port.poke(this.name, SAY, saying) : app.poke(SAY, saying);
+    const poke = this.isClosed ? this.#port.poke(this.name, SAY, request) : app.poke(SAY, request);
     this.#pokes.add(poke);
     try {
       await poke;
       const published = this.#publishing.get(id);
       return published === undefined
-        ? refused(saying, 'silent')
+        ? refused(request, 'silent')
         : { id, accepted: true, sent: published.sent, refused: published.refused, passed: published.passed };
     } catch (error) {
       const reason = reasonOf(error);
       if (reason === undefined) throw error;
-      return refused(saying, reason);
+      return refused(request, reason);
     } finally {
       this.#publishing.delete(id);
       this.#pokes.delete(poke);

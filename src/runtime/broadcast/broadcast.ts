@@ -103,14 +103,14 @@ export class Broadcast {
 
   /** Call it once peers can find the topic here. */
   start(): void {
-    const { peers, wireName: place, join, pals } = this.#port;
+    const { peers, wireName, join, pals } = this.#port;
     this.#leave = join((type, peer) => {
       if (type === 'up') this.#overlay.add(peer);
       else this.#overlay.delete(peer);
       this.review(peer);
     });
     for (const peer of pals()) this.review(peer);
-    peers.reconsider(place);
+    peers.reconsider(wireName);
   }
 
   /** The peers that hear us directly. */
@@ -227,10 +227,10 @@ export class Broadcast {
   }
 
   #subscribeTo(peer: PeerId): void {
-    const { peers, wireName: place, clock } = this.#port;
+    const { peers, wireName, clock } = this.#port;
     // The wait after a kick.
     if (this.#kicked.delete(peer)) this.#subscriptions.get(peer)?.end();
-    const watch = peers.watch(peer, place, RUMORS_PATH, {
+    const watch = peers.watch(peer, wireName, RUMORS_PATH, {
       acked: (refused) => {
         if (refused === undefined) this.#flooder.setSubscribedTo(peer, true);
         else this.#reportEvent('watch-refused', peer, refused);

@@ -92,16 +92,16 @@ const NO_ID: string = '00'.repeat(HALF_ID_BYTES);
 
 /** A peer that listens to us, or that we listen to. */
 class Neighbour {
-  isTold = false;
-  isHeard = false;
+  isSubscriber = false;
+  isSubscribedTo = false;
   /** Its link is full. */
   isStalled = false;
   /** For the peer, in order. */
-  news: Message[] = [];
+  queue: Message[] = [];
   /** Authors among our neighbours that this peer has its own link to, judging by the hops of its offers. */
-  readonly hears = new Set<PeerId>();
+  readonly linkedAuthors = new Set<PeerId>();
   /** The deadline of the lazy offers in {@link news}. */
-  newsDueMs: number = Infinity;
+  queueDueMs: number = Infinity;
   /** We sent the peer an Ack with {@link NO_ACKS} on our current subscription. */
   knowsNoAcks = false;
   /** The peer's last Ack had {@link NO_ACKS}. Once both flags are set, we stop acknowledging. */
@@ -166,28 +166,35 @@ export class Flooder {
   }
 
   get metrics(): readonly PeerMetrics[] {
-    return [...this.#neighbours].map(([peer, { counts, news }]) => ({ peer, ...counts, waiting: news.length }));
+    return [...this.#neighbours].map(([peer, { counts, queue }]) => ({ peer, ...counts, waiting: queue.length }));
   }
 
   /** The peer listens to us from now on, or no longer. */
-  setSubscriber(peer: PeerId, isTold: boolean): void {
-    const near = this.#neighbourOf(peer);
-    Object.assign(near, { isTold, isStalled: false, news: [], asked: [], needsNoAcks: false, readsReceipts: false });
-    near.records.clear();
+  setSubscriber(peer: PeerId, isSubscriber: boolean): void {
+    const neighbour = this.#neighbourOf(peer);
+    Object.assign(neighbour, {
+      isSubscriber,
+      isStalled: false,
+      queue: [],
+      asked: [],
+      needsNoAcks: false,
+      readsReceipts: false,
+    });
+    neighbour.records.clear();
     this.#forgetIfUnused(peer);
   }
 
   /** We listen to the peer from now on, or no longer. */
-  setSubscribedTo(peer: PeerId, isHeard: boolean): void {
+  setSubscribedTo(peer: PeerId, isSubscribedTo: boolean): void {
     Object.assign(this.#neighbourOf(peer), {
-      isHeard,
+      isSubscribedTo,
       received: 0,
       acked: 0,
       ackDueMs: Infinity,
       wants: [],
       knowsNoAcks: false,
     });
-    if (!isHeard) for (const { hears } of this.#neighbours.values()) hears.delete(peer);
+    if (!isSubscribedTo) for (const { linkedAuthors } of this.#neighbours.values()) linkedAuthors.delete(peer);
     // It may be the one that we wait for.
     for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
     this.#forgetIfUnused(peer);
@@ -195,8 +202,8 @@ export class Flooder {
 
   /** The peer's link has room again. */
   drained(peer: PeerId): void {
-    const near = this.#neighbours.get(peer);
-    if (near !== undefined) near.isStalled = false;
+    const neighbour = this.#neighbours.get(peer);
+    if (neighbour !== undefined) neighbour.isStalled = false;
   }
 
   /** @param hops how many friends may be between us and those who get it */
@@ -210,96 +217,98 @@ export class Flooder {
    * @returns `false` if that peer cannot read one
    */
   sendReceipt(to: PeerId, content: Uint8Array, nowMs: number): boolean {
-    const near = this.#neighbours.get(to);
-    if (near?.readsReceipts !== true) return false;
+    const neighbour = this.#neighbours.get(to);
+    if (neighbour?.readsReceipts !== true) return false;
     const isPrompt = Math.abs(nowMs - this.#lastReceiptMs) >= LAZY_MS;
     this.#lastReceiptMs = nowMs;
-    near.records.set(RECEIPT, { flags: isPrompt ? PROMPT : 0, body: receiptBody(near.lastId, content) });
-    if (isPrompt) near.recordsDueMs = 0;
+    neighbour.records.set(RECEIPT, { flags: isPrompt ? PROMPT : 0, body: receiptBody(neighbour.lastId, content) });
+    if (isPrompt) neighbour.recordsDueMs = 0;
     return true;
   }
 
   /** Receipts leave with the next {@link serve}. */
   hurryReceipts(): void {
-    for (const near of this.#neighbours.values()) near.recordsDueMs = 0;
+    for (const neighbour of this.#neighbours.values()) neighbour.recordsDueMs = 0;
   }
 
   /** Reads news from a peer that we listen to. @throws RangeError when no honest peer sends it */
   receive(from: PeerId, frame: Uint8Array, nowMs: number): void {
-    const near = this.#neighbours.get(from);
-    if (near?.isHeard !== true) return;
+    const neighbour = this.#neighbours.get(from);
+    if (neighbour?.isSubscribedTo !== true) return;
     const arrivals = new Map<string, ReceivedRecord>();
     let receipt: RecordBody | undefined;
     for (reader.open(frame); reader.next(DELIVERED);) {
       if (reader.kind > ACK) receipt = this.#readRecord(from) ?? receipt;
       if (reader.kind !== RUMOR && reader.kind !== OFFER) continue;
-      near.received += 1;
-      if (near.needsNoAcks && near.knowsNoAcks) near.acked = near.received;
-      else near.ackDueMs = Math.min(near.ackDueMs, nowMs + ACK_DELAY_MS);
+      neighbour.received += 1;
+      if (neighbour.needsNoAcks && neighbour.knowsNoAcks) neighbour.acked = neighbour.received;
+      else neighbour.ackDueMs = Math.min(neighbour.ackDueMs, nowMs + ACK_DELAY_MS);
       const id = readHex(reader.bytes, reader.at + ID_AT, HALF_ID_BYTES);
       const known = this.#messages.get(id);
       if (known !== undefined) {
-        near.counts.copies += 1;
-        if (!known.at.has(from)) near.counts.spared += 1;
+        neighbour.counts.copies += 1;
+        if (!known.at.has(from)) neighbour.counts.spared += 1;
         known.at.add(from);
-        if (reader.kind === OFFER) this.#learnRoute(near, known, reader.hops);
-      } else if (arrivals.has(id)) near.counts.copies += 1;
+        if (reader.kind === OFFER) this.#learnRoute(neighbour, known, reader.hops);
+      } else if (arrivals.has(id)) neighbour.counts.copies += 1;
       else if (reader.kind === OFFER) this.#offered(id, from);
       else if (reader.length > 0)
         arrivals.set(id, { id, record: reader.bytes.subarray(reader.at, reader.end), hops: reader.hops });
       else this.#gone(id);
     }
-    if (arrivals.size > 0) this.#arrived([...arrivals.values()], from, near);
+    if (arrivals.size > 0) this.#arrived([...arrivals.values()], from, neighbour);
     if (receipt !== undefined) this.#port.readReceipt?.(from, receipt.rest);
   }
 
   /** Reads what a peer answers that listens to us. @throws RangeError when no honest peer sends it */
   receiveReply(from: PeerId, frame: Uint8Array): void {
-    const near = this.#neighbours.get(from);
+    const neighbour = this.#neighbours.get(from);
     for (reader.open(frame); reader.next();) {
-      if (reader.kind === ACK && near !== undefined) {
-        near.needsNoAcks = (reader.hops & NO_ACKS) !== 0;
-        near.readsReceipts = near.isTold && (reader.hops & READS_RECEIPTS) !== 0;
+      if (reader.kind === ACK && neighbour !== undefined) {
+        neighbour.needsNoAcks = (reader.hops & NO_ACKS) !== 0;
+        neighbour.readsReceipts = neighbour.isSubscriber && (reader.hops & READS_RECEIPTS) !== 0;
       }
       if (reader.kind !== WANT) continue;
-      if (near === undefined || near.asked.length >= MAX_QUEUED) throw new RangeError('wants more than it was offered');
-      near.asked.push(reader.id);
+      if (neighbour === undefined || neighbour.asked.length >= MAX_QUEUED)
+        throw new RangeError('wants more than it was offered');
+      neighbour.asked.push(reader.id);
       // The peer missed a message of that author, so their link may be down.
       const { author } = this.#messages.get(readHex(reader.bytes, reader.idAt, HALF_ID_BYTES)) ?? {};
-      if (author !== undefined) near.hears.delete(author);
+      if (author !== undefined) neighbour.linkedAuthors.delete(author);
     }
   }
 
   /** Sends to everybody. @returns in how many ms the next call is due, if nothing happens before */
   serve(nowMs: number): number {
     let dueMs = this.#wanted.size === 0 ? Infinity : this.#ask(nowMs);
-    for (const [peer, near] of this.#neighbours) {
-      if (near.news.length > 0) near.newsDueMs = Math.min(near.newsDueMs, nowMs + LAZY_MS);
-      if (near.records.size > 0) near.recordsDueMs = Math.min(near.recordsDueMs, nowMs + RECEIPT_MS);
-      if (near.asked.length > 0 || near.recordsDueMs <= nowMs || this.#isDue(near, nowMs)) this.#send(peer, near);
-      if (near.records.size === 0) near.recordsDueMs = Infinity;
-      else if (!near.isStalled) dueMs = Math.min(dueMs, near.recordsDueMs);
-      if (near.news.length === 0) near.newsDueMs = Infinity;
-      else if (!near.isStalled) dueMs = Math.min(dueMs, near.newsDueMs);
-      if (near.wants.length > 0 || near.ackDueMs <= nowMs || near.received - near.acked >= ACK_AT)
-        this.#reply(peer, near, nowMs);
-      dueMs = Math.min(dueMs, near.ackDueMs);
+    for (const [peer, neighbour] of this.#neighbours) {
+      if (neighbour.queue.length > 0) neighbour.queueDueMs = Math.min(neighbour.queueDueMs, nowMs + LAZY_MS);
+      if (neighbour.records.size > 0) neighbour.recordsDueMs = Math.min(neighbour.recordsDueMs, nowMs + RECEIPT_MS);
+      if (neighbour.asked.length > 0 || neighbour.recordsDueMs <= nowMs || this.#isDue(neighbour, nowMs))
+        this.#send(peer, neighbour);
+      if (neighbour.records.size === 0) neighbour.recordsDueMs = Infinity;
+      else if (!neighbour.isStalled) dueMs = Math.min(dueMs, neighbour.recordsDueMs);
+      if (neighbour.queue.length === 0) neighbour.queueDueMs = Infinity;
+      else if (!neighbour.isStalled) dueMs = Math.min(dueMs, neighbour.queueDueMs);
+      if (neighbour.wants.length > 0 || neighbour.ackDueMs <= nowMs || neighbour.received - neighbour.acked >= ACK_AT)
+        this.#reply(peer, neighbour, nowMs);
+      dueMs = Math.min(dueMs, neighbour.ackDueMs);
     }
     // Evict after sending, or the first messages of a burst would never leave.
     while (this.#recent.length > MAX_RECORDS && this.#recentBytes > MAX_RECORD_BYTES) this.#evictRecord();
     return Math.max(0, dueMs - nowMs);
   }
 
-  #isDue({ news, newsDueMs, hears }: Neighbour, nowMs: number): boolean {
-    if (news.length === 0) return false;
-    if (newsDueMs <= nowMs || news.length >= MAX_LAZY) return true;
-    return news.some(({ author }) => author === undefined || !hears.has(author));
+  #isDue({ queue, queueDueMs, linkedAuthors }: Neighbour, nowMs: number): boolean {
+    if (queue.length === 0) return false;
+    if (queueDueMs <= nowMs || queue.length >= MAX_LAZY) return true;
+    return queue.some(({ author }) => author === undefined || !linkedAuthors.has(author));
   }
 
   /** An offer with as many hops as ours shows that the peer also got the message straight from its author. */
-  #learnRoute(near: Neighbour, { author, hops }: Message, offeredHops: number): void {
-    if (author !== undefined && offeredHops === hops && this.#neighbours.get(author)?.isHeard === true)
-      near.hears.add(author);
+  #learnRoute(neighbour: Neighbour, { author, hops }: Message, offeredHops: number): void {
+    if (author !== undefined && offeredHops === hops && this.#neighbours.get(author)?.isSubscribedTo === true)
+      neighbour.linkedAuthors.add(author);
   }
 
   /** Reads the Receipt or the Delivered at which the reader stands. @returns a Receipt */
@@ -322,28 +331,28 @@ export class Flooder {
     confirmed.add(by);
     if (!peers.every((peer) => confirmed.has(peer))) return;
     const body = deliveredBody(id, peers);
-    for (const near of peers.map((peer) => this.#neighbourOf(peer))) {
-      near.records.set(DELIVERED, { flags: 0, body });
-      near.recordsDueMs = 0;
+    for (const neighbour of peers.map((peer) => this.#neighbourOf(peer))) {
+      neighbour.records.set(DELIVERED, { flags: 0, body });
+      neighbour.recordsDueMs = 0;
     }
   }
 
   #cancelOffer(message: Message, peer: PeerId, author: PeerId): void {
-    const near = this.#neighbours.get(peer);
-    if (near === undefined) return;
-    near.news = near.news.filter((one) => one !== message);
-    near.hears.add(author);
+    const neighbour = this.#neighbours.get(peer);
+    if (neighbour === undefined) return;
+    neighbour.queue = neighbour.queue.filter((one) => one !== message);
+    neighbour.linkedAuthors.add(author);
   }
 
   #neighbourOf(peer: PeerId): Neighbour {
-    const near = this.#neighbours.get(peer) ?? new Neighbour();
-    this.#neighbours.set(peer, near);
-    return near;
+    const neighbour = this.#neighbours.get(peer) ?? new Neighbour();
+    this.#neighbours.set(peer, neighbour);
+    return neighbour;
   }
 
   #forgetIfUnused(peer: PeerId): void {
-    const { isTold, isHeard } = this.#neighbourOf(peer);
-    if (!isTold && !isHeard) this.#neighbours.delete(peer);
+    const { isSubscriber, isSubscribedTo } = this.#neighbourOf(peer);
+    if (!isSubscriber && !isSubscribedTo) this.#neighbours.delete(peer);
   }
 
   /** The peer no longer has a message that we asked for. */
@@ -352,15 +361,15 @@ export class Flooder {
     if (wanted !== undefined) wanted.untilMs = 0;
   }
 
-  #arrived(arrivals: readonly ReceivedRecord[], from: PeerId, near: Neighbour): void {
+  #arrived(arrivals: readonly ReceivedRecord[], from: PeerId, neighbour: Neighbour): void {
     const verdicts =
       this.#port.readAll?.(arrivals, from) ??
       arrivals.map(({ id, record, hops }) => this.#port.read(id, record.subarray(HEAD_BYTES), from, hops));
     for (const [i, { id, record, hops }] of arrivals.entries()) {
       const [travels, wanted] = [verdicts[i], this.#wanted.get(id)];
       if (travels === undefined) continue;
-      near.counts.heard += 1;
-      near.lastId = id;
+      neighbour.counts.heard += 1;
+      neighbour.lastId = id;
       this.#wanted.delete(id);
       this.#add(id, record, travels ? hops - 1 : -1, false, [from, ...(wanted?.from ?? [])]);
     }
@@ -376,8 +385,8 @@ export class Flooder {
     if (hops < 0) return;
     this.#recentBytes += record.length;
     if (this.#recent.push(message) > MAX_QUEUED) this.#evictRecord();
-    for (const [peer, { isTold, news }] of this.#neighbours)
-      if (isTold && !message.at.has(peer) && news.push(message) > MAX_QUEUED) news.shift();
+    for (const [peer, { isSubscriber, queue }] of this.#neighbours)
+      if (isSubscriber && !message.at.has(peer) && queue.push(message) > MAX_QUEUED) queue.shift();
   }
 
   #evictRecord(): void {
@@ -409,46 +418,46 @@ export class Flooder {
     return dueMs;
   }
 
-  #send(to: PeerId, near: Neighbour): void {
-    while (!near.isStalled && near.asked.length > 0) {
-      const id = near.asked.shift()!;
+  #send(to: PeerId, neighbour: Neighbour): void {
+    while (!neighbour.isStalled && neighbour.asked.length > 0) {
+      const id = neighbour.asked.shift()!;
       const { record, hops = 0 } = this.#messages.get(readHex(id, 0, HALF_ID_BYTES)) ?? {};
-      this.#makeRoom(to, near, record?.length ?? HEAD_BYTES);
+      this.#makeRoom(to, neighbour, record?.length ?? HEAD_BYTES);
       if (record === undefined) writer.head(RUMOR, 0, 0, id);
       else writer.rumor(record, hops);
     }
-    while (!near.isStalled && near.news.length > 0) {
-      const { record, hops, isOurs, at } = near.news.shift()!;
+    while (!neighbour.isStalled && neighbour.queue.length > 0) {
+      const { record, hops, isOurs, at } = neighbour.queue.shift()!;
       if (record === undefined || at.has(to)) continue;
       at.add(to);
-      near.counts.told += 1;
-      this.#makeRoom(to, near, isOurs ? record.length : HEAD_BYTES);
+      neighbour.counts.told += 1;
+      this.#makeRoom(to, neighbour, isOurs ? record.length : HEAD_BYTES);
       if (isOurs) writer.rumor(record, hops);
       else writer.head(OFFER, hops, record.length, record, ID_AT);
     }
-    for (const [kind, { flags, body }] of near.isStalled ? [] : near.records) {
-      this.#makeRoom(to, near, HEAD_BYTES + body.length);
+    for (const [kind, { flags, body }] of neighbour.isStalled ? [] : neighbour.records) {
+      this.#makeRoom(to, neighbour, HEAD_BYTES + body.length);
       writer.other(kind | (flags << 8), body);
-      near.records.delete(kind);
+      neighbour.records.delete(kind);
     }
-    if (!writer.isEmpty) near.isStalled = !this.#port.send(to, writer.take());
+    if (!writer.isEmpty) neighbour.isStalled = !this.#port.send(to, writer.take());
   }
 
-  #makeRoom(to: PeerId, near: Neighbour, bytes: number): void {
-    if (!writer.hasRoom(bytes)) near.isStalled = !this.#port.send(to, writer.take());
+  #makeRoom(to: PeerId, neighbour: Neighbour, bytes: number): void {
+    if (!writer.hasRoom(bytes)) neighbour.isStalled = !this.#port.send(to, writer.take());
   }
 
   /** Asks for messages, and acknowledges others. Not those that we may still ask for: then it would not give them. */
-  #reply(to: PeerId, near: Neighbour, nowMs: number): void {
-    for (const id of near.wants.splice(0)) {
+  #reply(to: PeerId, neighbour: Neighbour, nowMs: number): void {
+    for (const id of neighbour.wants.splice(0)) {
       if (!writer.hasRoom(HEAD_BYTES)) this.#port.reply(to, writer.take());
       writer.head(WANT, 0, 0, id);
     }
     const isWaiting = [...this.#wanted.values()].some(({ from }) => from.includes(to));
-    near.ackDueMs = isWaiting ? nowMs + ACK_DELAY_MS : Infinity;
+    neighbour.ackDueMs = isWaiting ? nowMs + ACK_DELAY_MS : Infinity;
     const flags = NO_ACKS | (this.#port.readReceipt === undefined ? 0 : READS_RECEIPTS);
-    if (!isWaiting) writer.count(ACK | (flags << 8), (near.acked = near.received));
-    near.knowsNoAcks ||= !isWaiting;
+    if (!isWaiting) writer.count(ACK | (flags << 8), (neighbour.acked = neighbour.received));
+    neighbour.knowsNoAcks ||= !isWaiting;
     if (!writer.isEmpty) this.#port.reply(to, writer.take());
   }
 }

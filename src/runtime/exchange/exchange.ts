@@ -181,9 +181,9 @@ export class Exchange<Rumor extends RelayTerms> {
    * @param spans of all parts, in order
    * @returns `false` if the checkpoint does not fit. Then nothing has changed
    */
-  resume(part: Uint8Array, place: Span & { readonly offset: number }, spans: readonly Span[]): boolean {
-    const fits = this.#log.resume(part, place.offset, spans);
-    if (fits) this.restore(part, place.position);
+  resume(part: Uint8Array, span: Span & { readonly offset: number }, spans: readonly Span[]): boolean {
+    const fits = this.#log.resume(part, span.offset, spans);
+    if (fits) this.restore(part, span.position);
     return fits;
   }
 

@@ -267,18 +267,18 @@ export class RumorLog<Rumor> {
     stays: boolean,
   ): number {
     const { rumors } = this;
-    const place = number ?? rumors.last + 1;
-    if (place > rumors.last) {
-      rumors.last = place - 1;
+    const assigned = number ?? rumors.last + 1;
+    if (assigned > rumors.last) {
+      rumors.last = assigned - 1;
       rumors.next();
     }
-    const slot = rumors.put(place, record, ID_AT, reach, source, second, record.length);
+    const slot = rumors.put(assigned, record, ID_AT, reach, source, second, record.length);
     rumors.positions[slot] = position;
-    rumors.lowest = Math.min(rumors.lowest, place);
+    rumors.lowest = Math.min(rumors.lowest, assigned);
     if (source < FRIEND) this.restoredColumns = Math.max(this.restoredColumns, source);
     this.sinceCheckpoint += 1;
     if (stays) rumors.refuse(slot);
-    return place;
+    return assigned;
   }
 
   /** The journal is read. @param last numbers up to here were used, also if the journal has nothing left of them */

@@ -88,7 +88,7 @@ export class Peer {
   answerBytes = 0;
   /** First answers that it may still ask for, by id; and their places, in order. */
   readonly #offered = new Map<string, FirstAnswer>();
-  readonly #offeredOrder: { readonly place: number; readonly key: string; readonly bytes: number }[] = [];
+  readonly #offeredOrder: { readonly sequence: number; readonly key: string; readonly bytes: number }[] = [];
 
   // Receiving. Places count from the start of our subscription.
   received = 0;
@@ -175,7 +175,7 @@ export class Peer {
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);
     this.#offered.set(key, answer);
-    this.#offeredOrder.push({ place: this.sent, key, bytes: answer.record.length });
+    this.#offeredOrder.push({ sequence: this.sent, key, bytes: answer.record.length });
   }
 
   /** The first answer with that id, if it was offered. */
@@ -187,7 +187,7 @@ export class Peer {
   dropAnswered(): void {
     for (
       let oldest = this.#offeredOrder[0];
-      oldest !== undefined && oldest.place < this.acked;
+      oldest !== undefined && oldest.sequence < this.acked;
       oldest = this.#offeredOrder[0]
     ) {
       this.answerBytes -= oldest.bytes;
@@ -197,12 +197,12 @@ export class Peer {
   }
 
   /** The rumor at a place that is not acknowledged yet. */
-  numberAt(place: number): number {
-    return this.#numbers[place % this.#numbers.length]!;
+  numberAt(sequence: number): number {
+    return this.#numbers[sequence % this.#numbers.length]!;
   }
 
-  toldAt(place: number): number {
-    return this.#told[place % this.#told.length]!;
+  toldAt(sequence: number): number {
+    return this.#told[sequence % this.#told.length]!;
   }
 
   /** Acknowledges what has come so far without delay, once it is on disk. @returns whether there is anything */
@@ -257,9 +257,9 @@ export class Peer {
     const size = 2 * told.length;
     this.#numbers = new Float64Array(size);
     this.#told = new Uint8Array(size);
-    for (let place = this.acked; place < this.sent; place += 1) {
-      this.#numbers[place % size] = numbers[place % told.length]!;
-      this.#told[place % size] = told[place % told.length]!;
+    for (let sequence = this.acked; sequence < this.sent; sequence += 1) {
+      this.#numbers[sequence % size] = numbers[sequence % told.length]!;
+      this.#told[sequence % size] = told[sequence % told.length]!;
     }
   }
 }

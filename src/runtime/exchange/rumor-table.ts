@@ -112,7 +112,7 @@ export class RumorTable<Rumor> {
   from(number: number): number {
     const oldest = this.last - this.capacity + 1;
     if (number < oldest) {
-      for (const kept of this.#retained) if (kept >= number && this.slotOf(kept) >= 0) return kept;
+      for (const retained of this.#retained) if (retained >= number && this.slotOf(retained) >= 0) return retained;
     }
     let next = Math.max(number, oldest, 1);
     while (next <= this.last && this.slotOf(next) < 0) next += 1;
@@ -127,8 +127,8 @@ export class RumorTable<Rumor> {
     const d = wordAt(bytes, at + 12);
     const ids = this.#ids;
     const table = this.#table;
-    for (let place = this.#bucketOf(a, b); ; place = (place + 1) & (table.length - 1)) {
-      const slot = table[place]! - 1;
+    for (let bucket = this.#bucketOf(a, b); ; bucket = (bucket + 1) & (table.length - 1)) {
+      const slot = table[bucket]! - 1;
       if (slot < 0) return -1;
       const word = slot * WORDS;
       if (ids[word] === a && ids[word + 1] === b && ids[word + 2] === c && ids[word + 3] === d) return slot;
@@ -181,9 +181,9 @@ export class RumorTable<Rumor> {
 
   /** The rumor in that number's slot stays. The number is skipped. */
   retain(number: number): void {
-    const kept = this.numbers[number & (this.capacity - 1)]!;
+    const retained = this.numbers[number & (this.capacity - 1)]!;
     // Older ones are known.
-    if (kept > (this.#retained.at(-1) ?? 0)) this.#retained.push(kept);
+    if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
 
@@ -237,8 +237,8 @@ export class RumorTable<Rumor> {
     this.unread[slot] = undefined;
     clear(this.#known, slot * this.#width, (slot + 1) * this.#width);
     this.forgetSenders(slot);
-    const kept = number > (this.#retained.at(-1) ?? 0) ? -1 : this.#retained.indexOf(number);
-    if (kept >= 0) this.#retained.splice(kept, 1);
+    const retained = number > (this.#retained.at(-1) ?? 0) ? -1 : this.#retained.indexOf(number);
+    if (retained >= 0) this.#retained.splice(retained, 1);
   }
 
   /** The first 16 bytes of a rumor's id. */
@@ -315,9 +315,9 @@ export class RumorTable<Rumor> {
 
   #link(slot: number): void {
     const table = this.#table;
-    let place = this.#homeOf(slot);
-    while (table[place] !== 0) place = (place + 1) & (table.length - 1);
-    table[place] = slot + 1;
+    let bucket = this.#homeOf(slot);
+    while (table[bucket] !== 0) bucket = (bucket + 1) & (table.length - 1);
+    table[bucket] = slot + 1;
   }
 
   /** Frees the place and moves up the entries behind it, so that no search ends too early. */
@@ -326,11 +326,11 @@ export class RumorTable<Rumor> {
     const mask = table.length - 1;
     let hole = this.#homeOf(slot);
     while (table[hole] !== slot + 1) hole = (hole + 1) & mask;
-    for (let place = (hole + 1) & mask; table[place] !== 0; place = (place + 1) & mask) {
-      const home = this.#homeOf(table[place]! - 1);
-      if (((place - home) & mask) < ((place - hole) & mask)) continue;
-      table[hole] = table[place]!;
-      hole = place;
+    for (let bucket = (hole + 1) & mask; table[bucket] !== 0; bucket = (bucket + 1) & mask) {
+      const home = this.#homeOf(table[bucket]! - 1);
+      if (((bucket - home) & mask) < ((bucket - hole) & mask)) continue;
+      table[hole] = table[bucket]!;
+      hole = bucket;
     }
     table[hole] = 0;
   }

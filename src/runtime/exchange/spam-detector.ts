@@ -51,22 +51,22 @@ export class SpamDetector {
   /** Call it after each frame. @returns whether most of what the peer sent lately is of no use */
   isUseless(peer: Peer): boolean {
     const { received } = peer;
-    let look = this.#samples.get(peer);
+    let sample = this.#samples.get(peer);
     // It counts anew with each subscription.
-    if (look === undefined || received < look.received)
-      this.#samples.set(peer, (look = { received: 0, countedFrom: received, brought: peer.heard + peer.copies }));
-    if (received - look.received < SAMPLE_RECORDS) return false;
-    look.received = received;
-    return this.#repeats(peer, look) || this.#isMostlyRefused(peer);
+    if (sample === undefined || received < sample.received)
+      this.#samples.set(peer, (sample = { received: 0, countedFrom: received, brought: peer.heard + peer.copies }));
+    if (received - sample.received < SAMPLE_RECORDS) return false;
+    sample.received = received;
+    return this.#repeats(peer, sample) || this.#isMostlyRefused(peer);
   }
 
-  #repeats(peer: Peer, look: PeerSample): boolean {
-    const records = peer.received - look.countedFrom;
+  #repeats(peer: Peer, sample: PeerSample): boolean {
+    const records = peer.received - sample.countedFrom;
     if (records < REPEATS) return false;
     const brought = peer.heard + peer.copies;
-    const news = brought - look.brought;
-    look.countedFrom = peer.received;
-    look.brought = brought;
+    const news = brought - sample.brought;
+    sample.countedFrom = peer.received;
+    sample.brought = brought;
     return news < records * NEWS_SHARE;
   }
 
@@ -85,9 +85,9 @@ export class SpamDetector {
         useful += hasIt ? 1 : 0;
         continue;
       }
-      const bringers = this.#otherSenders(peer, slot, number);
-      if (bringers > 1) others += 1;
-      if (hasIt && bringers > 0) common += 1;
+      const senders = this.#otherSenders(peer, slot, number);
+      if (senders > 1) others += 1;
+      if (hasIt && senders > 0) common += 1;
       // Otherwise it came first from a peer that we have forgotten, perhaps this one.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }

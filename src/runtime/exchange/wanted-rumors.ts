@@ -61,10 +61,10 @@ export class WantedRumors {
 
   /** That peer cannot deliver: its link is down, or the rumor is gone there. */
   lost(from: Peer, wanted: Wanted, nowMs: number): void {
-    const place = wanted.offers.findIndex((offer) => offer.from === from);
-    if (place < 0) return;
-    wanted.offers.splice(place, 1);
-    if (place < wanted.next) wanted.next -= 1;
+    const index = wanted.offers.findIndex((offer) => offer.from === from);
+    if (index < 0) return;
+    wanted.offers.splice(index, 1);
+    if (index < wanted.next) wanted.next -= 1;
     if (wanted.offers.length === 0) this.end(wanted, 0);
     else if (wanted.next === 0) this.#askNext(wanted, nowMs);
   }

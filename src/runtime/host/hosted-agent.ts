@@ -43,7 +43,7 @@ export class HostedAgent implements TurnTaker {
   readonly listeners: Listeners = new Listeners();
   readonly #node: HostPort;
   readonly #host: AgentHost;
-  readonly #replay: CrashLoopGuard;
+  readonly #crashLoopGuard: CrashLoopGuard;
 
   constructor(
     name: string,
@@ -59,7 +59,7 @@ export class HostedAgent implements TurnTaker {
     this.open = open;
     this.#node = node;
     this.#host = host;
-    this.#replay = new CrashLoopGuard(name, node.store);
+    this.#crashLoopGuard = new CrashLoopGuard(name, node.store);
     this.runner = new AgentRunner(name, agent, state, this.#runnerPort(agent));
     if (Rumors !== undefined) this.rumors = this.#makeRumors(agent, Rumors);
   }
@@ -108,7 +108,7 @@ export class HostedAgent implements TurnTaker {
     return new Rumors({
       ...pick(node),
       runner,
-      replay: this.#replay,
+      replay: this.#crashLoopGuard,
       keepsRumors,
       offerFromBytes: offersRumors ? 0 : node.limits.offerFromBytes,
       scheduleTurn: () => host.scheduleTurn(this),
@@ -127,7 +127,7 @@ export class HostedAgent implements TurnTaker {
     const { name, runner, rumors } = this;
     if (rumors !== undefined) await new Promise<void>((resolve) => rumors.barrier(resolve));
     for (const wire of wires) {
-      await this.#replay.run(
+      await this.#crashLoopGuard.run(
         `wake ${wire}`,
         (over) => runner.replayTimer(wire, over),
         (count) => {
@@ -136,7 +136,7 @@ export class HostedAgent implements TurnTaker {
         },
       );
     }
-    this.#replay.end();
+    this.#crashLoopGuard.end();
   }
 
   report(event: AgentEvent): void {
@@ -145,7 +145,7 @@ export class HostedAgent implements TurnTaker {
 
   /** Its watches end, and its subscribers are kicked. */
   stop(): void {
-    this.#replay.stop();
+    this.#crashLoopGuard.stop();
     this.runner.stop();
     this.rumors?.stop();
     this.#endSubscriptions('stopped');

@@ -30,7 +30,7 @@ export class OpenBroadcasts {
   readonly #port: HostPort;
   readonly #turns: TurnScheduler;
   /** By their names on the wire. */
-  readonly #open = new Map<string, { readonly topic: Broadcast; readonly values: DurableValues }>();
+  readonly #open = new Map<string, { readonly broadcast: Broadcast; readonly values: DurableValues }>();
   #peers!: RemoteAgents;
   #overlays!: OverlayMembership;
 
@@ -52,9 +52,9 @@ export class OpenBroadcasts {
   ): Promise<Broadcast> {
     const host = this.#port;
     const { our, clock, store, limits, networkId } = host;
-    const soon = (): void => this.#turns.schedule(topic);
+    const scheduleTurn = (): void => this.#turns.schedule(broadcast);
     const [{ Broadcast, DurableValues }] = await Promise.all([load(), this.#overlays.load?.()]);
-    const values = await DurableValues.read(name, { store, clock, limits, scheduleTurn: soon });
+    const values = await DurableValues.read(name, { store, clock, limits, scheduleTurn });
     if (!isWanted()) throw notRunning(name);
     const events = begin(values);
     const report = (eventName: string, error: Error): void =>
@@ -70,28 +70,28 @@ export class OpenBroadcasts {
         this.#port.stopped?.(name, error);
       },
     };
-    const place = topicOf(networkId, name);
-    const topic: Broadcast = new Broadcast(
+    const wireName = topicOf(networkId, name);
+    const broadcast: Broadcast = new Broadcast(
       name,
       {
         our,
         clock,
         limits,
         peers: this.#peers,
-        wireName: place,
+        wireName,
         isPal: (peer) => host.pals().isNear(peer),
         pals: () => host.pals().known.keys(),
         join: (changed) => this.#overlays.join(name, 'member', changed),
-        seek: (peer) => this.#overlays.memberAt?.(place, peer),
-        scheduleTurn: soon,
+        seek: (peer) => this.#overlays.memberAt?.(wireName, peer),
+        scheduleTurn,
         app: host.app?.(name),
         report: (each) => this.#port.report(name, each),
       },
       events,
     );
-    this.#open.set(place, { topic, values });
-    topic.start();
-    return topic;
+    this.#open.set(wireName, { broadcast, values });
+    broadcast.start();
+    return broadcast;
   }
 
   get wireNames(): Iterable<string> {
@@ -99,18 +99,18 @@ export class OpenBroadcasts {
   }
 
   get names(): readonly string[] {
-    return [...this.#open.values()].map(({ topic }) => topic.name);
+    return [...this.#open.values()].map(({ broadcast }) => broadcast.name);
   }
 
   /** @param place the name on the wire */
-  at(place: string | undefined): Broadcast | undefined {
-    return place === undefined ? undefined : this.#open.get(place)?.topic;
+  at(wireName: string | undefined): Broadcast | undefined {
+    return wireName === undefined ? undefined : this.#open.get(wireName)?.broadcast;
   }
 
-  close(place: string): void {
-    const open = this.#open.get(place);
-    this.#open.delete(place);
-    open?.topic.close();
+  close(wireName: string): void {
+    const open = this.#open.get(wireName);
+    this.#open.delete(wireName);
+    open?.broadcast.close();
     open?.values.close();
   }
 
@@ -120,7 +120,7 @@ export class OpenBroadcasts {
 
   /** A peer became a pal in one direction, or is it no longer. */
   palChanged(peer: PeerId): void {
-    for (const { topic } of this.#open.values()) topic.review(peer);
+    for (const { broadcast } of this.#open.values()) broadcast.review(peer);
   }
 }
 

@@ -40,13 +40,13 @@ export interface StaticSettings {
  */
 export function routeEffects(
   effects: readonly Effect[],
-  code: StaticSettings,
+  settings: StaticSettings,
   current: GossipConfig,
   bowl: Bowl,
   serving: PeerId | undefined,
 ): readonly RoutedEffect[] {
   let config = current;
-  const orders: RoutedEffect[] = [];
+  const routed: RoutedEffect[] = [];
   const greeting = serving === undefined ? undefined : new Greeting(serving, bowl);
   for (const effect of effects) {
     if (effect.type !== 'fact') {
@@ -57,27 +57,27 @@ export function routeEffects(
           rule: 'to use no reserved name (/~/)',
           value: name,
         });
-      orders.push({ effect });
+      routed.push({ effect });
       continue;
     }
     if (effect.paths.length === 0 && greeting !== undefined) {
-      const input = greeting.add(() => ownBody(effect, code.marks, bowl), effect.hops === 0);
-      if (input !== undefined) orders.push({ input });
+      const input = greeting.add(() => ownBody(effect, settings.marks, bowl), effect.hops === 0);
+      if (input !== undefined) routed.push({ input });
       continue;
     }
-    for (const order of routeFact(effect, code, config, bowl)) {
-      orders.push(order);
+    for (const one of routeFact(effect, settings, config, bowl)) {
+      routed.push(one);
       // A later change has to fit the config that this one leaves.
-      if ('input' in order && order.input.type === 'Configured') config = { ...config, ...order.input.change };
+      if ('input' in one && one.input.type === 'Configured') config = { ...config, ...one.input.change };
     }
   }
   const report = greeting?.report();
-  return report === undefined ? orders : [...orders, { effect: report }];
+  return report === undefined ? routed : [...routed, { effect: report }];
 }
 
 function routeFact(
   effect: FactEffect,
-  code: StaticSettings,
+  settings: StaticSettings,
   config: GossipConfig,
   bowl: Bowl,
 ): readonly RoutedEffect[] {
@@ -85,14 +85,14 @@ function routeFact(
   const reserved = paths.filter(isReserved);
   if (reserved.length === 0) return [{ effect }];
   const ordinary = paths.filter((path) => !isReserved(path));
-  const input = { input: reservedFact(effect, reserved, code, config, bowl) };
+  const input = { input: reservedFact(effect, reserved, settings, config, bowl) };
   return ordinary.length === 0 ? [input] : [{ effect: { ...effect, paths: ordinary } }, input];
 }
 
 function reservedFact(
   effect: FactEffect,
   reserved: readonly Path[],
-  code: StaticSettings,
+  settings: StaticSettings,
   config: GossipConfig,
   bowl: Bowl,
 ): Input<Body> {
@@ -101,13 +101,13 @@ function reservedFact(
   if (reserved.length > 1) throw bad('to have at most one reserved path', reserved.join(' '));
   switch (reserved[0]) {
     case SOURCE_PATH:
-      return publication(effect, code, config, bowl);
+      return publication(effect, settings, config, bowl);
     case CONFIG_PATH:
       if (effect.mark !== GOSSIP_CONFIG_MARK)
         throw bad(`on ${CONFIG_PATH} to have the mark ${GOSSIP_CONFIG_MARK}`, effect.mark);
       return {
         type: 'Configured',
-        change: configChange(effect.data, code.maxHops, config, code.given, code.hopsToPass),
+        change: configChange(effect.data, settings.maxHops, config, settings.given, settings.hopsToPass),
       };
     default:
       throw bad(`to have as its reserved path ${SOURCE_PATH} or ${CONFIG_PATH}`, reserved[0]);
@@ -123,9 +123,14 @@ export function isPublication(effects: Effects, { marks }: StaticSettings): effe
 }
 
 /** @param config in effect when it is published */
-export function publication(effect: FactEffect, code: StaticSettings, { pass }: GossipConfig, bowl: Bowl): Input<Body> {
+export function publication(
+  effect: FactEffect,
+  settings: StaticSettings,
+  { pass }: GossipConfig,
+  bowl: Bowl,
+): Input<Body> {
   // A message that waits for a proxy stays here for long.
-  const { id, body } = ownBody(effect, code.marks, bowl, pass === false ? code.encodeBehind : undefined);
+  const { id, body } = ownBody(effect, settings.marks, bowl, pass === false ? settings.encodeBehind : undefined);
   const bytes = body.bytes.length;
   const { hops } = effect;
   return hops === undefined ? { type: 'Published', id, body, bytes } : { type: 'Published', id, body, bytes, hops };

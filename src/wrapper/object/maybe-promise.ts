@@ -6,15 +6,15 @@
 /** A result, or the promise of one. */
 export type MaybePromise<T = void> = T | Promise<T>;
 
-export function andThen<T, U>(step: MaybePromise<T>, next: (value: T) => MaybePromise<U>): MaybePromise<U> {
-  return isPending(step) ? Promise.resolve(step).then(next) : next(step);
+export function andThen<T, U>(result: MaybePromise<T>, next: (value: T) => MaybePromise<U>): MaybePromise<U> {
+  return isPending(result) ? Promise.resolve(result).then(next) : next(result);
 }
 
 /** `try` and `catch`, for a throw and for a rejection. */
 export function attempt<T>(run: () => MaybePromise<T>, recover: (error: unknown) => MaybePromise<T>): MaybePromise<T> {
   try {
-    const step = run();
-    return isPending(step) ? Promise.resolve(step).catch(recover) : step;
+    const result = run();
+    return isPending(result) ? Promise.resolve(result).catch(recover) : result;
   } catch (error) {
     return recover(error);
   }
@@ -27,13 +27,13 @@ export function inSequence<T>(
   first = 0,
 ): MaybePromise {
   for (let index = first; index < items.length; index += 1) {
-    const step = visit(items[index]!, index);
-    if (isPending(step)) return andThen(step, () => inSequence(items, visit, index + 1));
+    const result = visit(items[index]!, index);
+    if (isPending(result)) return andThen(result, () => inSequence(items, visit, index + 1));
   }
   return undefined;
 }
 
 /** By shape, because a method may return a promise of another realm or library. */
-function isPending<T>(step: MaybePromise<T>): step is Promise<T> {
-  return typeof (step as Partial<Promise<T>> | null | undefined)?.then === 'function';
+function isPending<T>(result: MaybePromise<T>): result is Promise<T> {
+  return typeof (result as Partial<Promise<T>> | null | undefined)?.then === 'function';
 }

@@ -84,7 +84,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   {
     without: 'that another peer is asked when one leaves',
     file: 'exchange/wanted.ts',
-    code: 'if (place < wanted.next) wanted.next -= 1;',
+    code: 'if (index < wanted.next) wanted.next -= 1;',
   },
 ])('the simulation notices an exchange without "$without"', async ({ diskMs, ...mutation }) => {
   const run = await mutant(mutation);

@@ -10,7 +10,7 @@ const MAX_CRASHES = 5;
 
 interface Note {
   readonly key: string;
-  readonly deaths: number;
+  readonly crashes: number;
 }
 
 export class CrashLoopGuard {
@@ -31,14 +31,14 @@ export class CrashLoopGuard {
    * @param handOver calls back when its event is over
    * @param setAside called instead if `deaths` processes have died over it
    */
-  async run(key: string, handOver: (done: () => void) => void, setAside: (deaths: number) => void): Promise<void> {
+  async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
     // That it is here means that one process has died over it, or before it.
-    const deaths = note?.key === key ? note.deaths : 1;
-    if (deaths >= MAX_CRASHES) return setAside(deaths);
-    this.#current = { key, deaths };
-    this.#write({ key, deaths: deaths + 1 });
+    const crashes = note?.key === key ? note.crashes : 1;
+    if (crashes >= MAX_CRASHES) return setAside(crashes);
+    this.#current = { key, crashes };
+    this.#write({ key, crashes: crashes + 1 });
     await this.#store.flush();
     await new Promise<void>((resolve) => handOver(resolve));
     this.#current = undefined;
@@ -57,13 +57,13 @@ export class CrashLoopGuard {
 
   async #read(): Promise<Note | undefined> {
     const value = await this.#store.readMeta(this.#noteKey);
-    const deaths = value?.[0];
-    return value === undefined || deaths === undefined
+    const crashes = value?.[0];
+    return value === undefined || crashes === undefined
       ? undefined
-      : { deaths, key: Buffer.from(value.subarray(1)).toString() };
+      : { crashes, key: Buffer.from(value.subarray(1)).toString() };
   }
 
-  #write({ key, deaths }: Note): void {
-    this.#store.writeMeta(this.#noteKey, Buffer.concat([Uint8Array.of(deaths), Buffer.from(key)]));
+  #write({ key, crashes }: Note): void {
+    this.#store.writeMeta(this.#noteKey, Buffer.concat([Uint8Array.of(crashes), Buffer.from(key)]));
   }
 }
