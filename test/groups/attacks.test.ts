@@ -54,7 +54,7 @@ class Ann {
   }
 
   act(run: () => unknown): GroupUpdate[] {
-    return this.core.during(NOW, () => void run()).news;
+    return this.core.during(NOW, () => void run()).updates;
   }
 
   /** Mallory says what she has, and gives this when Ann asks. */
@@ -98,7 +98,7 @@ test('only members see at once what we show', () => {
   const ann = new Ann();
   ann.core.during(NOW, () => void ann.core.sendHeartbeat('busy'));
   const seenBy = (peer: PeerId): unknown => {
-    const [hello] = ann.core.during(NOW, () => ann.core.met(peer)).told;
+    const [hello] = ann.core.during(NOW, () => ann.core.met(peer)).unicasts;
     const read = decodePayload(ann.ring.open('sync', hello!.sealed)!);
     return read.ok && (read.value as { readonly status: unknown }).status;
   };

@@ -121,17 +121,17 @@ export class GroupHandle<T = unknown> implements Group<T> {
     this.name = name;
     this.#port = port;
     const history = new History<T>(port.our, port.name, (event) => this.warn(event));
-    const standing = (this.#reported = new ReportedState(port.our));
+    const reported = (this.#reported = new ReportedState(port.our));
     const view = (this.#view = new HistoryView(history));
-    const heartbeats = (this.#heartbeats = new Heartbeats(this, port, standing));
-    const joining = (this.#joining = new JoinStages(this, standing, view, heartbeats));
+    const heartbeats = (this.#heartbeats = new Heartbeats(this, port, reported));
+    const joining = (this.#joining = new JoinStages(this, reported, view, heartbeats));
     const calls = { move: () => port.moves(this.protocol.successor) };
     const sharing = this.#sharing;
     this.#sending = new Sending(this, port, view);
     this.#closing = new Closing(this, port);
     this.#dispatcher = new UpdateDispatcher(this, {
       clock: port.clock,
-      reported: standing,
+      reported,
       view,
       heartbeats,
       joining,

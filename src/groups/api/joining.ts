@@ -41,12 +41,12 @@ export class JoinStages<T> {
 
   constructor(
     group: JoinStagesHost,
-    standing: ReportedState,
+    reported: ReportedState,
     view: HistoryView<T>,
     heartbeats: Pick<Heartbeats, 'beat'>,
   ) {
     this.#group = group;
-    this.#reported = standing;
+    this.#reported = reported;
     this.#view = view;
     this.#heartbeats = heartbeats;
   }
@@ -68,11 +68,11 @@ export class JoinStages<T> {
 
   /** Somebody has let us in, but we learn of it from a member who is online. So the first words wait a moment. */
   async admitted(): Promise<void> {
-    const [group, standing] = [this.#group, this.#reported];
+    const [group, reported] = [this.#group, this.#reported];
     await this.reached('ready');
-    if (standing.isKnown) return;
-    await firstValueFrom(merge(group.people$.pipe(filter(() => standing.isKnown)), group.after(ADMISSION_MS)));
-    if (!standing.isKnown) throw refusalOf('not-yet', group.name);
+    if (reported.isKnown) return;
+    await firstValueFrom(merge(group.people$.pipe(filter(() => reported.isKnown)), group.after(ADMISSION_MS)));
+    if (!reported.isKnown) throw refusalOf('not-yet', group.name);
   }
 
   /**
@@ -80,9 +80,9 @@ export class JoinStages<T> {
    * @param isRead whether that history counts as read
    */
   async joined(withinMs: number, isRead: () => boolean): Promise<void> {
-    const [group, standing] = [this.#group, this.#reported];
+    const [group, reported] = [this.#group, this.#reported];
     this.isLive = false;
-    const upToDate$ = merge(standing.sync$, group.people$).pipe(filter(() => standing.isUpToDate));
+    const upToDate$ = merge(reported.sync$, group.people$).pipe(filter(() => reported.isUpToDate));
     await firstValueFrom(merge(upToDate$, group.after(withinMs)));
     // Joining has worked, whatever becomes of the marks.
     if (isRead()) await group.personal.setBaseline().catch(() => undefined);

@@ -35,10 +35,10 @@ export class MembershipCalls {
   readonly #port: Port;
   readonly #reported: ReportedState;
 
-  constructor(group: MembershipCallsHost, port: Port, standing: ReportedState) {
+  constructor(group: MembershipCallsHost, port: Port, reported: ReportedState) {
     this.#group = group;
     this.#port = port;
-    this.#reported = standing;
+    this.#reported = reported;
   }
 
   async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {

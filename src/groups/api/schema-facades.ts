@@ -50,8 +50,8 @@ export class SchemaFacades {
         send: (data, options) => writer.sendAs(guardOf(schemas, data), data, options),
         edit: (id, data) => writer.editAs(guardOf(schemas, data), id, data),
       };
-      const face = this.#latest ? variantOf(first, own) : Object.assign(first, own);
-      shared = { facade: face, schemas, count: (shared?.count ?? 0) + 1 };
+      const facade = this.#latest ? variantOf(first, own) : Object.assign(first, own);
+      shared = { facade, schemas, count: (shared?.count ?? 0) + 1 };
       keepNewest(this.#byFingerprint.set(look, shared), MAX_SCHEMAS);
     }
     shared.schemas.push(schema);

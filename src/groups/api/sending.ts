@@ -57,8 +57,8 @@ export class Sending<T> {
   }
 
   /** Resolves once the entry is on disk, and so are the files that it brings from other groups. */
-  append(said: MessageFields, isBatched?: boolean): Promise<void> {
-    return this.#group.files.secure(said.data, () => this.#group.command((core) => core.append(said), isBatched));
+  append(fields: MessageFields, isBatched?: boolean): Promise<void> {
+    return this.#group.files.secure(fields.data, () => this.#group.command((core) => core.append(fields), isBatched));
   }
 
   async #change(id: string, data: unknown, isTakenBack: boolean): Promise<void> {

@@ -77,7 +77,7 @@ export class UpdateDispatcher<T> {
     view.history.clear(hasMoved);
     view.history.reread({ muted: group.personal.muted });
     this.#updates = shell.updates$.subscribe({
-      next: (news) => this.#dispatch(news),
+      next: (update) => this.#dispatch(update),
       // The shell has given up, so the handle is of no use any more.
       error: ({ message: reason = 'the agent has ended' }: Error) => {
         group.warn({ name: 'stopped', reason });
@@ -114,35 +114,35 @@ export class UpdateDispatcher<T> {
     await joining.sendPending();
   }
 
-  #dispatch(news: GroupUpdate): void {
+  #dispatch(update: GroupUpdate): void {
     const group = this.#group;
-    const { clock, reported: standing, view, heartbeats, joining, calls } = this.#port;
+    const { clock, reported, view, heartbeats, joining, calls } = this.#port;
     // In a hidden tab, this is how we notice that it is time.
     if (clock.now() > this.#nextTickMs + MAX_TIMER_DELAY_MS) void this.#tick();
-    for (const part of updatesForFiles(news, this.shell)) group.files.onUpdate(part, joining.isLive);
-    group.updates$.next(news);
-    switch (news.type) {
+    for (const part of updatesForFiles(update, this.shell)) group.files.onUpdate(part, joining.isLive);
+    group.updates$.next(update);
+    switch (update.type) {
       case 'all':
-        return this.#onSnapshot(news);
+        return this.#onSnapshot(update);
       case 'moved':
         return void calls.move().catch(() => undefined);
       case 'messages':
-        return view.show(view.history.add(news.entries, joining.isLive));
+        return view.show(view.history.add(update.entries, joining.isLive));
       case 'dropped':
-        view.history.drop(news.entries);
+        view.history.drop(update.entries);
         return view.listSoon();
       case 'people':
-        standing.people = news.people;
-        view.show(view.history.reread({ people: news.people }));
+        reported.people = update.people;
+        view.show(view.history.reread({ people: update.people }));
         return heartbeats.listPeople();
       case 'now':
-        return this.#onEphemeral(news.passing);
+        return this.#onEphemeral(update.message);
       case 'lost':
-        return heartbeats.presence.lost(news.device, clock.now());
+        return heartbeats.presence.lost(update.device, clock.now());
       case 'sync': {
-        const { hasNeighbours } = standing;
-        standing.sync$.next(news);
-        if (news.hasNeighbours !== hasNeighbours) heartbeats.linksChanged(news.hasNeighbours);
+        const { hasNeighbours } = reported;
+        reported.sync$.next(update);
+        if (update.hasNeighbours !== hasNeighbours) heartbeats.linksChanged(update.hasNeighbours);
         return void joining.sendPending();
       }
       case 'apps':
@@ -150,34 +150,34 @@ export class UpdateDispatcher<T> {
       case 'map':
         return undefined;
       case 'event':
-        return group.warn(news.event);
+        return group.warn(update.event);
     }
   }
 
   /** The core has started, or started again from the disk. */
-  #onSnapshot(news: Extract<GroupUpdate, { type: 'all' }>): void {
+  #onSnapshot(update: Extract<GroupUpdate, { type: 'all' }>): void {
     const group = this.#group;
-    const { reported: standing, view, heartbeats, joining, sharing, calls } = this.#port;
-    standing.people = news.people;
-    view.history.reread({ people: news.people });
-    view.show(view.history.restore(news.entries, joining.isLive));
-    group.personal.begin(news.entries, standing.isIn);
+    const { reported, view, heartbeats, joining, sharing, calls } = this.#port;
+    reported.people = update.people;
+    view.history.reread({ people: update.people });
+    view.show(view.history.restore(update.entries, joining.isLive));
+    group.personal.begin(update.entries, reported.isIn);
     view.history.setPending(pendingCopiesIn(this.shell));
     if (sharing.all.size > 0) group.command((core) => core.share(sharing.all)).catch(() => undefined);
     for (const companion of group.companions.values()) companion.restored();
     heartbeats.listPeople();
-    if (news.hasMoved) calls.move().catch(() => undefined);
-    standing.sync$.next(news);
+    if (update.hasMoved) calls.move().catch(() => undefined);
+    reported.sync$.next(update);
   }
 
-  #onEphemeral(passing: EphemeralMessage): void {
+  #onEphemeral(ephemeral: EphemeralMessage): void {
     const { clock, view, heartbeats } = this.#port;
-    const [{ author, kind }, nowMs] = [passing, clock.now()];
-    if (kind === 'message') view.showEphemeral(passing, nowMs);
+    const [{ author, kind }, nowMs] = [ephemeral, clock.now()];
+    if (kind === 'message') view.showEphemeral(ephemeral, nowMs);
     else if (kind === 'got') {
-      this.#group.personal.receiveReceipt(author, passing.data);
+      this.#group.personal.receiveReceipt(author, ephemeral.data);
       view.listSoon();
-    } else if (PRESENCE_KINDS.has(kind)) heartbeats.receive(passing, nowMs);
-    else if (view.history.personOf(author) !== undefined) this.ephemeral$.next(passing);
+    } else if (PRESENCE_KINDS.has(kind)) heartbeats.receive(ephemeral, nowMs);
+    else if (view.history.personOf(author) !== undefined) this.ephemeral$.next(ephemeral);
   }
 }

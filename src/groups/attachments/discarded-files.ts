@@ -17,12 +17,12 @@ const NAME_CHARACTERS = 8;
 export function discardFiles(
   core: GroupCore,
   dropped: readonly MessageFields[],
-  waiting: readonly MessageFields[],
+  pending: readonly MessageFields[],
 ): void {
   const attachments = dropped.flatMap(({ data }) => attachmentsIn(data));
   if (attachments.length === 0) return;
   const { snapshot: all, apps } = core;
-  const staying = [...waiting, ...(all.type === 'all' ? all.entries : []), ...apps.log.entries];
+  const staying = [...pending, ...(all.type === 'all' ? all.entries : []), ...apps.log.entries];
   const named = new Set(staying.flatMap(({ data }) => attachmentsIn(data)).map(({ file }) => file));
   for (const { file, key } of attachments)
     if (!named.has(file)) core.save({ [DISCARDED_FILES + key.slice(0, NAME_CHARACTERS)]: { file, key } });

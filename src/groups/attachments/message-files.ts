@@ -68,10 +68,10 @@ export class MessageFiles extends GroupFiles {
    */
   constructor(
     group: Host,
-    { our, clock, keepers, files: place }: Pick<HandlePort, 'our' | 'clock' | 'keepers' | 'files'>,
+    { our, clock, keepers, files: context }: Pick<HandlePort, 'our' | 'clock' | 'keepers' | 'files'>,
     listKeepers: (keepers: readonly Keeper[]) => void,
   ) {
-    const { dir, parcels } = place;
+    const { dir, parcels } = context;
     const personOf = (device: PeerId): PeerId | undefined =>
       group.people.find(({ devices }) => devices.includes(device))?.id;
     super({
@@ -81,8 +81,8 @@ export class MessageFiles extends GroupFiles {
       parcels,
       online: () => this.#online,
       isMember: (device) => personOf(device) !== undefined,
-      tell: (to, question, answer) =>
-        group.shell === undefined ? answer('unreachable') : group.shell.topic.unicast(to, FILE, question, answer),
+      tell: (to, request, answer) =>
+        group.shell === undefined ? answer('unreachable') : group.shell.topic.unicast(to, FILE, request, answer),
       ownerOf: (file) => {
         const [use] = this.#index.usesOf(file);
         return use && this.#index.personOf(use.entry.author);
@@ -100,8 +100,8 @@ export class MessageFiles extends GroupFiles {
       opened: () => group.companions.set(COMPANION, { finish: () => this.close(), restored: () => undefined }),
     });
     [this.#group, this.#our, this.#clock] = [group, our, clock];
-    this.#all = (OPEN.get(place) ?? new Set<MessageFiles>()).add(this);
-    OPEN.set(place, this.#all);
+    this.#all = (OPEN.get(context) ?? new Set<MessageFiles>()).add(this);
+    OPEN.set(context, this.#all);
     this.#forwarded = new ForwardedFiles({
       files: this,
       isSentHere: (file) =>
@@ -167,18 +167,18 @@ export class MessageFiles extends GroupFiles {
    * Call it with all news of the group, before the app gets them.
    * @param isNew not for the history that a newcomer gets
    */
-  onUpdate(news: GroupUpdate, isNew: boolean = true): void {
-    if (news.type === 'keepers') {
-      if (this.#group.protocol.eraser !== undefined) this.#takenBack.keptAt(news.keepers.map(({ id }) => id));
-      return (this.#keeperFiles ??= new keeperCode$.value!.KeeperFiles(this.#keeperFilesPort)).use(news.keepers);
+  onUpdate(update: GroupUpdate, isNew: boolean = true): void {
+    if (update.type === 'keepers') {
+      if (this.#group.protocol.eraser !== undefined) this.#takenBack.keptAt(update.keepers.map(({ id }) => id));
+      return (this.#keeperFiles ??= new keeperCode$.value!.KeeperFiles(this.#keeperFilesPort)).use(update.keepers);
     }
-    if (!this.#updateIndex(news)) return;
+    if (!this.#updateIndex(update)) return;
     this.#takenBack.changed();
     this.#keeperFiles?.changed();
-    if (news.type === 'messages') {
+    if (update.type === 'messages') {
       this.erase();
-      if (news.entries.some(({ takeBack }) => takeBack !== undefined)) this.#takenBack.forgetSettled();
-      for (const entry of news.entries) this.#onEdit(entry, isNew);
+      if (update.entries.some(({ takeBack }) => takeBack !== undefined)) this.#takenBack.forgetSettled();
+      for (const entry of update.entries) this.#onEdit(entry, isNew);
     } else
       this.#cancelLeftovers ??= this.#clock.after(LEFTOVERS_MS, () => {
         this.#cancelLeftovers = undefined;
@@ -242,12 +242,12 @@ export class MessageFiles extends GroupFiles {
   }
 
   /** @returns whether messages may name other files than before */
-  #updateIndex(news: GroupUpdate): boolean {
-    if (news.type === 'messages') return this.#index.add(news.entries);
-    if (news.type === 'dropped') return this.#index.drop(news.entries);
-    if (news.type !== 'all' && news.type !== 'people') return false;
-    if (news.type === 'all') this.#index.restore(news.entries);
-    this.#index.setPeople(news.people);
+  #updateIndex(update: GroupUpdate): boolean {
+    if (update.type === 'messages') return this.#index.add(update.entries);
+    if (update.type === 'dropped') return this.#index.drop(update.entries);
+    if (update.type !== 'all' && update.type !== 'people') return false;
+    if (update.type === 'all') this.#index.restore(update.entries);
+    this.#index.setPeople(update.people);
     return true;
   }
 }

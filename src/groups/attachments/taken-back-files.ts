@@ -117,7 +117,7 @@ export class TakenBackFiles {
       const entry = key.slice(ERASED_FILES.length);
       const isOurs = this.#index.personOf(entry.split('/')[0] as PeerId) === this.#index.personOf(our);
       const done = this.#noted.get(this.#index.messageOf(entry) ?? '') ?? [];
-      return [HERE, ...(isOurs ? this.#keepers : [])].every((place) => done.includes(place));
+      return [HERE, ...(isOurs ? this.#keepers : [])].every((location) => done.includes(location));
     };
     this.#delete(Object.keys(this.#port.saved(ERASED_FILES)).filter((key) => !hasFolder || isSettled(key)));
     if (!hasFolder) this.#delete(Object.keys(this.#port.saved(DISCARDED_FILES)));
@@ -142,25 +142,30 @@ export class TakenBackFiles {
 
   get #noted(): Map<string, readonly string[]> {
     return (this.#notes ??= new Map(
-      Object.entries(this.#port.saved(ERASED)).map(([key, places]) => [key.slice(ERASED.length), places as string[]]),
+      Object.entries(this.#port.saved(ERASED)).map(([key, locations]) => [
+        key.slice(ERASED.length),
+        locations as string[],
+      ]),
     ));
   }
 
   /** The messages whose files may still be at that place. */
-  #lacking(place: string): readonly (readonly [id: string, files: readonly string[]])[] {
-    return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(place) !== true);
+  #lacking(location: string): readonly (readonly [id: string, files: readonly string[]])[] {
+    return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(location) !== true);
   }
 
   /** Also drops the notes of messages that are no longer stored. */
-  #note(ids: readonly string[], place: string, more: object = {}): void {
+  #note(ids: readonly string[], location: string, more: object = {}): void {
     if (ids.length === 0) return;
     const noted = this.#noted;
     const gone = [...noted.keys()].filter((id) => !this.#takenBack.has(id));
     for (const id of ids) {
-      const places = [...new Set(noted.get(id)).add(place)];
+      const locations = [...new Set(noted.get(id)).add(location)];
       noted.set(
         id,
-        places.length > MAX_LOCATIONS ? [...new Set([...places.filter((one) => one === HERE), place])] : places,
+        locations.length > MAX_LOCATIONS
+          ? [...new Set([...locations.filter((one) => one === HERE), location])]
+          : locations,
       );
     }
     for (const id of gone) noted.delete(id);

@@ -4,6 +4,7 @@
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
+import type { NodeLimits } from '../../base/limits.ts';
 import { APP_HOLES } from '../messages/app-entries.ts';
 import { LocalAuthor } from './local-author.ts';
 import { Broadcasts } from './broadcasts.ts';
@@ -24,7 +25,7 @@ import { Neighbours } from '../sync/neighbours.ts';
 import { EphemeralMessages } from '../presence/ephemeral-messages.ts';
 import type { EphemeralMessagesPort } from '../presence/ephemeral-messages.ts';
 import type { EventOutcome } from './event-outcome.ts';
-import type { OwnDevice } from './own-device.ts';
+import type { SavedValues } from './saved-group.ts';
 import type { Packets } from '../sync/packets.ts';
 import { originalProtocolOf, protocolOf } from '../protocol.ts';
 import type { GroupProtocol } from '../protocol.ts';
@@ -38,6 +39,16 @@ import { ANNOUNCED_KEEPERS, AnnouncedKeepers } from '../keepers/client/announced
 
 /** Room for everything around a sealed message in a rumor. */
 const OVERHEAD_BYTES = 64;
+
+/** What a core has to know about its device. */
+export interface OwnDevice {
+  readonly our: PeerId;
+  /** What is saved now. */
+  readonly saved: SavedValues;
+  readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxSavedBytes'>;
+  /** Signs with the key of the device. */
+  readonly sign: (message: Uint8Array) => Uint8Array;
+}
 
 /** The members that the ports of several parts have in common. */
 interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
@@ -55,7 +66,7 @@ interface Signer {
 
 export class CoreParts {
   readonly our: PeerId;
-  readonly saved: OwnDevice['saved'];
+  readonly saved: SavedValues;
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
   /** Signs a message with the key of the device, for this group. */
@@ -85,7 +96,7 @@ export class CoreParts {
     nowMs: number,
     credentials: GroupCredentials,
     profile: OwnProfile,
-    keep: Retention,
+    retention: Retention,
     newSecret: () => Uint8Array,
   ) {
     this.#signer = (kind) => {
@@ -109,7 +120,7 @@ export class CoreParts {
     const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));
     const erased = (author: PeerId, number: number): void => this.keepers.erased(author, number);
     const stored = { ...limits, saved, contexts, tombstonesChanged: () => sync.changed([TOMBSTONES]), erased };
-    const kept = (this.kept = new MessageStore(our, log, members, protocol, keep, outcome, stored));
+    const kept = (this.kept = new MessageStore(our, log, members, protocol, retention, outcome, stored));
     const ring = (this.ring = new Keyring(credentials.secret, version));
     this.neighbours = new Neighbours(this);
     const sync: AntiEntropy = (this.sync = this.neighbours.sync);
@@ -187,7 +198,7 @@ export class CoreParts {
         const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
         this.event.notify({ type: 'event', event: { name: 'restored', reason } });
       },
-      append: (said) => this.author.append(said),
+      append: (fields) => this.author.append(fields),
       ask: () => this.sync.missed([FORK], this.event.nowMs),
     });
   }
@@ -202,7 +213,7 @@ export class CoreParts {
       wrote: () => {
         this.membership.rotateIfStale();
         this.sync.changed([MAP]);
-        this.keepers.run((keeping) => keeping.hurry(this.event.nowMs, MAP));
+        this.keepers.run((keeperSync) => keeperSync.hurry(this.event.nowMs, MAP));
       },
       changed: (keys) => {
         if (keys.some((key) => key.startsWith(ANNOUNCED_KEEPERS))) this.keepers.reviewSoon('told');

@@ -14,7 +14,7 @@ export class CurrentEvent {
 
   begin(nowMs: number): void {
     this.nowMs = nowMs;
-    this.outcome = { refused: undefined, saves: [], news: [], published: [], told: [], wishes: [] };
+    this.outcome = { refused: undefined, saves: [], updates: [], published: [], unicasts: [], keeperRequests: [] };
   }
 
   /** @param value `undefined` deletes the key */
@@ -28,7 +28,7 @@ export class CurrentEvent {
   }
 
   /** Tells the app, once the event is on disk. */
-  notify(news: GroupUpdate): void {
-    this.outcome.news.push(news);
+  notify(update: GroupUpdate): void {
+    this.outcome.updates.push(update);
   }
 }

@@ -15,11 +15,11 @@ export interface EventOutcome {
   /** The saves drop content that was taken back, or the whole group, so the store has to purge its files. */
   isErasure?: boolean;
   /** For the app. */
-  readonly news: GroupUpdate[];
+  readonly updates: GroupUpdate[];
   /** For everybody who is online. A routine heartbeat needs no relays if all members are neighbours. */
   readonly published: (readonly [mark: GossipMark, sealed: Uint8Array, isRoutine?: boolean])[];
   /** For one neighbour. If `isGift`, call {@link GroupCore.delivered} once it is there. */
-  readonly told: { readonly to: PeerId; readonly sealed: Uint8Array; readonly isGift: boolean }[];
+  readonly unicasts: { readonly to: PeerId; readonly sealed: Uint8Array; readonly hasDelta: boolean }[];
   /** For friends who are not in the group. */
-  readonly wishes: KeeperRequest[];
+  readonly keeperRequests: KeeperRequest[];
 }

@@ -71,7 +71,7 @@ export class GroupCore {
     // Nothing of a refused event leaves.
     if (event.outcome.refused === undefined) neighbours.report();
     kept.flush();
-    this.roles?.voids.filter(event.outcome.news);
+    this.roles?.voids.filter(event.outcome.updates);
     neighbours.flush();
     return event.outcome;
   }
@@ -91,7 +91,7 @@ export class GroupCore {
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
       this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();
-      this.keepers.run((keeping) => keeping.tick(nowMs));
+      this.keepers.run((keeperSync) => keeperSync.tick(nowMs));
       kept.blocks.join();
     }
     if (maySign) this.membership.tick();
@@ -174,8 +174,8 @@ export class GroupCore {
     return this.#parts.author.past;
   }
 
-  append(said: MessageFields): void {
-    if (this.roles?.refusesToWrite(said) !== true) this.#parts.author.append(said);
+  append(fields: MessageFields): void {
+    if (this.roles?.refusesToWrite(fields) !== true) this.#parts.author.append(fields);
   }
 
   sendEphemeral(kind: string, data: unknown): number | undefined {
@@ -220,10 +220,6 @@ export class GroupCore {
     if (this.members.isUpgraded !== false) return;
     this.append(UPGRADE_NOTICE);
     this.membership.announceUpgrade();
-  }
-
-  opens(letter: Uint8Array): boolean {
-    return this.membership.receiveSealedBox(letter);
   }
 
   // The app's replicas: see `shared-data.ts`.
@@ -274,8 +270,8 @@ export class GroupCore {
     const { log, kept, sync } = this.#parts;
     const isChanged = statements.length > 0 && this.membership.merge(statements);
     const lacking = messages.filter(({ author, number }) => log.get(author, number) === undefined);
-    const news = lacking.filter(({ signed }) => kept.take(this.protocol.messages.entryOf(signed)!, this.nowMs));
-    if (isChanged || news.length > 0) sync.changed();
+    const added = lacking.filter(({ signed }) => kept.take(this.protocol.messages.entryOf(signed)!, this.nowMs));
+    if (isChanged || added.length > 0) sync.changed();
   }
 
   /** How much it stores now. */
@@ -283,11 +279,11 @@ export class GroupCore {
     return this.#parts.kept.retention;
   }
 
-  setRetention(keep: Retention): void {
+  setRetention(retention: Retention): void {
     const { kept, messages, neighbours, sync, keepers } = this.#parts;
     const wasFull = kept.retention.isFull === true;
-    kept.retention = keep;
-    if (keep.isFull === true) for (const each of [sync, keepers]) each.remove('log');
+    kept.retention = retention;
+    if (retention.isFull === true) for (const each of [sync, keepers]) each.remove('log');
     else if (wasFull) {
       for (const each of [sync, keepers]) each.add('log', messages);
       sync.missed(['log'], this.nowMs);

@@ -48,7 +48,7 @@ export interface GroupShellPort {
   /** Makes the secrets of groups. */
   readonly newSecret: () => Uint8Array;
   readonly keepers: KeeperLinks;
-  readonly shelves: MemberStores;
+  readonly memberStores: MemberStores;
   /** Signs with the key of the device. */
   readonly sign: (message: Uint8Array) => Uint8Array;
   /** Opens a topic, with what is saved under its name. */
@@ -65,7 +65,7 @@ export interface GroupShellPort {
 export async function runGroup(
   port: GroupShellPort & { readonly name: string },
   saved: SavedGroup,
-  keep: Retention,
+  retention: Retention,
   isOwn: (device: PeerId) => boolean = () => false,
 ): Promise<GroupShell> {
   const profile: OwnProfile = {
@@ -79,7 +79,7 @@ export async function runGroup(
   };
   await protocolOf(saved).load?.();
   if (isCodeLocal) await Promise.all([loadKeeperCode(), loadSchemaCode()]);
-  const group = new GroupShell(port, saved, profile, keep);
+  const group = new GroupShell(port, saved, profile, retention);
   group.topic = await port.open(group.name, (values) => group.begin(values));
   group.findKeepers();
   return group;
@@ -112,12 +112,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     runOne: (run, answer) => this.#runEvent(run, answer),
   });
 
-  constructor(port: GroupShellPort, credentials: GroupCredentials, profile: OwnProfile, keep: Retention) {
+  constructor(port: GroupShellPort, credentials: GroupCredentials, profile: OwnProfile, retention: Retention) {
     this.name = topicOf(credentials);
     this.#port = port;
     this.#credentials = credentials;
     this.#profile = profile;
-    this.#retention = keep;
+    this.#retention = retention;
     this.#receipts = new ReceiptSender({
       our: port.our,
       clock: port.clock,
@@ -128,10 +128,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#keepers = new KeeperAdapter({
       our: port.our,
       keepers: port.keepers,
-      members: port.shelves,
+      members: port.memberStores,
       isMember: (peer) => this.#core.isMember(peer),
       runEvent: (run) =>
-        this.#runEvent((core) => core.keepers.run((keeping) => run(keeping, core.nowMs)), undefined, true),
+        this.#runEvent((core) => core.keepers.run((keeperSync) => run(keeperSync, core.nowMs)), undefined, true),
       introduced: (keeper, addresses) => this.#core.keepers.introduced(keeper, addresses),
       returned: (keeper) => this.#runEvent((core) => core.keepers.returned(keeper)),
       redacted: (job, how) => this.#runEvent((core) => core.keepers.redacted(job, how)),
@@ -151,7 +151,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     const { keepers } = this.#port;
     const ends = [
       keepers.onFriends(() => this.#befriend()),
-      keepers.onMailboxItems((...letter) => this.#openMailboxItem(...letter)),
+      keepers.onMailboxItems((...item) => this.#openMailboxItem(...item)),
     ];
     // The subject outlives the node, which ends its groups without closing each shell.
     const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
@@ -172,10 +172,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /** A letter waited at a keeper. */
-  #openMailboxItem(letter: Uint8Array, took: () => void): boolean {
+  #openMailboxItem(item: Uint8Array, took: () => void): boolean {
     let isOurs = false;
     this.#runEvent(
-      (core) => void (isOurs = core.opens(letter)),
+      (core) => void (isOurs = core.membership.receiveSealedBox(item)),
       (refused) => {
         if (isOurs && refused === undefined) took();
       },
@@ -344,10 +344,14 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     // Later versions may have others. They travel on.
     if (mark !== 'said' && mark !== 'now') return true;
     const sealed = viewBytes(payload);
-    let travels = false;
+    let isForwarded = false;
     if (sealed !== undefined)
-      this.#runEvent((core) => void (travels = core.receiveBroadcast(mark, sealed, from)), undefined, mark === 'said');
-    return travels;
+      this.#runEvent(
+        (core) => void (isForwarded = core.receiveBroadcast(mark, sealed, from)),
+        undefined,
+        mark === 'said',
+      );
+    return isForwarded;
   }
 
   /** Pre-verifies every ephemeral message, and the last stored message of each run: it proves the hash chain. */
@@ -372,9 +376,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
         continue;
       }
       const run = all.slice(from, to).map(({ payload }) => viewBytes(payload));
-      let travels: readonly boolean[] = [];
-      this.#runEvent((core) => void (travels = core.broadcasts.receiveBatch(run)), undefined, true);
-      for (const i of run.keys()) verdicts.push(travels[i] === true);
+      let isForwarded: readonly boolean[] = [];
+      this.#runEvent((core) => void (isForwarded = core.broadcasts.receiveBatch(run)), undefined, true);
+      for (const i of run.keys()) verdicts.push(isForwarded[i] === true);
     }
     return verdicts;
   }
@@ -391,8 +395,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
     // They need not know why.
-    const told: CommitCallback = (refused) => answer(refused && 'forbidden');
-    this.#runEvent((core) => core.received(from, sealed), told, true);
+    const unicasts: CommitCallback = (refused) => answer(refused && 'forbidden');
+    this.#runEvent((core) => core.received(from, sealed), unicasts, true);
   }
 
   // For the disk.
@@ -406,11 +410,11 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#updates.error(error);
   }
 
-  #makeCore(keep: Retention): GroupCore {
+  #makeCore(retention: Retention): GroupCore {
     const { our, limits, clock, newSecret, sign } = this.#port;
     const { saved } = this.#values;
     const device = { our, saved, limits, sign };
-    const core = new GroupCore(device, clock.now(), this.#credentials, this.#profile, keep, newSecret);
+    const core = new GroupCore(device, clock.now(), this.#credentials, this.#profile, retention, newSecret);
     if (keeperCode$.value !== undefined) core.keepers.attach(keeperCode$.value);
     return core;
   }
@@ -453,7 +457,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
         if (this.#core.hasChanged) this.#restart(false);
         return [outcome.refused];
       }
-      const receipts = this.#receipts.dueFor(outcome.news);
+      const receipts = this.#receipts.dueFor(outcome.updates);
       const done = (error?: Error): void => {
         if (error !== undefined) return answer('failed', error);
         answer();
@@ -482,8 +486,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return { id, ...(name !== undefined && { name }), hasAll };
   }
 
-  #perform({ news, published, told, wishes }: EventOutcome): void {
-    for (const one of news) {
+  #perform({ updates, published, unicasts, keeperRequests }: EventOutcome): void {
+    for (const one of updates) {
       if (one.type === 'people') this.#keepers.membersChanged();
       this.#updates.next(
         one.type === 'keepers' ? { ...one, keepers: one.keepers.map((each) => this.#named(each)) } : one,
@@ -491,13 +495,13 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     }
     for (const [mark, sealed, isRoutine = false] of published)
       this.topic.publish(mark, encodePayload(sealed), isRoutine && this.#reachesAll ? 0 : undefined);
-    for (const { to, sealed, isGift } of told)
+    for (const { to, sealed, hasDelta } of unicasts)
       this.topic.unicast(to, SYNC, encodePayload(sealed), (refused) => {
         if (refused === 'unreachable') return this.neighbourDown(to);
         if (refused !== undefined) this.#core.refused(to);
-        if (isGift) this.#runEvent((core) => core.delivered(to));
+        if (hasDelta) this.#runEvent((core) => core.delivered(to));
       });
-    for (const wish of wishes) this.#keepers.perform(wish);
+    for (const request of keeperRequests) this.#keepers.perform(request);
     if (this.#core.keepers.needsCode) this.#loadKeepers();
   }
 

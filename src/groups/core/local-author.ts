@@ -66,20 +66,20 @@ export class LocalAuthor {
   }
 
   /** Appends a message to our log, and broadcasts it if it is small enough. Otherwise anti-entropy delivers it. */
-  append(said: MessageFields): void {
+  append(fields: MessageFields): void {
     const { our, protocol, maxRumorBytes, event, log, ring, kept, sync, keepers, membership, sign } = this.#port;
     const { nowMs } = event;
     if (!membership.isIn) return event.refuse('not-a-member');
-    if (!protocol.hasEdits && said.changes !== undefined) return event.refuse('old-rules');
+    if (!protocol.hasEdits && fields.changes !== undefined) return event.refuse('old-rules');
     membership.rotateIfStale();
     const { number, order, before } = this.numbers.next(this.#ordersByTime ? nowMs : 0);
     const position = { author: our, number, order, at: nowMs, before };
-    const entry = protocol.messages.signed(position, kept.apps.linked(said), sign);
+    const entry = protocol.messages.signed(position, kept.apps.linked(fields), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
     // A copy of a message that was taken back is erased as it is stored.
     const { signed: bytes } = log.get(our, entry.number) ?? entry;
-    if (keepers.isAsking) keepers.run((keeping) => keeping.hurry(nowMs, 'log'));
+    if (keepers.isAsking) keepers.run((keeperSync) => keeperSync.hurry(nowMs, 'log'));
     const sealed = bytes.length < maxRumorBytes ? ring.seal('said', bytes) : undefined;
     if (sealed !== undefined && sealed.length <= maxRumorBytes) event.outcome.published.push(['said', sealed]);
     else sync.changed();
@@ -91,7 +91,7 @@ export class LocalAuthor {
     if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();
     shared.sentEphemeral(kind);
     // The app ends, and the last changes have to get there before.
-    if (kind === 'gone') keepers.run((keeping) => keeping.hurry(event.nowMs));
+    if (kind === 'gone') keepers.run((keeperSync) => keeperSync.hurry(event.nowMs));
     return ephemeral.send(kind, data, event.nowMs);
   }
 

@@ -86,9 +86,9 @@ export function restore(
       if (kind === 'floor') log.restoreFloor(name as PeerId, saved.get(key) as number);
       if (kind === 'map') map.push(saved.get(key) as Uint8Array);
       if (kind === 'block') {
-        const { author, runs: places } = lineOf(name);
+        const { author, runs } = lineOf(name);
         blocks.foundBlock(author, Number(index));
-        places.push({ author, size: Math.ceil(length / BLOCK), read, first: Number(index) * BLOCK + 1, count: BLOCK });
+        runs.push({ author, size: Math.ceil(length / BLOCK), read, first: Number(index) * BLOCK + 1, count: BLOCK });
       }
       if (kind !== 'm') continue;
       line = lineOf(name);
@@ -98,9 +98,9 @@ export function restore(
     blocks.found(line.author, first, length);
     line.runs.push({ author: line.author, size: length, read, first, count: 1 });
   }
-  for (const { author, runs: places } of authors.values()) {
+  for (const { author, runs } of authors.values()) {
     const closed = new Set(saved.get(closedBlocksKey(author)) as readonly number[] | undefined);
-    const all = foundIn(places, closed, members.members.get(author)?.upTo ?? 0);
+    const all = foundIn(runs, closed, members.members.get(author)?.upTo ?? 0);
     log.restore(author, all, saved.has(HAS_EXTENDED), appTestOf(saved, author, all.at(-1)!));
   }
   return map;
@@ -110,19 +110,19 @@ export function restore(
  * Lists an author's entries by number. It sorts places and not entries, since a full group has 40 and 10,000.
  * @param closed the indexes of the blocks that may stay closed @param upTo the author's last number that counts
  */
-function foundIn(places: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
+function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
   const all: Found[] = [];
-  for (const place of places.sort((a, b) => a.first - b.first)) {
-    const { first, count, size } = place;
+  for (const run of runs.sort((a, b) => a.first - b.first)) {
+    const { first, count, size } = run;
     if (count === BLOCK && closed.has(indexOf(first)) && first + BLOCK - 1 <= upTo)
-      all.push({ number: first, size: size * BLOCK, open: () => openInto<Entry[]>([], place) });
-    else openInto(all, place);
+      all.push({ number: first, size: size * BLOCK, open: () => openInto<Entry[]>([], run) });
+    else openInto(all, run);
   }
   return all;
 }
 
-function openInto<List extends Found[]>(list: List, place: StoredRun): List {
-  for (let i = 0; i < place.count; i += 1) list.push(new SavedEntry(place, place.first + i));
+function openInto<List extends Found[]>(list: List, run: StoredRun): List {
+  for (let i = 0; i < run.count; i += 1) list.push(new SavedEntry(run, run.first + i));
   return list;
 }
 

@@ -46,7 +46,7 @@ export type GroupUpdate =
   /** App entries came or were revoked, or their holes changed. `all`, `messages` and `dropped` have none of them. */
   | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }
-  | { readonly type: 'now'; readonly passing: EphemeralMessage }
+  | { readonly type: 'now'; readonly message: EphemeralMessage }
   /** It is no neighbour any more. */
   | { readonly type: 'lost'; readonly device: PeerId }
   | ({ readonly type: 'sync' } & SyncState)

@@ -14,7 +14,7 @@ export interface DownloadSchedulerPort {
   /** Asks a member. @returns the number of the question */
   ask(peer: PeerId, part: ChunkRange): number;
   /** Nobody waits for the answer any more. */
-  forget(question: number): void;
+  forget(request: number): void;
   /** All of a chunk is here. Check it, and call {@link DownloadScheduler.written} or {@link DownloadScheduler.bad}. */
   arrived(file: string, chunk: number, pieces: readonly Uint8Array[], from: PeerId): void;
 }
@@ -174,8 +174,8 @@ export class DownloadScheduler {
   /** Somebody waits for that file, which may begin later. */
   hurry(file: string): void {
     this.#awaited.add(file);
-    const wanted = this.#of(file);
-    if (wanted !== undefined) this.#urgent.add(wanted);
+    const download = this.#of(file);
+    if (download !== undefined) this.#urgent.add(download);
   }
 
   /** Whether somebody waits for it. */
@@ -192,8 +192,8 @@ export class DownloadScheduler {
   /** All of it is here, or nobody wants it any more. */
   end(file: string): void {
     this.#awaited.delete(file);
-    const wanted = this.#of(file);
-    if (wanted !== undefined) this.#urgent.delete(wanted);
+    const download = this.#of(file);
+    if (download !== undefined) this.#urgent.delete(download);
     this.#files.delete(file);
   }
 
@@ -207,8 +207,8 @@ export class DownloadScheduler {
 
   /** How many chunks are missing, and how many members bring them. `undefined` if the file has not begun. */
   progress(file: string): { readonly left: number; readonly from: number } | undefined {
-    const wanted = this.#of(file);
-    return wanted && { left: wanted.left, from: wanted.sources.size };
+    const download = this.#of(file);
+    return download && { left: download.left, from: download.sources.size };
   }
 
   /** Whether each member who is online has said that it does not have the file. */
@@ -217,40 +217,40 @@ export class DownloadScheduler {
   }
 
   /** The members who are online, those to ask first first. */
-  setPeers(peers: readonly { readonly peer: PeerId; readonly isCarried: boolean }[], nowMs: number): void {
+  setPeers(peers: readonly { readonly peer: PeerId; readonly isRelayed: boolean }[], nowMs: number): void {
     const online = new Set(peers.map(({ peer }) => peer));
     for (const peer of [...this.#windows.keys()]) if (!online.has(peer)) this.#lose(peer);
-    for (const { peer, isCarried } of peers) {
-      const lane = this.#windows.get(peer) ?? new RequestWindow();
-      lane.isCarried = isCarried;
-      lane.sinceMs ??= nowMs;
-      this.#windows.set(peer, lane);
+    for (const { peer, isRelayed } of peers) {
+      const window = this.#windows.get(peer) ?? new RequestWindow();
+      window.isRelayed = isRelayed;
+      window.sinceMs ??= nowMs;
+      this.#windows.set(peer, window);
     }
     this.#ask(nowMs);
   }
 
   /** A piece of an answer came. */
   receivedPiece(number: number, nowMs: number): void {
-    const question = this.#requests.get(number);
-    if (question === undefined) return;
-    if (question.heardMs === undefined) this.#windows.get(question.peer)?.began(nowMs - question.atMs);
-    question.heardMs = nowMs;
+    const request = this.#requests.get(number);
+    if (request === undefined) return;
+    if (request.heardMs === undefined) this.#windows.get(request.peer)?.began(nowMs - request.atMs);
+    request.heardMs = nowMs;
   }
 
   /** All of an answer is here. */
   receivedAll(number: number, pieces: readonly Uint8Array[], nowMs: number): void {
-    const question = this.#requests.get(number);
-    if (question === undefined) return;
-    const { file, chunk, at, bytes, bytesBefore, attempt, atMs, peer } = question;
+    const request = this.#requests.get(number);
+    if (request === undefined) return;
+    const { file, chunk, at, bytes, bytesBefore, attempt, atMs, peer } = request;
     this.#requests.delete(number);
     this.#windows.get(peer)?.got(bytes, bytesBefore, nowMs - atMs, nowMs);
-    const wanted = this.#of(file);
-    if (wanted?.attempts.get(chunk)?.includes(attempt) === true) {
-      wanted.sources.add(peer);
-      wanted.lacking.delete(peer);
+    const download = this.#of(file);
+    if (download?.attempts.get(chunk)?.includes(attempt) === true) {
+      download.sources.add(peer);
+      download.lacking.delete(peer);
       attempt.gotBytes += bytes;
       attempt.answers.push({ at, pieces });
-      if (attempt.gotBytes === lengthOf(wanted.file, chunk)) this.#arrived(wanted, chunk, attempt);
+      if (attempt.gotBytes === lengthOf(download.file, chunk)) this.#arrived(download, chunk, attempt);
     }
     this.#ask(nowMs);
   }
@@ -261,14 +261,14 @@ export class DownloadScheduler {
    * @param isForbidden the member may not have heard of this device yet, as right after a restore
    */
   refused(number: number, mayHaveIt: boolean, nowMs: number, isForbidden: boolean = false): void {
-    const question = this.#requests.get(number);
-    if (question === undefined) return;
+    const request = this.#requests.get(number);
+    if (request === undefined) return;
     this.#drop(number);
-    this.#windows.get(question.peer)?.ended(question.bytes);
-    if (!mayHaveIt) this.#of(question.file)?.lacking.add(question.peer);
-    const onlineMs = nowMs - (this.#windows.get(question.peer)?.sinceMs ?? nowMs);
+    this.#windows.get(request.peer)?.ended(request.bytes);
+    if (!mayHaveIt) this.#of(request.file)?.lacking.add(request.peer);
+    const onlineMs = nowMs - (this.#windows.get(request.peer)?.sinceMs ?? nowMs);
     const againMs = isForbidden ? Math.min(RETRY_MS, Math.max(UNKNOWN_MS, onlineMs)) : RETRY_MS;
-    this.#of(question.file)?.leaveOut(question.peer, nowMs + (mayHaveIt ? SOON_MS : againMs));
+    this.#of(request.file)?.leaveOut(request.peer, nowMs + (mayHaveIt ? SOON_MS : againMs));
     this.#ask(nowMs);
   }
 
@@ -282,10 +282,10 @@ export class DownloadScheduler {
   /** The chunk that arrived is garbage. So everything of that member may be. */
   bad(file: string, chunk: number, from: PeerId, nowMs: number): void {
     this.#unwritten -= 1;
-    const wanted = this.#of(file);
-    wanted?.checked(chunk, MISSING);
-    wanted?.lacking.add(from);
-    wanted?.leaveOut(from, Infinity);
+    const download = this.#of(file);
+    download?.checked(chunk, MISSING);
+    download?.lacking.add(from);
+    download?.leaveOut(from, Infinity);
     this.#ask(nowMs);
   }
 
@@ -303,41 +303,41 @@ export class DownloadScheduler {
   *#inOrder(): Iterable<Download> {
     yield* this.#urgent;
     if (this.#urgent.size < this.#files.size)
-      for (const wanted of this.#files.values()) if (!this.#urgent.has(wanted)) yield wanted;
+      for (const download of this.#files.values()) if (!this.#urgent.has(download)) yield download;
   }
 
   #lose(peer: PeerId): void {
     this.#windows.delete(peer);
-    for (const [number, question] of this.#requests) if (question.peer === peer) this.#drop(number);
-    for (const wanted of this.#files.values()) wanted.leaveOut(peer, 0);
+    for (const [number, request] of this.#requests) if (request.peer === peer) this.#drop(number);
+    for (const download of this.#files.values()) download.leaveOut(peer, 0);
   }
 
-  #drop(question: number): void {
-    this.#requests.delete(question);
-    this.#port.forget(question);
+  #drop(request: number): void {
+    this.#requests.delete(request);
+    this.#port.forget(request);
   }
 
-  #arrived(wanted: Download, chunk: number, { answers, from }: Attempt): void {
-    wanted.attempts.delete(chunk);
-    wanted.set(chunk, HERE);
+  #arrived(download: Download, chunk: number, { answers, from }: Attempt): void {
+    download.attempts.delete(chunk);
+    download.set(chunk, HERE);
     this.#unwritten += 1;
     const inOrder = answers.sort((a, b) => a.at - b.at).flatMap(({ pieces }) => pieces);
-    this.#port.arrived(wanted.file, chunk, inOrder, from);
+    this.#port.arrived(download.file, chunk, inOrder, from);
   }
 
   #ask(nowMs: number): void {
-    for (const [peer, lane] of this.#windows)
-      for (let room = lane.room; room > 0 && this.#askOne(peer, lane, room, nowMs); room = lane.room);
+    for (const [peer, window] of this.#windows)
+      for (let room = window.room; room > 0 && this.#askOne(peer, window, room, nowMs); room = window.room);
   }
 
-  #askOne(peer: PeerId, lane: RequestWindow, room: number, nowMs: number): boolean {
-    for (const wanted of this.#inOrder()) {
-      const [chunk, attempt] = wanted.chunkFor(peer, this.#unwritten < MAX_UNWRITTEN, nowMs) ?? [];
+  #askOne(peer: PeerId, window: RequestWindow, room: number, nowMs: number): boolean {
+    for (const download of this.#inOrder()) {
+      const [chunk, attempt] = download.chunkFor(peer, this.#unwritten < MAX_UNWRITTEN, nowMs) ?? [];
       if (chunk === undefined || attempt === undefined) continue;
       const at = attempt.askedBytes;
-      const part = { file: wanted.file, chunk, at, bytes: Math.min(room, lengthOf(wanted.file, chunk) - at) };
+      const part = { file: download.file, chunk, at, bytes: Math.min(room, lengthOf(download.file, chunk) - at) };
       attempt.askedBytes += part.bytes;
-      const bytesBefore = lane.asked(part.bytes);
+      const bytesBefore = window.asked(part.bytes);
       const number = this.#port.ask(peer, part);
       this.#requests.set(number, { ...part, peer, attempt, atMs: nowMs, bytesBefore, heardMs: undefined });
       return true;

@@ -81,7 +81,7 @@ export interface FilesPort {
   online(): readonly PeerId[];
   isMember(device: PeerId): boolean;
   /** Asks a member. Calls `answer` once. */
-  tell(to: PeerId, question: Uint8Array, answer: (refused: string | undefined) => void): void;
+  tell(to: PeerId, request: Uint8Array, answer: (refused: string | undefined) => void): void;
   /** The person who sent that file, if a message has it. */
   ownerOf(file: string): PeerId | undefined;
   /** Looks for a file at friends who keep for the group. `undefined` if none of them has all of it. */

@@ -1,7 +1,7 @@
 /** The files of one group on this device: takes them in, loads them from members, and gives them to members. Shell. */
 import { hash } from '#ciphers';
 import { Buffer } from '#platform';
-import { aboutPath, affordedBytes, filmAddress, openFileStore, paysForData } from '#file-store';
+import { aboutPath, affordedBytes, videoAddress, openFileStore, paysForData } from '#file-store';
 import {
   catchError,
   defer,
@@ -93,7 +93,7 @@ export class Files {
     this.#takenBytes = bytesOfOthers(store.files);
     this.#scheduler = new DownloadScheduler({
       ask: (peer, part) => this.#ask(peer, part),
-      forget: (question) => port.parcels.forget(question),
+      forget: (request) => port.parcels.forget(request),
       arrived: (...chunk) => void this.#arrived(...chunk),
     });
   }
@@ -223,23 +223,23 @@ export class Files {
   /** See `GroupFile.url`. */
   async url(file: string, type: string, signal?: AbortSignal): Promise<string> {
     signal?.throwIfAborted();
-    const isFilm = /^(audio|video)/.test(type);
-    const address = isFilm ? await filmAddress(file, type, (place) => this.read(file, place)) : undefined;
+    const isVideo = /^(audio|video)/.test(type);
+    const address = isVideo ? await videoAddress(file, type, (offset) => this.read(file, offset)) : undefined;
     return address ?? URL.createObjectURL(await this.blob(file, type, signal));
   }
 
   /** Waits for the chunk at this place. @returns its bytes from there on */
-  async read(file: string, place: number): Promise<Uint8Array> {
-    const chunk = Math.floor(place / CHUNK_BYTES);
-    const at = place % CHUNK_BYTES;
+  async read(file: string, offset: number): Promise<Uint8Array> {
+    const chunk = Math.floor(offset / CHUNK_BYTES);
+    const at = offset % CHUNK_BYTES;
     if (this.isWhole(file)) await this.#check(file);
     if (!this.#has(file, chunk)) {
       this.#scheduler.hurry(file);
-      this.#scheduler.read(file, chunk, this.#nowMs);
+      this.#scheduler.read(file, chunk, monotonicMs());
       const here = this.load(file).pipe(skipWhile(() => !this.#has(file, chunk)));
       await firstValueFrom(here, { defaultValue: undefined });
     }
-    const bytes = Math.min(CHUNK_BYTES - at, sizeOf(file) - place);
+    const bytes = Math.min(CHUNK_BYTES - at, sizeOf(file) - offset);
     const failed = (cause: unknown): undefined =>
       this.#isClosed || !this.#has(file, chunk) ? undefined : notRead(cause);
     const found = await this.#store.read(file, chunk, at, bytes).catch(failed);
@@ -255,15 +255,15 @@ export class Files {
   peersChanged(): void {
     const { online, parcels } = this.#port;
     if (this.#scheduler.isEmpty) return;
-    const peers = online().map((peer) => ({ peer, isCarried: parcels.isCarried(peer) }));
-    this.#scheduler.setPeers(peers, this.#nowMs);
+    const peers = online().map((peer) => ({ peer, isRelayed: parcels.isCarried(peer) }));
+    this.#scheduler.setPeers(peers, monotonicMs());
   }
 
   /** A member asks for a part of a file. */
   async asked(from: PeerId, payload: Uint8Array, answer: (refused?: string) => void): Promise<void> {
-    const question = readChunkRequest(payload);
-    if (question === undefined || !this.#port.isMember(from)) return answer('forbidden');
-    const { file, chunk, at, bytes, number, form, key } = question;
+    const request = readChunkRequest(payload);
+    if (request === undefined || !this.#port.isMember(from)) return answer('forbidden');
+    const { file, chunk, at, bytes, number, form, key } = request;
     // Each transfer begins with the hashes. If the disk fails, reading says so below.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
@@ -291,7 +291,7 @@ export class Files {
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const file of [...this.#loads.keys()]) this.stop(file);
-    this.#scheduler.setPeers([], this.#nowMs);
+    this.#scheduler.setPeers([], monotonicMs());
     this.#cancelTick?.();
     await this.#store.close();
     for (const reject of this.#taking) reject(closed());
@@ -300,11 +300,6 @@ export class Files {
   /** Deletes all files of the group. Nobody can use this object afterwards. */
   async remove(): Promise<void> {
     await this.#store.remove();
-  }
-
-  /** Answers come within less than a ms, and the wall clock may be set. */
-  get #nowMs(): number {
-    return performance.now();
   }
 
   /** A file that somebody changed or moved away loads again. */
@@ -352,8 +347,8 @@ export class Files {
     // Meanwhile somebody may have stopped or attached it.
     if (this.#loads.get(file) !== load) return;
     load.hashes = found?.hashes;
-    load.keepersMs = this.#nowMs + KEEPERS_MS;
-    this.#scheduler.begin(file, found === undefined ? [] : [HASHES, ...found.chunks], this.#nowMs);
+    load.keepersMs = monotonicMs() + KEEPERS_MS;
+    this.#scheduler.begin(file, found === undefined ? [] : [HASHES, ...found.chunks], monotonicMs());
     this.peersChanged();
     this.#reportProgress(load);
     this.#cancelTick ??= this.#port.clock.after(TICK_MS, () => this.#tick());
@@ -361,7 +356,7 @@ export class Files {
 
   #tick(): void {
     this.peersChanged();
-    this.#scheduler.tick(this.#nowMs);
+    this.#scheduler.tick(monotonicMs());
     // Members may have gone.
     for (const load of this.#loads.values()) {
       this.#reportProgress(load);
@@ -383,8 +378,8 @@ export class Files {
   /** If no member who is online has it. */
   async #askKeepers(load: Load): Promise<void> {
     const { file, by } = load;
-    if (this.#scheduler.progress(file)?.from !== 0 || this.#nowMs < load.keepersMs) return;
-    load.keepersMs = this.#nowMs + KEEPERS_RETRY_MS;
+    if (this.#scheduler.progress(file)?.from !== 0 || monotonicMs() < load.keepersMs) return;
+    load.keepersMs = monotonicMs() + KEEPERS_RETRY_MS;
     const content = await this.#port.kept(file);
     load.isNotKept = content === undefined;
     if (content === undefined) return;
@@ -463,20 +458,20 @@ export class Files {
     const key = primitives().randomBytes(KEY_BYTES);
     const pieces: Uint8Array[] = [];
     const ended = (mayHaveIt: boolean, isForbidden?: boolean): void =>
-      this.#scheduler.refused(number, mayHaveIt, this.#nowMs, isForbidden);
+      this.#scheduler.refused(number, mayHaveIt, monotonicMs(), isForbidden);
     const number = parcels.expect(peer, (piece, leftBytes, form) => {
       if (pieces.length === 0 && piece.length + leftBytes !== part.bytes + TAG_BYTES) return ended(false);
       pieces.push(piece);
-      this.#scheduler.receivedPiece(number, this.#nowMs);
+      this.#scheduler.receivedPiece(number, monotonicMs());
       if (leftBytes > 0) return;
       parcels.forget(number);
       void open(form, key, pieces).then((opened) =>
-        opened === undefined ? ended(false) : this.#scheduler.receivedAll(number, opened, this.#nowMs),
+        opened === undefined ? ended(false) : this.#scheduler.receivedAll(number, opened, monotonicMs()),
       );
     });
-    const question = encodeChunkRequest({ ...part, number, key, form: preferredCipher() });
+    const request = encodeChunkRequest({ ...part, number, key, form: preferredCipher() });
     // The answer may come at once, and Loading does not know the number yet.
-    this.#port.tell(peer, question, (refused) => {
+    this.#port.tell(peer, request, (refused) => {
       if (refused !== undefined)
         void Promise.resolve().then(() => ended(![LACKS, 'forbidden'].includes(refused), refused === 'forbidden'));
     });
@@ -490,14 +485,14 @@ export class Files {
       const expected = chunk === HASHES ? file : readHex(load.hashes!, chunk * HASH_BYTES);
       if (!expected.startsWith(name)) {
         this.#port.warn('bad-file', 'sent something else than the file', from);
-        return this.#scheduler.bad(file, chunk, from, this.#nowMs);
+        return this.#scheduler.bad(file, chunk, from, monotonicMs());
       }
       // Somebody may have stopped or attached it.
       if (this.#loads.get(file) === load) await this.#writeChunk(load, chunk, pieces);
     } catch (cause) {
       this.#fail(file, cause);
     }
-    this.#scheduler.written(file, chunk, this.#nowMs);
+    this.#scheduler.written(file, chunk, monotonicMs());
     if (this.#loads.get(file) === load) this.#reportProgress(load);
   }
 
@@ -511,6 +506,11 @@ export class Files {
     this.#newest = load.file;
     this.#makeRoom().catch((cause: unknown) => this.#warnNotSaved(cause));
   }
+}
+
+/** Responses take less than 1 ms, and the wall clock may be set, so downloads use a monotonic clock. */
+function monotonicMs(): number {
+  return performance.now();
 }
 
 function aborted$(signal: AbortSignal | undefined): Observable<void> {

@@ -223,10 +223,10 @@ export class GroupFiles {
   }
 
   /** A member asks for a part of a file. */
-  asked(from: PeerId, question: Uint8Array, answer: (refused?: string) => void): void {
+  asked(from: PeerId, request: Uint8Array, answer: (refused?: string) => void): void {
     if (this.#port.dir === undefined || this.#isClosed) return answer('forbidden');
     this.#open().then(
-      (files) => files.asked(from, question, answer),
+      (files) => files.asked(from, request, answer),
       () => answer('forbidden'),
     );
   }

@@ -41,7 +41,7 @@ export class RequestWindow {
   /** Since when the member is online. */
   sinceMs: number | undefined;
   /** A friend carries the link. */
-  isCarried = false;
+  isRelayed = false;
   #window = FIRST_WINDOW;
   #askedBytes = 0;
   #gotBytes = 0;
@@ -54,7 +54,7 @@ export class RequestWindow {
 
   /** How many bytes to ask for now, at most. 0: wait for an answer. */
   get room(): number {
-    const window = this.isCarried ? Math.min(this.#window, RELAYED_WINDOW) : this.#window;
+    const window = this.isRelayed ? Math.min(this.#window, RELAYED_WINDOW) : this.#window;
     const bytes = Math.min(MAX_REQUEST_BYTES, Math.max(MIN_REQUEST_BYTES, Math.floor(window / REQUESTS_PER_WINDOW)));
     return this.#askedBytes === 0 || this.#askedBytes + bytes <= window ? bytes : 0;
   }

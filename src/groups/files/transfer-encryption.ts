@@ -24,11 +24,11 @@ export function preferredCipher(): number {
 
 /** @param wish of the asker @returns the form, and the sealed bytes */
 export async function seal(
-  wish: number,
+  preferred: number,
   key: Uint8Array,
   bytes: Uint8Array,
 ): Promise<readonly [number, readonly Uint8Array[]]> {
-  if (wish === AES && hasAes()) return [AES, await sealAes(key, NONCE, bytes)];
+  if (preferred === AES && hasAes()) return [AES, await sealAes(key, NONCE, bytes)];
   // A copy, since the sealed bytes are lent, and leave in several messages.
   return [CHACHA, [primitives().seal(key, NONCE, bytes, NONE).slice()]];
 }

@@ -54,8 +54,8 @@ export class HistoryView<T> {
   }
 
   /** Emits a message with `ephemeral: true`, which enters no list. */
-  showEphemeral(passing: EphemeralMessage, nowMs: number): void {
-    const message = this.history.ephemeral(passing, nowMs);
+  showEphemeral(ephemeral: EphemeralMessage, nowMs: number): void {
+    const message = this.history.ephemeral(ephemeral, nowMs);
     if (message !== undefined) this.#new.next(message);
   }
 

@@ -16,6 +16,7 @@ import type { MessageChange, Entry } from '../messages/log.ts';
 import { isUpgradeNotice } from '../lifecycle/upgrade-notice.ts';
 import type { KnownPerson } from '../core/updates.ts';
 import { OlderMessages } from './older-messages.ts';
+import { Senders } from './senders.ts';
 import { CausalOrder, timeOfTie } from '../messages/message-order.ts';
 import { Receipts } from '../messages/receipts.ts';
 import type { ReceiptNumbers } from '../messages/receipts.ts';
@@ -52,20 +53,12 @@ interface Stored<T> {
 
 export { idOf };
 
-type Sender = Message['from'];
-
 export class History<T> {
-  readonly #our: PeerId;
-  readonly #self: Sender;
+  readonly #senders: Senders;
   readonly #report: (event: GroupEvent) => void;
   readonly #stored = new Map<string, Stored<T>>();
   /** The app has got them before the group moved. */
   #seen: ReadonlySet<string> = new Set();
-  /** By device. */
-  #people: ReadonlyMap<PeerId, KnownPerson> = new Map();
-  /** The same without muted people. */
-  #senders: ReadonlyMap<PeerId, Sender> = new Map();
-  #muted: ReadonlySet<PeerId> = new Set();
   #schema: StandardSchemaV1<unknown, T> | undefined;
   #order = new CausalOrder();
   /** What the app may see, in order, and some dropped ones. */
@@ -75,7 +68,7 @@ export class History<T> {
   #shown: readonly Message<T>[] | undefined;
   readonly #changes = new ChangeIndex();
   #receipts = new Receipts(undefined);
-  readonly #copies = new Copies((one, other) => this.#people.get(one) === this.#people.get(other));
+  readonly #copies = new Copies((one, other) => this.#senders.personOf(one) === this.#senders.personOf(other));
   /** The highest number of each author that has come, shown or not. */
   readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
   /** In order. */
@@ -88,8 +81,7 @@ export class History<T> {
 
   /** @param name of our user */
   constructor(our: PeerId, name: string, report: (event: GroupEvent) => void) {
-    this.#our = our;
-    this.#self = { id: our, name, me: true };
+    this.#senders = new Senders(our, name);
     this.#report = report;
   }
 
@@ -122,7 +114,7 @@ export class History<T> {
   }
 
   personOf(device: PeerId): KnownPerson | undefined {
-    return this.#people.get(device);
+    return this.#senders.personOf(device);
   }
 
   /**
@@ -198,11 +190,11 @@ export class History<T> {
   }
 
   /** The app has seen these messages of ours, so they stay in sight until {@link add} brings each of them. */
-  setPending(waiting: readonly PendingMessage[]): void {
+  setPending(pending: readonly PendingMessage[]): void {
     this.#drop(this.#pending.splice(0));
-    this.#pending = waiting.map(({ key, data, at, origin, changes }) => {
+    this.#pending = pending.map(({ key, data, at, origin, changes }) => {
       const entry: Entry = {
-        author: this.#our,
+        author: this.#senders.self.id,
         number: 0,
         at,
         order: at,
@@ -261,11 +253,11 @@ export class History<T> {
 
   /** A person has our user's messages up to these numbers. @returns whether that is news */
   addReceipt(id: PeerId, numbers: ReceiptNumbers): boolean {
-    const person = this.#people.get(id);
-    if (person === undefined || person.devices.includes(this.#our)) return false;
+    const person = this.#senders.personOf(id);
+    if (person === undefined || person.devices.includes(this.#senders.self.id)) return false;
     const ours = Object.entries(numbers).filter(([author]) => this.#senders.get(author as PeerId)?.me === true);
-    const news = this.#receipts.add(person.id, Object.fromEntries(ours));
-    for (const [author, after, upTo] of news) {
+    const advances = this.#receipts.add(person.id, Object.fromEntries(ours));
+    for (const [author, after, upTo] of advances) {
       // The range has gaps, such as the entries of apps, and after a restore it can be far longer than the history.
       const ids =
         upTo - after <= this.#stored.size
@@ -273,7 +265,7 @@ export class History<T> {
           : [...this.#stored.keys()].filter((one) => one.startsWith(author));
       for (const one of ids) if (this.#stored.has(one)) this.#refresh(one);
     }
-    return news.length > 0;
+    return advances.length > 0;
   }
 
   drop(entries: readonly Entry[]): void {
@@ -298,11 +290,8 @@ export class History<T> {
     readonly muted?: ReadonlySet<PeerId>;
     readonly schema?: StandardSchemaV1<unknown, T> | undefined;
   }): readonly Message<T>[] {
-    if (people !== undefined)
-      this.#people = new Map(people.flatMap((person) => person.devices.map((device) => [device, person])));
-    this.#muted = muted ?? this.#muted;
+    this.#senders.update(people, muted);
     this.#schema = schema ?? this.#schema;
-    this.#senders = this.#listSenders();
     this.#readAll();
     return firstShown(this.#list);
   }
@@ -367,17 +356,6 @@ export class History<T> {
       for (const other of this.#copies.affectedBy(id, this.#stored.get(id)?.entry)) this.#refresh(other);
   }
 
-  /** Devices of one person share an object: 10,000 messages need few. */
-  #listSenders(): ReadonlyMap<PeerId, Sender> {
-    const senders = new Map<PeerId, Sender>();
-    for (const { id, name, devices } of new Set(this.#people.values())) {
-      if (this.#muted.has(id)) continue;
-      const sender = { id, name, me: devices.includes(this.#our) };
-      for (const device of devices) senders.set(device, sender);
-    }
-    return senders;
-  }
-
   #readAll(): void {
     const read = [...this.#stored.values()].filter((stored) => this.#read(stored));
     this.#early = [];
@@ -414,13 +392,13 @@ export class History<T> {
     const { author, data, at, order, seenAt = at } = entry;
     stored.rank = entry.number === 0 ? at : this.#order.rankOf(entry);
     // Nobody has let us in yet, and what we wrote before is there already.
-    const from = this.#senders.get(author) ?? (entry.number === 0 ? this.#self : undefined);
+    const from = this.#senders.get(author) ?? (entry.number === 0 ? this.#senders.self : undefined);
     stored.message = undefined;
     if (from === undefined || !isForReaders(entry)) return false;
     if (this.#copies.isHidden(id, entry)) return false;
     const ids = this.#copies.idsOf(id, entry);
     const isByAuthor = (one: Entry): boolean =>
-      this.#senders.get(one.author) === from || this.#ownerOf(one) === this.#ownerOf(entry);
+      this.#senders.get(one.author) === from || this.#senders.ownerOf(one) === this.#senders.ownerOf(entry);
     const change = this.#changes.latest(ids, (one) => isByAuthor(one) && appliesTo(entry, one));
     if (change !== undefined && isFinal(change)) return false;
     const changed = change && this.#validated(change.data, undefined);
@@ -442,20 +420,13 @@ export class History<T> {
     return value !== undefined;
   }
 
-  /** The person who had the device when it wrote this. Changes among siblings outlast a device's change of hands. */
-  #ownerOf({ author, number }: Entry): PeerId {
-    const person = this.#people.get(author);
-    const former = person?.reassigned?.find(({ device }) => device === author)?.former;
-    return former !== undefined && number <= former.upTo ? former.person : (person?.id ?? author);
-  }
-
   /** Puts messages in their places. Nearly always that is the end. */
   #insert(read: Stored<T>[]): void {
     if (read.length === 0) return;
     read.sort(inOrder);
-    let place = this.#list.length;
-    while (place > 0 && inOrder(this.#list[place - 1]!, read[0]!) > 0) place -= 1;
-    const later = this.#list.splice(place);
+    let index = this.#list.length;
+    while (index > 0 && inOrder(this.#list[index - 1]!, read[0]!) > 0) index -= 1;
+    const later = this.#list.splice(index);
     for (const stored of later.length === 0 ? read : [...later, ...read].sort(inOrder)) this.#list.push(stored);
     this.#shown = undefined;
   }
@@ -464,9 +435,9 @@ export class History<T> {
   #isAwaited({ author, data, origin }: Entry): boolean {
     const isCopy = ({ entry }: Stored<T>, i: number): boolean =>
       origin === undefined ? i === 0 && isSame(entry.data, data) : origin === entry.origin;
-    const place = author === this.#our ? this.#pending.findIndex(isCopy) : -1;
-    if (place >= 0) this.#drop(this.#pending.splice(place, 1));
-    return place >= 0;
+    const index = author === this.#senders.self.id ? this.#pending.findIndex(isCopy) : -1;
+    if (index >= 0) this.#drop(this.#pending.splice(index, 1));
+    return index >= 0;
   }
 
   /** They leave the list when the app looks, or when they are most of it. So a full group costs no more for each. */

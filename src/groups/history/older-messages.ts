@@ -48,8 +48,8 @@ export class OlderMessages {
   drop({ author, number }: Pick<Entry, 'author' | 'number'>): void {
     const line = this.lines.get(author);
     if (line === undefined) return;
-    const place = line[0]!.number === number ? 0 : line.findIndex((entry) => entry.number === number);
-    if (place >= 0) this.#shorten(author, () => line.splice(place, 1));
+    const index = line[0]!.number === number ? 0 : line.findIndex((entry) => entry.number === number);
+    if (index >= 0) this.#shorten(author, () => line.splice(index, 1));
   }
 
   #shorten(author: PeerId, shorten: (line: Entry[]) => void): void {

@@ -166,8 +166,8 @@ export class GroupMembers {
     this.#save('roll', [...this.#members.signed(false).values(), ...this.#members.signed(true).values()]);
     this.useSecrets();
     const dropped = this.#port.changed(inside);
-    outcome().news.push({ type: 'people', people: peopleIn(this.#members) });
-    if (hasMoved === false && this.#members.isUpgraded === true) outcome().news.push({ type: 'moved' });
+    outcome().updates.push({ type: 'people', people: peopleIn(this.#members) });
+    if (hasMoved === false && this.#members.isUpgraded === true) outcome().updates.push({ type: 'moved' });
     const wasIn = this.isIn;
     this.isIn = this.#isActive(our);
     if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
@@ -306,6 +306,6 @@ export class GroupMembers {
   }
 
   #warn(event: GroupEvent): void {
-    this.#port.outcome().news.push({ type: 'event', event });
+    this.#port.outcome().updates.push({ type: 'event', event });
   }
 }

@@ -95,9 +95,9 @@ export class AppEntries {
   }
 
   /** Adds the number of our last app entry to whatever we say. */
-  linked(said: MessageFields): MessageFields {
+  linked(fields: MessageFields): MessageFields {
     const previousApp = this.log.lines.get(this.#port.our)?.at(-1)?.number;
-    return previousApp === undefined ? said : Object.assign({}, said, { previousApp });
+    return previousApp === undefined ? fields : Object.assign({}, fields, { previousApp });
   }
 
   added(entry: Entry): void {
@@ -132,7 +132,7 @@ export class AppEntries {
     this.pendingBytes = 0;
     if (this.#added.length + this.#revoked.length > 0 || isComplete !== (this.#wasComplete ?? true)) {
       const added = this.#added.splice(0).filter((entry) => this.log.get(entry.author, entry.number) === entry);
-      this.#port.outcome().news.push({ type: 'apps', added, revoked: this.#revoked });
+      this.#port.outcome().updates.push({ type: 'apps', added, revoked: this.#revoked });
       this.#revoked = [];
     }
     this.#wasComplete = isComplete;
@@ -157,11 +157,13 @@ export class AppEntries {
       summary: () => undefined,
       lacks: () => false,
       request: () => this.#wanted,
-      missing: (wish, maxBytes) => {
+      missing: (request, maxBytes) => {
         // The newest part of each span, so that its first entry names the next hole.
         const list: Uint8Array[] = [];
         let room = maxBytes;
-        for (const [author, after, upTo] of (Array.isArray(wish) ? wish : []).slice(0, MAX_ASKED).filter(isSpan)) {
+        for (const [author, after, upTo] of (Array.isArray(request) ? request : [])
+          .slice(0, MAX_ASKED)
+          .filter(isSpan)) {
           const line = this.log.by(author, after);
           for (let at = lowerBound(line, upTo + 1) - 1; room > 0 && (line[at]?.number ?? after) > after; at -= 1) {
             list.push(line[at]!.signed);

@@ -35,7 +35,7 @@ export interface ForksPort {
   read(list: readonly Uint8Array[]): readonly Entry[];
   /** Numbers that members may have seen must not be used again. */
   forked(): void;
-  append(said: MessageFields): void;
+  append(fields: MessageFields): void;
   /** Asks the neighbours for {@link FORK}. */
   ask(): void;
 }
@@ -108,8 +108,8 @@ export class Forks implements AskedReplica {
     return { author: this.#port.our, from: ours[0]?.number ?? 1, to: this.#upTo, known };
   }
 
-  missing(wish: unknown, maxBytes: number): Uint8Array | undefined {
-    const { author, from, to, known } = isRecord(wish) ? wish : ({} as Record<string, unknown>);
+  missing(request: unknown, maxBytes: number): Uint8Array | undefined {
+    const { author, from, to, known } = isRecord(request) ? request : ({} as Record<string, unknown>);
     if (!isPeerId(author) || typeof from !== 'number' || typeof to !== 'number' || !Array.isArray(known))
       return undefined;
     const range = this.#port.log.entriesBy(author).filter(({ number }) => number >= from && number <= to);

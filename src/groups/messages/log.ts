@@ -57,8 +57,8 @@ export function messageFieldsIn(
   const plain = changes === undefined ? { data } : { data, changes };
   const isLinked =
     Number.isSafeInteger(previous) && (previous as number) > 0 && (previous as number) < (number as number);
-  const said = isLinked ? Object.assign(plain, { previousApp: previous as number }) : plain;
-  return typeof origin === 'string' && origin !== '' ? { ...said, origin } : said;
+  const fields = isLinked ? Object.assign(plain, { previousApp: previous as number }) : plain;
+  return typeof origin === 'string' && origin !== '' ? { ...fields, origin } : fields;
 }
 
 function fieldsOf({ id, isTakenBack, hash, origin }: MessageChange): readonly unknown[] {
@@ -72,8 +72,8 @@ function changeIn([id, isTakenBack, hash, origin]: readonly unknown[]): MessageC
   return typeof origin === 'string' && origin !== '' ? { ...change, origin } : change;
 }
 
-export function isTakeBack(said: Pick<MessageFields, 'changes'>): boolean {
-  return said.changes?.isTakenBack === true && !isOfApp(said);
+export function isTakeBack(fields: Pick<MessageFields, 'changes'>): boolean {
+  return fields.changes?.isTakenBack === true && !isOfApp(fields);
 }
 
 /** A message as this device stores it. */
@@ -261,7 +261,7 @@ export class MessageLog {
   restore(
     author: PeerId,
     entries: readonly (Entry | ClosedBlock<Entry>)[],
-    hasLater: boolean,
+    hasExtended: boolean,
     isApp?: (entry: Entry) => boolean,
   ): void {
     const last = this.#countsUpTo(author);
@@ -295,7 +295,7 @@ export class MessageLog {
     this.#resize(line, line.entries.length, bytes);
     line.gaps = gaps;
     if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
-    this.hasExtended ||= hasLater;
+    this.hasExtended ||= hasExtended;
     // Between gaps, those of an author are in order.
     this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
     if (line.high > 0) this.#lines.set(author, line);
@@ -379,11 +379,11 @@ export class MessageLog {
   }
 
   /** @param isFirst for a member with the first version: messages that it cannot read are gaps */
-  summary(isFirst: boolean = false): VersionVector {
+  summary(isLegacy: boolean = false): VersionVector {
     let room = MAX_SUMMARY_GAPS;
     return Object.fromEntries(
       [...this.#lines].map(([author, line]) => {
-        const gaps = isFirst ? gapsForLegacy(line) : line.gaps;
+        const gaps = isLegacy ? gapsForLegacy(line) : line.gaps;
         const count = Math.min(gaps.length, room, MAX_GAPS);
         room -= count;
         return [author, summaryOf(line, gaps, count)];
@@ -414,7 +414,7 @@ export class MessageLog {
    * fit. A cut falls on the end of a block if that keeps half of them, so that the receiver saves none singly.
    * @param isFirst without those that the first version cannot read
    */
-  missing(theirs: unknown, maxBytes: number, isFirst: boolean = false): readonly Entry[] {
+  missing(theirs: unknown, maxBytes: number, isLegacy: boolean = false): readonly Entry[] {
     const lines = linesOf(theirs);
     const found: Entry[] = [];
     let bytes = 0;
@@ -422,7 +422,7 @@ export class MessageLog {
       const line = lines.get(author) ?? NOTHING;
       // Goes over our own messages, never over a range that somebody names.
       for (const entry of this.entriesBy(author, Math.min(line.high, ...line.gaps.map(([from]) => from - 1)))) {
-        if (has(line, entry.number) || (isFirst && entry.isExtended === true)) continue;
+        if (has(line, entry.number) || (isLegacy && entry.isExtended === true)) continue;
         bytes += entry.signed.length;
         if (bytes > maxBytes && found.length > 0) {
           const end = 1 + found.findLastIndex((one) => one.author === author && one.number % BLOCK === 0);
@@ -482,9 +482,7 @@ function has({ floor, high, gaps }: Line, number: number): boolean {
 
 /** The gaps of a line without the messages of later versions. */
 function gapsForLegacy({ gaps, entries }: StoredLine): readonly Range[] {
-  const hidden = entries.flatMap(({ number, isExtended: isLater }): Range[] =>
-    isLater === true ? [[number, number]] : [],
-  );
+  const hidden = entries.flatMap(({ number, isExtended }): Range[] => (isExtended === true ? [[number, number]] : []));
   return joined([...gaps, ...hidden]);
 }
 

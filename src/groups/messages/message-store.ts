@@ -68,12 +68,12 @@ export class MessageStore {
     log: MessageLog,
     members: MembershipLog,
     protocol: GroupProtocol,
-    keep: Retention,
+    retention: Retention,
     outcome: () => EventOutcome,
     { saved, contexts, maxSavedBytes, tombstonesChanged: retracted, erased }: Stored,
   ) {
     [this.#our, this.#log, this.#members, this.#protocol] = [our, log, members, protocol];
-    [this.#retention, this.#outcome] = [keep, outcome];
+    [this.#retention, this.#outcome] = [retention, outcome];
     this.blocks = new Blocks({
       get: (author, number) => log.get(author, number),
       save: (key, value) => this.#save(key, value),
@@ -150,7 +150,7 @@ export class MessageStore {
     const bytes = Math.floor(this.#log.bytes * STILL_FITS);
     const isFull = bytes < MIN_RETAINED_BYTES || this.#retention.isFull === true;
     const reason = `this device is full, so it ${isFull ? 'stores no messages of others' : 'stores fewer messages'}`;
-    this.#outcome().news.push({ type: 'event', event: { name: 'not-saved', reason } });
+    this.#outcome().updates.push({ type: 'event', event: { name: 'not-saved', reason } });
     return { ...this.#retention, ...(isFull ? { isFull } : { bytes }) };
   }
 
@@ -173,17 +173,17 @@ export class MessageStore {
       if (!isOfApp(entry)) this.#fresh.push(entry);
       return false;
     }
-    const { hasExtended: hasLater } = this.#log;
+    const { hasExtended } = this.#log;
     const hasRoom = !isOfApp(entry) || author === this.#our || this.apps.hasRoomFor(entry);
     if (!this.#log.add(entry, hasRoom)) return false;
     if (!hasRoom) return true;
     this.voids?.changed([entry]);
-    if (this.#log.hasExtended && !hasLater) this.#save(HAS_EXTENDED, true);
+    if (this.#log.hasExtended && !hasExtended) this.#save(HAS_EXTENDED, true);
     this.blocks.save(author, number, bytes.length);
     this.#eraser?.stored(entry);
     if (isOfApp(entry)) this.apps.added(entry);
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
-    if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().news.push({ type: 'moved' });
+    if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().updates.push({ type: 'moved' });
     const before = this.#log.get(author, number - 1);
     if (follows === undefined || follows !== before?.signed) this.#compare(before, entry);
     this.#compare(entry, this.#log.get(author, number + 1));
@@ -217,7 +217,7 @@ export class MessageStore {
 
   #notifyFresh(): void {
     if (this.#replaced.length > 0) this.#notifyDropped(this.#replaced.splice(0));
-    if (this.#fresh.length > 0) this.#outcome().news.push({ type: 'messages', entries: this.#fresh.splice(0) });
+    if (this.#fresh.length > 0) this.#outcome().updates.push({ type: 'messages', entries: this.#fresh.splice(0) });
   }
 
   /** Each message names the one before it. */
@@ -226,7 +226,7 @@ export class MessageStore {
     this.#save(brokenKey(after.author), before.number);
     const person = this.#members.members.get(after.author)?.person ?? after.author;
     const reason = `signed two different messages with the number ${before.number}`;
-    this.#outcome().news.push({ type: 'event', event: { name: 'two-faced', person, reason } });
+    this.#outcome().updates.push({ type: 'event', event: { name: 'two-faced', person, reason } });
   }
 
   /** To the app, the message is dropped and an erased one comes, so that no cache holds on to the content. */
@@ -289,7 +289,7 @@ export class MessageStore {
     if (entries.length === 0) return;
     const dropped = new Set(entries);
     this.#fresh = this.#fresh.filter((entry) => !dropped.has(entry));
-    this.#outcome().news.push({ type: 'dropped', entries });
+    this.#outcome().updates.push({ type: 'dropped', entries });
   }
 
   #save(key: string, value: unknown): void {
@@ -306,6 +306,8 @@ function seen(given: Entry, seenAt: number): Entry {
   return { author, number, at, order, data, link, signed, seenAt };
 }
 
-function isRare({ origin, takeBack, isBlank, isExtended: isLater, size }: Entry): boolean {
-  return origin !== undefined || takeBack !== undefined || isBlank === true || isLater === true || size !== undefined;
+function isRare({ origin, takeBack, isBlank, isExtended, size }: Entry): boolean {
+  return (
+    origin !== undefined || takeBack !== undefined || isBlank === true || isExtended === true || size !== undefined
+  );
 }

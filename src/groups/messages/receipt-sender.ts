@@ -37,9 +37,9 @@ export class ReceiptSender {
   }
 
   /** Call it right after an event: by the time that it is on disk, the log may hold messages that are not. */
-  dueFor(news: readonly GroupUpdate[]): DueReceipts {
+  dueFor(updates: readonly GroupUpdate[]): DueReceipts {
     const due = new Map<PeerId, readonly number[] | undefined>();
-    for (const one of news)
+    for (const one of updates)
       if (one.type === 'messages')
         for (const { author } of one.entries)
           if (author !== this.#port.our && !due.has(author)) due.set(author, this.#port.lineFor(author));

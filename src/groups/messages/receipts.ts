@@ -54,12 +54,15 @@ export class Receipts {
   /** @returns what this person did not have before: of each author, after the first number up to the last */
   add(person: PeerId, numbers: ReceiptNumbers): readonly (readonly [author: PeerId, after: number, upTo: number])[] {
     const before = this.#byPerson.get(person) ?? {};
-    const news = (Object.entries(numbers) as [PeerId, number][])
+    const advances = (Object.entries(numbers) as [PeerId, number][])
       .map(([author, upTo]) => [author, before[author] ?? 0, upTo] as const)
       .filter(([, after, upTo]) => upTo > after);
-    if (news.length > 0)
-      this.#byPerson.set(person, { ...before, ...Object.fromEntries(news.map(([author, , upTo]) => [author, upTo])) });
-    return news;
+    if (advances.length > 0)
+      this.#byPerson.set(person, {
+        ...before,
+        ...Object.fromEntries(advances.map(([author, , upTo]) => [author, upTo])),
+      });
+    return advances;
   }
 
   /** The people who have that message of ours. */

@@ -15,9 +15,9 @@ export class SavedEntry implements Entry {
   readonly #run: SavedRun;
   #entry: Entry | undefined;
 
-  constructor(place: SavedRun, number: number) {
+  constructor(run: SavedRun, number: number) {
     this.number = number;
-    this.#run = place;
+    this.#run = run;
   }
 
   get author(): PeerId {

@@ -76,9 +76,9 @@ export class Tombstones implements SetReplica {
   merge(bytes: Uint8Array): boolean {
     const list = listOf(bytes).filter((one) => fits(one) && !this.#all.has(shortHashOfMessage(one)));
     const genuine = this.#port.read(list.slice(0, MAX_TOMBSTONES));
-    const news = this.retain(genuine.filter(({ author }) => this.#port.personOf(author) !== undefined));
-    this.#port.came(news);
-    return news.length > 0;
+    const added = this.retain(genuine.filter(({ author }) => this.#port.personOf(author) !== undefined));
+    this.#port.came(added);
+    return added.length > 0;
   }
 
   /** The same choice at every member, so that all end with the same set. */

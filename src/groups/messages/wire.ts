@@ -58,21 +58,21 @@ export interface MessageCodec {
    */
   entriesIn(list: readonly Uint8Array[], contexts: readonly Uint8Array[]): readonly Entry[];
   /** Signs a new message. */
-  signed(position: Position, said: MessageFields, sign: (body: unknown) => Uint8Array): Entry;
+  signed(position: Position, fields: MessageFields, sign: (body: unknown) => Uint8Array): Entry;
 }
 
 /** The format of group protocol v1: number, time, data and link. The time is also the place in the order. */
 export const TIMED_MESSAGES: MessageCodec = {
   entryOf: timedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
-  signed: (position, said, sign) => inlineEntry({ ...position, at: position.order }, said, sign),
+  signed: (position, fields, sign) => inlineEntry({ ...position, at: position.order }, fields, sign),
 };
 
 /** The format of v2, which adds a Lamport timestamp and the optional fields of {@link MessageFields}. It also reads v1's. */
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
-  signed: (position, said, sign) => inlineEntry(position, withShortChange(said), sign, position.order),
+  signed: (position, fields, sign) => inlineEntry(position, withShortChange(fields), sign, position.order),
 };
 
 function timedEntryOf(signed: Uint8Array): Entry | undefined {
@@ -122,13 +122,13 @@ export function entryIn(
 /** Signs a message whose data are among its signed fields. */
 function inlineEntry(
   position: Position,
-  said: MessageFields,
+  fields: MessageFields,
   sign: (body: unknown) => Uint8Array,
   ...count: number[]
 ): Entry {
   const { number, at, before } = position;
   const link = linkTo(before?.signed);
-  return ownEntry(position, said, link, sign(messageBody(number, at, said.data, said, link, ...count)));
+  return ownEntry(position, fields, link, sign(messageBody(number, at, fields.data, fields, link, ...count)));
 }
 
 /** The entry of a message that this device has just signed. A spread of `said` would take V8's slow path. */
@@ -139,11 +139,11 @@ export function ownEntry(position: Position, said: MessageFields, link: Uint8Arr
 }
 
 /** A change of v2 has only the start of its target's hash, and not the target's origin. */
-function withShortChange(said: MessageFields): MessageFields {
-  if (said.changes === undefined) return said;
-  const { id, isTakenBack, hash } = said.changes;
+function withShortChange(fields: MessageFields): MessageFields {
+  if (fields.changes === undefined) return fields;
+  const { id, isTakenBack, hash } = fields.changes;
   return {
-    ...said,
+    ...fields,
     changes: { id, isTakenBack, ...(hash !== undefined && { hash: hash.slice(0, CHANGE_HASH_DIGITS) }) },
   };
 }

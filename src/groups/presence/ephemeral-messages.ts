@@ -85,11 +85,11 @@ export class EphemeralMessages {
   /** A sign of life, with the number of our last message. */
   sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined, nowMs: number): void {
     const { our, sync, maxRumorBytes } = this.#port;
-    const sign = this.heartbeats.next(our, status, plan, sync.neighbours);
+    const heartbeat = this.heartbeats.next(our, status, plan, sync.neighbours);
     // Beside a large status, statements wait for a later sign. Neighbours get them by anti-entropy anyway.
-    const fits = !('statements' in sign) || encodePayload(sign).length + ENVELOPE_BYTES <= maxRumorBytes;
-    const isRoutine = plan?.isRoutine === true && !('statements' in sign) && isSame(status, this.#status);
-    this.send('here', fits ? sign : { ...sign, statements: undefined }, nowMs, isRoutine);
+    const fits = !('statements' in heartbeat) || encodePayload(heartbeat).length + ENVELOPE_BYTES <= maxRumorBytes;
+    const isRoutine = plan?.isRoutine === true && !('statements' in heartbeat) && isSame(status, this.#status);
+    this.send('here', fits ? heartbeat : { ...heartbeat, statements: undefined }, nowMs, isRoutine);
     this.#status = status;
     if (fits && this.#port.outcome().published.length > 0) this.heartbeats.sent();
   }
@@ -102,26 +102,30 @@ export class EphemeralMessages {
    */
   receive(bytes: Uint8Array, nowMs: number, from?: PeerId): boolean {
     const { our, members } = this.#port;
-    const passing = authorOf(bytes) === from || this.#port.isGenuine(bytes) ? ephemeralOf(bytes) : undefined;
-    if (passing === undefined || !this.#isWelcome(passing, nowMs)) return false;
-    const { author, kind } = passing;
+    const ephemeral = authorOf(bytes) === from || this.#port.isGenuine(bytes) ? ephemeralOf(bytes) : undefined;
+    if (ephemeral === undefined || !this.#isWelcome(ephemeral, nowMs)) return false;
+    const { author, kind } = ephemeral;
     const isMember = members.isIn(author);
     if (isMember && kind === 'gone') this.heartbeats.left(author);
-    const teller = isMember && kind === 'here' ? this.#receiveHeartbeat(passing, nowMs) : undefined;
-    this.#notify({ type: 'now', passing });
+    const teller = isMember && kind === 'here' ? this.#receiveHeartbeat(ephemeral, nowMs) : undefined;
+    this.#notify({ type: 'now', message: ephemeral });
     if (teller !== our || !members.mayRead(author)) return true;
-    const signs = encodePayload(this.heartbeats.all(author, nowMs));
-    this.#port.give(author, { type: 'give', name: HEARTBEATS, part: 0, of: 1, bytes: signs });
+    const heartbeats = encodePayload(this.heartbeats.all(author, nowMs));
+    this.#port.give(author, { type: 'give', name: HEARTBEATS, part: 0, of: 1, bytes: heartbeats });
     return true;
   }
 
   /** A neighbour gives us the last signs of those who were there before us. */
-  receiveForwarded(signs: readonly Uint8Array[], nowMs: number): void {
-    for (const passing of signs.flatMap((one) => (this.#port.isGenuine(one) ? (ephemeralOf(one) ?? []) : []))) {
-      if (passing.kind !== 'here' || !this.#port.members.isIn(passing.author) || !this.heartbeats.isNewer(passing))
+  receiveForwarded(heartbeats: readonly Uint8Array[], nowMs: number): void {
+    for (const ephemeral of heartbeats.flatMap((one) => (this.#port.isGenuine(one) ? (ephemeralOf(one) ?? []) : []))) {
+      if (
+        ephemeral.kind !== 'here' ||
+        !this.#port.members.isIn(ephemeral.author) ||
+        !this.heartbeats.isNewer(ephemeral)
+      )
         continue;
-      this.#receiveHeartbeat(passing, nowMs);
-      this.#notify({ type: 'now', passing: { ...passing, kind: 'told' } });
+      this.#receiveHeartbeat(ephemeral, nowMs);
+      this.#notify({ type: 'now', message: { ...ephemeral, kind: 'told' } });
     }
   }
 
@@ -134,15 +138,15 @@ export class EphemeralMessages {
   }
 
   /** @returns who shall tell the author who is there */
-  #receiveHeartbeat(passing: EphemeralMessage, nowMs: number): unknown {
-    const { version, statements, teller } = this.heartbeats.receive(passing, nowMs);
-    this.#port.sync.speaks(passing.author, version);
-    const news = statements.filter((one) => !this.#port.members.knows(this.#port.members.idOf(one)));
-    if (news.length > 0) this.#port.learn(news.filter((one) => this.#port.isGenuine(one)));
+  #receiveHeartbeat(ephemeral: EphemeralMessage, nowMs: number): unknown {
+    const { version, statements, teller } = this.heartbeats.receive(ephemeral, nowMs);
+    this.#port.sync.speaks(ephemeral.author, version);
+    const unknown = statements.filter((one) => !this.#port.members.knows(this.#port.members.idOf(one)));
+    if (unknown.length > 0) this.#port.learn(unknown.filter((one) => this.#port.isGenuine(one)));
     return teller;
   }
 
-  #notify(news: GroupUpdate): void {
-    this.#port.outcome().news.push(news);
+  #notify(unknown: GroupUpdate): void {
+    this.#port.outcome().updates.push(unknown);
   }
 }

@@ -83,12 +83,12 @@ export class HeartbeatTracker {
    * @returns its version, at most every few seconds its statements, and whom it asks who is there
    */
   receive(
-    sign: EphemeralMessage,
+    heartbeat: EphemeralMessage,
     nowMs: number,
   ): { readonly version: number; readonly statements: readonly Uint8Array[]; readonly teller: unknown } {
-    const { author, data } = sign;
+    const { author, data } = heartbeat;
     const { high, version, statements, teller } = fieldsOf(data);
-    this.remember(sign, nowMs);
+    this.remember(heartbeat, nowMs);
     if (typeof high === 'number') this.#claims.set(author, high);
     if (typeof version !== 'number') return { version: 1, statements: [], teller };
     const takenMs = this.#statementsTakenMs.get(author);

@@ -33,10 +33,10 @@ export class Heartbeats {
   readonly #port: Pick<HandlePort, 'our' | 'clock'>;
   readonly #reported: ReportedState;
 
-  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, standing: ReportedState) {
+  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, reported: ReportedState) {
     this.#group = group;
     this.#port = port;
-    this.#reported = standing;
+    this.#reported = reported;
     this.presence = new Presence(port.our);
     this.status = new OwnStatus({
       clock: port.clock,
@@ -81,10 +81,10 @@ export class Heartbeats {
 
   #send(isNew: boolean): Promise<void> {
     const plan = this.presence.next(isNew, this.#port.clock.now());
-    const said = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
+    const data = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
     // The others forget what we showed, so it is shown again.
     if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
-    return said;
+    return data;
   }
 
   #listOnline(but?: PeerId): void {

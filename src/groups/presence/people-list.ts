@@ -25,9 +25,9 @@ export class PeopleList {
       .filter(({ isIn }) => isIn)
       .map(({ id, name, role = 'member', inside: devices }): Person => {
         const me = devices.includes(our);
-        const sign = me ? { status } : presence.statusOf(devices, nowMs);
-        const online = sign !== undefined;
-        return { id, name, me, role, devices, online, muted: muted.has(id), status: sign?.status ?? null };
+        const heartbeat = me ? { status } : presence.statusOf(devices, nowMs);
+        const online = heartbeat !== undefined;
+        return { id, name, me, role, devices, online, muted: muted.has(id), status: heartbeat?.status ?? null };
       });
     const before = this.people$.value;
     const isSame =

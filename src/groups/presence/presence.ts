@@ -80,12 +80,12 @@ export class Presence {
    * A device gives a sign of life.
    * @returns whether to answer with one of ours
    */
-  receive(device: PeerId, said: unknown, nowMs: number): boolean {
+  receive(device: PeerId, data: unknown, nowMs: number): boolean {
     const wasAway = !this.isOnline(device, nowMs);
-    const { nextMs } = this.came(device, said, nowMs);
+    const { nextMs } = this.came(device, data, nowMs);
     // Nobody tells a newcomer with the first version who else is there.
     const isWaiting = wasAway && nextMs === undefined && this.#heartbeats.size <= MAX_ANSWERS;
-    const { asks } = fieldsOf(said);
+    const { asks } = fieldsOf(data);
     if (!Array.isArray(asks)) return isWaiting;
     const asked = asks.slice(0, MAX_ASKED) as readonly PeerId[];
     this.#ask(asked, nowMs);
@@ -96,11 +96,11 @@ export class Presence {
   }
 
   /** A device is there, as it says itself, or somebody who has its last sign. */
-  came(device: PeerId, said: unknown, nowMs: number): LastHeartbeat {
+  came(device: PeerId, data: unknown, nowMs: number): LastHeartbeat {
     this.#followClock(nowMs);
-    const { status = null, nextMs } = fieldsOf(said);
+    const { status = null, nextMs } = fieldsOf(data);
     const isPlanned = typeof nextMs === 'number' && nextMs >= HEARTBEAT_MS && nextMs <= MAX_NEXT_MS;
-    const sign: LastHeartbeat = {
+    const heartbeat: LastHeartbeat = {
       atMs: nowMs,
       status,
       nextMs: isPlanned ? nextMs : undefined,
@@ -108,9 +108,9 @@ export class Presence {
       askedMs: undefined,
     };
     this.#heartbeats.delete(device);
-    if (device !== this.#our) this.#heartbeats.set(device, sign);
+    if (device !== this.#our) this.#heartbeats.set(device, heartbeat);
     keepNewest(this.#heartbeats, MAX_DEVICES);
-    return sign;
+    return heartbeat;
   }
 
   /** A new neighbour shows this, and does not say when its next sign comes. */
@@ -121,8 +121,8 @@ export class Presence {
   /** The link to a device has ended. Perhaps it is still there, so the next sign asks for it. */
   lost(device: PeerId, nowMs: number): void {
     this.#followClock(nowMs);
-    const sign = this.#heartbeats.get(device);
-    if (sign !== undefined) sign.lateMs = Math.min(sign.lateMs, nowMs);
+    const heartbeat = this.#heartbeats.get(device);
+    if (heartbeat !== undefined) heartbeat.lateMs = Math.min(heartbeat.lateMs, nowMs);
   }
 
   /** We have no link any more. Those whom we do not hear again soon are offline for us. */
@@ -159,10 +159,10 @@ export class Presence {
 
   isOnline(device: PeerId, nowMs: number): boolean {
     this.#followClock(nowMs);
-    const sign = this.#heartbeats.get(device);
-    if (sign === undefined) return false;
-    if (sign.nextMs === undefined) return nowMs < sign.atMs + LEGACY_ALIVE_MS;
-    return sign.askedMs === undefined || nowMs < sign.askedMs + ANSWER_MS;
+    const heartbeat = this.#heartbeats.get(device);
+    if (heartbeat === undefined) return false;
+    if (heartbeat.nextMs === undefined) return nowMs < heartbeat.atMs + LEGACY_ALIVE_MS;
+    return heartbeat.askedMs === undefined || nowMs < heartbeat.askedMs + ANSWER_MS;
   }
 
   /** Whether a device with the first version is there. It forgets what it does not hear again and again. */
@@ -172,10 +172,10 @@ export class Presence {
 
   /** The last status of somebody with these devices; `undefined` if all of them are offline. */
   statusOf(devices: readonly PeerId[], nowMs: number): { readonly status: unknown } | undefined {
-    const signs = devices
+    const heartbeats = devices
       .filter((device) => this.isOnline(device, nowMs))
       .map((device) => this.#heartbeats.get(device)!);
-    return signs.sort((a, b) => a.atMs - b.atMs).at(-1);
+    return heartbeats.sort((a, b) => a.atMs - b.atMs).at(-1);
   }
 
   /** How long we may be silent, in ms. */
@@ -187,8 +187,8 @@ export class Presence {
 
   #ask(devices: readonly PeerId[], nowMs: number): void {
     for (const device of devices) {
-      const sign = this.#heartbeats.get(device);
-      if (sign !== undefined) sign.askedMs ??= nowMs;
+      const heartbeat = this.#heartbeats.get(device);
+      if (heartbeat !== undefined) heartbeat.askedMs ??= nowMs;
     }
   }
 
@@ -207,17 +207,17 @@ export class Presence {
     // Nobody knows how much time has passed, so a sign is due, and it asks for all.
     const isJump = backMs > JITTER_MS;
     this.#sentMs = isJump || this.#sentMs === undefined ? undefined : this.#sentMs - backMs;
-    for (const sign of this.#heartbeats.values()) {
-      sign.atMs -= backMs;
-      sign.lateMs = isJump ? nowMs : sign.lateMs - backMs;
-      if (sign.askedMs !== undefined) sign.askedMs -= backMs;
+    for (const heartbeat of this.#heartbeats.values()) {
+      heartbeat.atMs -= backMs;
+      heartbeat.lateMs = isJump ? nowMs : heartbeat.lateMs - backMs;
+      if (heartbeat.askedMs !== undefined) heartbeat.askedMs -= backMs;
     }
   }
 }
 
 /** What a sign of life says. A member may have said anything. */
-export function fieldsOf(said: unknown): Readonly<Record<string, unknown>> {
-  return (said ?? {}) as Readonly<Record<string, unknown>>;
+export function fieldsOf(data: unknown): Readonly<Record<string, unknown>> {
+  return (data ?? {}) as Readonly<Record<string, unknown>>;
 }
 
 /** Whether a sign of life is the first one after a time alone. */

@@ -41,7 +41,7 @@ export class VoidFilter {
 
   #filtered(news: GroupUpdate, before: VoidRanges): GroupUpdate | readonly GroupUpdate[] {
     if (news.type === 'now')
-      return news.passing.kind === 'message' && this.#voids.silences(news.passing.author) ? [] : news;
+      return news.message.kind === 'message' && this.#voids.silences(news.message.author) ? [] : news;
     if (news.type === 'apps')
       return { ...news, added: this.visible(news.added), revoked: news.revoked.filter((one) => !before.hides(one)) };
     if (news.type !== 'messages') return news;

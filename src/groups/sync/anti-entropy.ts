@@ -476,8 +476,8 @@ export class AntiEntropy {
   /** The members or their secrets changed. So other messages may count now. */
   #recheck(neighbours: Iterable<Neighbour> = this.#neighbours.values()): void {
     for (const { has } of neighbours)
-      for (const [name, { summary, unmerged: news }] of has) {
-        has.set(name, { summary, unmerged: news === UNKNOWN ? UNKNOWN : summary });
+      for (const [name, { summary, unmerged }] of has) {
+        has.set(name, { summary, unmerged: unmerged === UNKNOWN ? UNKNOWN : summary });
         this.#open.add(name);
       }
   }
@@ -514,9 +514,9 @@ export class AntiEntropy {
     const replica = this.#replicas.get(name);
     if (replica === undefined || this.#asked.has(name)) return;
     for (const [peer, { has, version }] of this.#neighbours) {
-      const { summary, unmerged: news } = has.get(name) ?? {};
-      if (news === undefined) continue;
-      if (news !== UNKNOWN && !replica.lacks(news)) {
+      const { summary, unmerged } = has.get(name) ?? {};
+      if (unmerged === undefined) continue;
+      if (unmerged !== UNKNOWN && !replica.lacks(unmerged)) {
         has.set(name, { summary, unmerged: undefined });
         continue;
       }
@@ -524,7 +524,7 @@ export class AntiEntropy {
       return this.#port.send(peer, {
         type: 'want',
         name,
-        summary: requestFor(replica, version === 1 ? UNKNOWN : news),
+        summary: requestFor(replica, version === 1 ? UNKNOWN : unmerged),
       });
     }
   }
@@ -536,8 +536,8 @@ export class AntiEntropy {
 
   /** In parts, since a thousand documents do not fit one message. */
   #sendHave(to: PeerId, summaries: Readonly<Record<string, unknown>>): void {
-    const isFirst = this.#neighbours.get(to)?.version === 1;
-    for (const part of inParts(isFirst ? this.#forLegacy(summaries) : summaries))
+    const isLegacy = this.#neighbours.get(to)?.version === 1;
+    for (const part of inParts(isLegacy ? this.#forLegacy(summaries) : summaries))
       this.#port.send(to, { type: 'have', summaries: part });
   }
 
@@ -554,10 +554,10 @@ export class AntiEntropy {
   /** Sends as many parts as there is room for. */
   #sendParts(to: PeerId, neighbour: Neighbour): void {
     while (neighbour.sent < WINDOW) {
-      const [wish] = neighbour.queue.length === 0 ? neighbour.wants : [];
-      if (wish !== undefined) {
-        neighbour.wants.delete(wish[0]);
-        neighbour.queue = this.#partsFor(to, wish[0], wish[1]);
+      const [request] = neighbour.queue.length === 0 ? neighbour.wants : [];
+      if (request !== undefined) {
+        neighbour.wants.delete(request[0]);
+        neighbour.queue = this.#partsFor(to, request[0], request[1]);
       }
       const next = neighbour.queue.shift();
       if (next === undefined) return;

@@ -40,10 +40,10 @@ export class GroupMap {
     const maxBytes = credentials.purpose === undefined ? MAX_BYTES : MAX_OWN_BYTES;
     this.#port = port;
     const changed = (added: readonly MapEntry[], dropped: readonly MapEntry[]): void => {
-      const { saves, news } = port.outcome();
+      const { saves, updates } = port.outcome();
       for (const entry of added) saves.push([keyOf(entry), entry.signed]);
       for (const entry of dropped) saves.push([keyOf(entry), undefined]);
-      news.push({ type: 'map', map: this.values });
+      updates.push({ type: 'map', map: this.values });
       port.changed([...added, ...dropped].map(({ key }) => key));
     };
     const mayWrite = (device: PeerId): boolean => members.isIn(device);

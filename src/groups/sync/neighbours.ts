@@ -68,9 +68,9 @@ export class Neighbours {
     });
     this.packets = new Packets({
       isLegacy: (peer) => this.sync.versionOf(peer) === 1,
-      send: (to, content, isGift) => {
+      send: (to, content, hasDelta) => {
         const sealed = ring.seal('sync', content);
-        return sealed !== undefined && event.outcome.told.push({ to, sealed, isGift }) > 0;
+        return sealed !== undefined && event.outcome.unicasts.push({ to, sealed, hasDelta }) > 0;
       },
     });
     this.sync = new AntiEntropy(this.#syncPort(), protocol.firstReplicas);
@@ -99,8 +99,8 @@ export class Neighbours {
   }
 
   delivered(peer: PeerId): void {
-    const gifts = this.packets.delivered(peer);
-    for (let i = 0; i < gifts; i += 1) this.sync.delivered(peer);
+    const parts = this.packets.delivered(peer);
+    for (let i = 0; i < parts; i += 1) this.sync.delivered(peer);
   }
 
   received(from: PeerId, sealed: Uint8Array): void {
@@ -159,7 +159,8 @@ export class Neighbours {
 
   /** The last step of each event: notes what keepers have, and encrypts the packets. */
   flush(): void {
-    for (const news of this.#port.event.outcome.news) if (news.type === 'keepers') this.#goodbye.keepers = news.keepers;
+    for (const update of this.#port.event.outcome.updates)
+      if (update.type === 'keepers') this.#goodbye.keepers = update.keepers;
     for (const peer of this.packets.waiting.keys()) this.packets.send(peer);
   }
 
@@ -191,7 +192,7 @@ export class Neighbours {
 
   /** Hands the app a neighbour's unsigned word in the shape of an ephemeral message. */
   #notify(author: PeerId, kind: string, data: unknown): void {
-    this.#port.event.notify({ type: 'now', passing: { author, kind, number: 0, data } });
+    this.#port.event.notify({ type: 'now', message: { author, kind, number: 0, data } });
   }
 
   #syncPort(): AntiEntropyPort {

@@ -9,7 +9,7 @@ export interface PacketsPort {
   /** A neighbour with the first version reads one message at a time. */
   isLegacy(peer: PeerId): boolean;
   /** @param isGift call {@link Packets.delivered} once it is there */
-  send(to: PeerId, content: Uint8Array, isGift: boolean): boolean;
+  send(to: PeerId, content: Uint8Array, hasDelta: boolean): boolean;
 }
 
 interface Packet {
@@ -32,7 +32,7 @@ export class Packets {
     this.#port = port;
   }
 
-  add(to: PeerId, message: SyncMessage, isGift: boolean = message.type === 'give'): void {
+  add(to: PeerId, message: SyncMessage, hasDelta: boolean = message.type === 'give'): void {
     const bytes = encodePayload(message);
     const before = this.waiting.get(to);
     if (before !== undefined && before.bytes + bytes.length > PART_BYTES) this.send(to);
@@ -40,7 +40,7 @@ export class Packets {
     this.waiting.set(to, next);
     next.messages.push(bytes);
     next.bytes += bytes.length + OVERHEAD_BYTES;
-    if (isGift) next.parts += 1;
+    if (hasDelta) next.parts += 1;
     if (this.#port.isLegacy(to)) this.send(to);
   }
 
@@ -54,9 +54,9 @@ export class Packets {
   }
 
   send(to: PeerId): void {
-    const { messages, parts: gifts } = this.waiting.get(to)!;
+    const { messages, parts } = this.waiting.get(to)!;
     this.waiting.delete(to);
-    const isSent = this.#port.send(to, packetOf(messages), gifts > 0);
-    if (isSent && gifts > 0) this.#partsInFlight.set(to, [...(this.#partsInFlight.get(to) ?? []), gifts]);
+    const isSent = this.#port.send(to, packetOf(messages), parts > 0);
+    if (isSent && parts > 0) this.#partsInFlight.set(to, [...(this.#partsInFlight.get(to) ?? []), parts]);
   }
 }

@@ -43,9 +43,9 @@ export function membershipReplicas(
         return packed(isForLater ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
-        const news = listOf(bytes).filter((one) => !members.has(members.idOf(one)));
-        const isChanged = merge(news.slice(0, MAX_STATEMENTS).filter((one) => hasValidSignature(contexts, one)));
-        members.noteReceived(news.map((one) => members.idOf(one)));
+        const fresh = listOf(bytes).filter((one) => !members.has(members.idOf(one)));
+        const isChanged = merge(fresh.slice(0, MAX_STATEMENTS).filter((one) => hasValidSignature(contexts, one)));
+        members.noteReceived(fresh.map((one) => members.idOf(one)));
         return isChanged;
       },
     };
@@ -54,15 +54,15 @@ export function membershipReplicas(
 }
 
 /** @param changed called when there is a new secret */
-export function secretsReplica(roll: MembershipLog, ring: Keyring, changed: () => void): SetReplica {
-  const missing = (): readonly string[] => roll.secrets.filter((hash) => !ring.has(hash));
+export function secretsReplica(members: MembershipLog, ring: Keyring, changed: () => void): SetReplica {
+  const missing = (): readonly string[] => members.secrets.filter((hash) => !ring.has(hash));
   return {
     isSet: true,
-    summary: () => roll.secrets.filter((hash) => ring.has(hash)),
+    summary: () => members.secrets.filter((hash) => ring.has(hash)),
     lacks: (theirs) => missing().some((hash) => idsOf(theirs).includes(hash)),
-    missing: (theirs) => packed(ring.secrets(roll.secrets.filter(wantedBy(theirs)))),
+    missing: (theirs) => packed(ring.secrets(members.secrets.filter(wantedBy(theirs)))),
     merge: (bytes) => {
-      const isNew = ring.addNamed(listOf(bytes), roll.secrets);
+      const isNew = ring.addNamed(listOf(bytes), members.secrets);
       if (isNew) changed();
       return isNew;
     },

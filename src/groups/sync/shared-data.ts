@@ -35,7 +35,7 @@ export class SharedData {
     sync.changed(names);
     // The neighbours may have told us about it before we shared it.
     sync.missed(names, event.nowMs);
-    keepers.run((keeping) => names.forEach((name) => keeping.hurry(event.nowMs, name)));
+    keepers.run((keeperSync) => names.forEach((name) => keeperSync.hurry(event.nowMs, name)));
   }
 
   unshare(name: string): void {
@@ -50,11 +50,11 @@ export class SharedData {
     const { sync, keepers, membership } = this.#port;
     membership.rotateIfStale();
     sync.changed(name === undefined ? undefined : [SHARED + name]);
-    if (name !== undefined) keepers.run((keeping) => keeping.changed(SHARED + name));
+    if (name !== undefined) keepers.run((keeperSync) => keeperSync.changed(SHARED + name));
   }
 
   /** An ephemeral message whose kind names a replica carries a change of it, which keepers do not get that way. */
   sentEphemeral(kind: string): void {
-    if (this.names.has(SHARED + kind)) this.#port.keepers.run((keeping) => keeping.changed(SHARED + kind));
+    if (this.names.has(SHARED + kind)) this.#port.keepers.run((keeperSync) => keeperSync.changed(SHARED + kind));
   }
 }

@@ -85,16 +85,16 @@ export class SharedMap implements Replica {
     const { our, sign } = this.#port;
     const isNew = ([key, value]: readonly [string, unknown]): boolean =>
       textOf(value) !== textOf(this.values.get(key) ?? null);
-    const news = Object.entries(values).filter(isNew);
-    if (news.length === 0) return true;
+    const fresh = Object.entries(values).filter(isNew);
+    if (fresh.length === 0) return true;
     const row = rowOf(our, restored);
     const ours = new Map(this.#written.get(row));
     let number = lastOf(ours)?.number ?? 0;
-    const added = news.map(([key, value], i) => {
+    const added = fresh.map(([key, value], i) => {
       number += 1;
       const count = Math.min(MAX_COUNT, (this.#newest.get(key)?.count ?? 0) + 1);
       ours.delete(key);
-      const others = i === news.length - 1 ? hashOf(ours.values()) : undefined;
+      const others = i === fresh.length - 1 ? hashOf(ours.values()) : undefined;
       const entry = entryOf(sign({ map: key, value, count, number, others, restored }))!;
       ours.set(key, entry);
       return entry;
@@ -135,19 +135,19 @@ export class SharedMap implements Replica {
     let bytes = 0;
     for (const [row, entries] of this.#written) {
       const after = Number(known[row] ?? 0) || 0;
-      const news = [...entries.values()].filter(({ number }) => number > after).map(({ signed }) => signed);
-      bytes += news.reduce((sum, { length }) => sum + length, 0);
+      const fresh = [...entries.values()].filter(({ number }) => number > after).map(({ signed }) => signed);
+      bytes += fresh.reduce((sum, { length }) => sum + length, 0);
       if (list.length > 0 && bytes > maxBytes) break;
-      list.push(...news);
+      list.push(...fresh);
     }
     return list.length === 0 ? undefined : encodePayload(list, Infinity);
   }
 
   merge(bytes: Uint8Array): boolean {
-    let isNews = false;
+    let isChanged = false;
     for (const [row, entries] of inRows(listOf(bytes)))
-      if (this.#port.mayWrite(authorIn(row))) isNews = this.#learn(row, entries) || isNews;
-    return isNews;
+      if (this.#port.mayWrite(authorIn(row))) isChanged = this.#learn(row, entries) || isChanged;
+    return isChanged;
   }
 
   /** @param given in the order of their numbers */

@@ -17,11 +17,11 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 }
 
 /** Adds the fields that changed. */
-export function merged(given: unknown, news: unknown): unknown {
+export function merged(given: unknown, changes: unknown): unknown {
   // Members say all names in a list, and then each new one in a record.
-  const before = isRecord(news) ? asRecord(given) : given;
-  if (!isRecord(before) || !isRecord(news)) return isRecord(news) ? { ...news } : news;
-  return sizeOf(before) > MAX_SUMMARY_BYTES ? UNKNOWN : Object.assign(before, news);
+  const before = isRecord(changes) ? asRecord(given) : given;
+  if (!isRecord(before) || !isRecord(changes)) return isRecord(changes) ? { ...changes } : changes;
+  return sizeOf(before) > MAX_SUMMARY_BYTES ? UNKNOWN : Object.assign(before, changes);
 }
 
 /** About how many bytes plain data take, and never less than they do. */

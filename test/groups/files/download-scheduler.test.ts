@@ -12,7 +12,7 @@ interface Line {
   /** Bytes a second. */
   readonly rate: number;
   readonly rttMs: number;
-  readonly isCarried?: boolean;
+  readonly isRelayed?: boolean;
   /** Answers of that time are lost. */
   readonly lostMs?: readonly [from: number, to: number];
   /** From then on nothing comes. */
@@ -64,7 +64,7 @@ class Network {
 
   /** Runs until all files are here. @returns how long that took, in ms */
   run(...files: readonly string[]): number {
-    const peers = [...this.#lines].map(([peer, { isCarried = false }]) => ({ peer, isCarried }));
+    const peers = [...this.#lines].map(([peer, { isRelayed = false }]) => ({ peer, isRelayed }));
     const tick = (): void => {
       this.loading.tick(this.nowMs);
       this.after(1_000, tick);
@@ -154,7 +154,7 @@ test('a member that sends garbage is named, and asked no more', () => {
 });
 
 test('a slow member does not hold up the end of a photo', () => {
-  const network = new Network({ [ANN]: { rate: 128e3, rttMs: 50, isCarried: true }, [BOB]: near });
+  const network = new Network({ [ANN]: { rate: 128e3, rttMs: 50, isRelayed: true }, [BOB]: near });
   expect(network.run(fileOf(5e6))).toBeLessThan(1_500);
 });
 
@@ -186,7 +186,7 @@ test.each([
   ['at home', { rate: 10e6, rttMs: 5 }, 0.8, 80],
   ['far away', { rate: 5e6, rttMs: 200 }, 0.7, 150],
   ['with a slow upload', { rate: 125e3, rttMs: 50 }, 0.8, 150],
-  ['over a friend who carries', { rate: 128 * 1024, rttMs: 20, isCarried: true }, 0.8, 200],
+  ['over a friend who carries', { rate: 128 * 1024, rttMs: 20, isRelayed: true }, 0.8, 200],
 ] as const)('%s, a film uses the line, and chat beside it hardly waits', (_where, line, share, waitMs) => {
   const size = line.rate * 30;
   const network = new Network({ [ANN]: line });
@@ -206,7 +206,7 @@ test('a chunk that arrived before somebody stopped the file does not count for t
   const file = fileOf(CHUNK_BYTES);
   const loading = new DownloadScheduler({ ask: () => 1, forget: () => undefined, arrived: () => undefined });
   loading.begin(file, [], 0);
-  loading.setPeers([{ peer: ANN, isCarried: false }], 0);
+  loading.setPeers([{ peer: ANN, isRelayed: false }], 0);
   loading.receivedAll(1, [], 0);
   loading.end(file);
   loading.begin(file, [], 0);
@@ -222,7 +222,7 @@ test('a member who does not know this device yet is asked again after a second, 
     forget: () => undefined,
     arrived: () => undefined,
   });
-  loading.setPeers([{ peer: 'a'.repeat(64) as PeerId, isCarried: false }], nowMs);
+  loading.setPeers([{ peer: 'a'.repeat(64) as PeerId, isRelayed: false }], nowMs);
   loading.begin(`${'0'.repeat(64)}-10`, [], nowMs);
   for (; nowMs < 70_000; loading.tick((nowMs += 1_000))) loading.refused(askedMs.length, false, nowMs, true);
   expect(askedMs.map((ms) => ms / 1_000)).toEqual([0, 1, 2, 4, 8, 16, 32, 62]);

@@ -41,7 +41,7 @@ test('a letter with a secret also brings the removal behind it, and no letter go
   cat.visit(ann, (core) => core.remove([mal.identity.id]));
   cat.visit(ann);
   expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id]);
-  bob.act((core) => core.opens(cat.letters[0]!.bytes));
+  bob.act((core) => core.membership.receiveSealedBox(cat.letters[0]!.bytes));
   expect(bob.people.filter(({ isIn }) => isIn).map(({ name }) => name)).toEqual(['Ann', 'Bob']);
 });
 
@@ -51,7 +51,7 @@ test('a letter that nobody of the group wrote changes nothing', () => {
   const [ann] = circle.members as [Member];
   const before = new Map(ann.saved);
   for (const bytes of [new Uint8Array(0), new Uint8Array(100), new Uint8Array(1_024).fill(7)])
-    ann.act((core) => expect(core.opens(bytes)).toBe(false));
+    ann.act((core) => expect(core.membership.receiveSealedBox(bytes)).toBe(false));
   expect(ann.saved).toEqual(before);
 });
 

@@ -82,7 +82,7 @@ test('what the first version cannot read is neither named nor given to it, and a
     asking.flatMap((message) =>
       ann.core
         .during(NOW, () => ann.core.received(bob.identity.id, ring.seal('sync', encodePayload(message))!))
-        .told.flatMap(({ sealed }) => {
+        .unicasts.flatMap(({ sealed }) => {
           const read = decodePayload(ring.open('sync', sealed)!);
           return read.ok ? [read.value] : [];
         }),
@@ -116,7 +116,7 @@ test('a name in full also reaches members whose neighbours all have the first ve
   expect(ann.names).toEqual(['Ann', 'Bo\u00adb']);
   const before = ann.news.length;
   circle.pass(20_000);
-  const signs = ann.news.slice(before).flatMap((news) => (news.type === 'now' ? [news.passing.data] : []));
+  const signs = ann.news.slice(before).flatMap((news) => (news.type === 'now' ? [news.message.data] : []));
   const short = { status: null, high: 0, version: 2 };
   expect(signs).toEqual([short, short]);
 });

@@ -90,7 +90,7 @@ describe.each([
     const heard = ({ news }: Member): unknown[] =>
       news
         .splice(0)
-        .flatMap((one: GroupUpdate) => (one.type === 'now' && one.passing.kind !== 'hello' ? one.passing.data : []));
+        .flatMap((one: GroupUpdate) => (one.type === 'now' && one.message.kind !== 'hello' ? one.message.data : []));
 
     test.each([9 * MINUTE_MS, 5 * HOUR_MS, YEAR_MS])(
       'reaches the others after a clock was set back by %d ms, also after a restart',

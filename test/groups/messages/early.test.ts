@@ -18,7 +18,7 @@ test('a message by somebody whom we do not know yet comes again as soon as we kn
   const toBob: (() => void)[] = [];
   /** Runs an event, and everything that members answer. What goes to Bob waits. */
   const act = (by: PeerId, run: (core: GroupCore) => unknown): void => {
-    const { news, told, published } = cores.get(by)!.during(0, () => void run(cores.get(by)!));
+    const { updates: news, unicasts: told, published } = cores.get(by)!.during(0, () => void run(cores.get(by)!));
     for (const one of news)
       if (by === bob!.id && one.type === 'messages') shownByBob.push(...one.entries.map(({ data }) => data));
     for (const { to, sealed } of told) {

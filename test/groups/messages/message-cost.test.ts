@@ -109,7 +109,7 @@ test('a Receipt record counts only if it comes from a member', () => {
   const [ann, bob] = new Circle('Ann', 'Bob').members as [Member, Member];
   ann.act((core) => core.receiveReceipt(idOf(9), [0, 50]));
   expect(ann.core.past.number).toBe(0);
-  const { news } = ann.core.during(NOW, () => ann.core.receiveReceipt(bob.identity.id, [0, 50]));
+  const { updates: news } = ann.core.during(NOW, () => ann.core.receiveReceipt(bob.identity.id, [0, 50]));
   expect(news).toContainEqual({ type: 'now', passing: expect.objectContaining({ kind: 'got' }) });
   expect(ann.core.past.number).toBe(50);
 });
@@ -125,7 +125,7 @@ test.each([
   bytes[40]! ^= 1;
   const sealed = new Keyring(circle.secret).seal(mark, bytes)!;
   const { id } = (from === 'a relay' ? cat : bob).identity;
-  const { news } = ann.core.during(circle.nowMs, () => ann.core.receiveBroadcast(mark, sealed, id));
+  const { updates: news } = ann.core.during(circle.nowMs, () => ann.core.receiveBroadcast(mark, sealed, id));
   expect(news.length > 0).toBe(isTaken);
 });
 
@@ -136,7 +136,7 @@ test('a receiver hashes each message of a run once, and still notices a run that
   const hear = (from: number, before: Uint8Array | undefined): readonly string[] => {
     const run = Array.from({ length: 10 }, (_, i) => (before = bob.sign([from + i, NOW, 'hi', linkTo(before)])));
     const sealed = run.map((bytes) => ring.seal('said', bytes));
-    const { news } = ann.core.during(NOW, () => ann.core.broadcasts.receiveBatch(sealed));
+    const { updates: news } = ann.core.during(NOW, () => ann.core.broadcasts.receiveBatch(sealed));
     return news.flatMap((one) => (one.type === 'event' ? one.event.name : []));
   };
   const hash = jest.spyOn(primitives(), 'sha256Hex');

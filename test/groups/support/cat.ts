@@ -27,7 +27,8 @@ export class Cat {
     member.wishes.length = 0;
     member.act((core) => core.keepers.befriend(this.strangers.has(member) ? [] : [CAT]));
     this.serve(member);
-    for (const { to, bytes } of this.letters) if (to === member.identity.id) member.act((core) => core.opens(bytes));
+    for (const { to, bytes } of this.letters)
+      if (to === member.identity.id) member.act((core) => core.membership.receiveSealedBox(bytes));
     this.serve(member);
     member.act(run);
     this.serve(member);

@@ -258,7 +258,7 @@ export class Member {
       .map(({ data }) => data);
   }
 
-  #perform({ saves, news, published, told, wishes }: EventOutcome): void {
+  #perform({ saves, updates: news, published, unicasts: told, keeperRequests: wishes }: EventOutcome): void {
     this.wishes.push(...wishes);
     for (const [key, value] of saves) {
       if (value === undefined) this.saved.delete(key);
@@ -269,7 +269,7 @@ export class Member {
     for (const [mark, sealed] of published) if (this.isOnline) this.circle.spread(mark, sealed, this);
   }
 
-  #tell({ to, sealed, isGift }: EventOutcome['told'][number]): void {
+  #tell({ to, sealed, hasDelta: isGift }: EventOutcome['unicasts'][number]): void {
     const { length } = sealed;
     if (length > DEFAULT_NODE_LIMITS.maxPayloadBytes) throw new Error(`${length} bytes are no message`);
     const other = this.others.find(({ identity }) => identity.id === to);

@@ -357,9 +357,9 @@ class Device {
     }
   }
 
-  #perform({ news, told, published }: Followed): void {
+  #perform({ updates: news, unicasts: told, published }: Followed): void {
     for (const one of news) this.#show(one);
-    for (const { to, sealed, isGift } of told) {
+    for (const { to, sealed, hasDelta: isGift } of told) {
       this.#mayDie();
       const link = this.#world.links.find((each) => each.neighbourOf(this)?.id === to);
       if (link === undefined) this.later(1, () => this.act((core) => core.left(to)));

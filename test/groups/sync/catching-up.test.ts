@@ -130,7 +130,7 @@ describe.each([
     for (const { news } of circle.members) news.length = 0;
     dan.publish('now', (core) => core.sendHeartbeat(null, { ...plan, isNew: true }));
     const told = dan.news.flatMap((news) =>
-      news.type === 'now' && news.passing.kind === 'told' ? [news.passing] : [],
+      news.type === 'now' && news.message.kind === 'told' ? [news.message] : [],
     );
     expect(told.map(({ author, data }) => [author, (data as { status: unknown }).status])).toEqual([
       [bob.identity.id, 'I am Bob'],

@@ -81,7 +81,7 @@ export function paysForData(): boolean {
 }
 
 /** Only pages show films. */
-export function filmAddress(
+export function videoAddress(
   _file: string,
   _type: string,
   _read: (place: number) => Promise<Uint8Array>,

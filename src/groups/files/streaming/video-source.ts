@@ -7,13 +7,13 @@ const ANSWER_MS = 1_000;
 /** Films that the page can show without asking for their address again. */
 const MAX_VIDEOS = 1_000;
 
-type Read = (place: number) => Promise<Uint8Array>;
+type Read = (offset: number) => Promise<Uint8Array>;
 
 const videos = new Map<string, { readonly type: string; readonly read: Read }>();
 let isListening = false;
 
 /** @returns an address for a `<video>` or an `<audio>`, or `undefined` if the page has not registered our worker */
-export async function filmAddress(file: string, type: string, read: Read): Promise<string | undefined> {
+export async function videoAddress(file: string, type: string, read: Read): Promise<string | undefined> {
   if (!(await hasWorker())) return undefined;
   videos.delete(file);
   videos.set(file, { type, read });
@@ -38,11 +38,11 @@ async function hasWorker(): Promise<boolean> {
 }
 
 function answer({ data, ports: [port] }: MessageEvent<VideoRequest | undefined>): void {
-  const film = videos.get(data?.film ?? '');
+  const video = videos.get(data?.film ?? '');
   if (port === undefined || data?.place === undefined) return;
-  const found = film?.read(data.place).then((bytes): VideoResponse => {
+  const found = video?.read(data.place).then((bytes): VideoResponse => {
     const copy = bytes.slice();
-    return { bytes: copy, type: film.type };
+    return { bytes: copy, type: video.type };
   });
   Promise.resolve(found).then(
     (reply) => port.postMessage(reply, reply === undefined ? [] : [reply.bytes.buffer]),

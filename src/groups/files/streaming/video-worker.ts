@@ -16,7 +16,7 @@ interface Fetching extends Event {
   respondWith(response: Promise<Response>): void;
 }
 interface Page {
-  postMessage(question: VideoRequest, ports: readonly MessagePort[]): void;
+  postMessage(request: VideoRequest, ports: readonly MessagePort[]): void;
 }
 interface ServiceWorkerScope {
   readonly clients: { claim(): Promise<void>; get(id: string): Promise<Page | undefined> };
@@ -37,46 +37,46 @@ scope.addEventListener('fetch', (event) => {
 });
 
 async function answer({ clientId, request }: Fetching, pathname: string): Promise<Response> {
-  const film = pathname.slice(VIDEO_PATH.length);
+  const video = pathname.slice(VIDEO_PATH.length);
   const page = await scope.clients.get(clientId);
-  if (page === undefined || !isFile(film)) return new Response(null, { status: 404 });
-  const size = sizeOf(film);
+  if (page === undefined || !isFile(video)) return new Response(null, { status: 404 });
+  const size = sizeOf(video);
   const header = request.headers.get('Range');
   const range = rangeOf(header, size);
   if (range === 'none') return new Response(null, { status: 416, headers: { 'Content-Range': `bytes */${size}` } });
   const first = range?.first ?? 0;
-  const start = await ask(page, { film, place: first });
+  const start = await ask(page, { film: video, place: first });
   if (start === undefined) return new Response(null, { status: 404 });
   // Browsers end a worker whose answer takes long. So whoever asks for the rest gets a piece, and asks again.
   const isOpen = range !== undefined && header?.endsWith('-') === true;
   const given = isOpen ? { first, last: first + start.bytes.length - 1 } : range;
-  return new Response(bodyOf(page, film, start, first, given?.last ?? size - 1), headOf(given, size, start.type));
+  return new Response(bodyOf(page, video, start, first, given?.last ?? size - 1), headOf(given, size, start.type));
 }
 
 function bodyOf(
   page: Page,
-  film: string,
+  video: string,
   start: VideoResponse,
   first: number,
   last: number,
 ): ReadableStream<Uint8Array> {
-  let place = first;
+  let offset = first;
   return new ReadableStream({
     async pull(controller) {
-      const found = place === first ? start : await ask(page, { film, place });
+      const found = offset === first ? start : await ask(page, { film: video, place: offset });
       if (found === undefined) return controller.error(new Error('The file is no longer here.'));
-      const bytes = found.bytes.subarray(0, last + 1 - place);
-      place += bytes.length;
+      const bytes = found.bytes.subarray(0, last + 1 - offset);
+      offset += bytes.length;
       controller.enqueue(bytes);
-      if (place > last) controller.close();
+      if (offset > last) controller.close();
     },
   });
 }
 
-function ask(page: Page, question: VideoRequest): Promise<VideoResponse | undefined> {
+function ask(page: Page, request: VideoRequest): Promise<VideoResponse | undefined> {
   return new Promise((resolve) => {
     const { port1, port2 } = new MessageChannel();
     port1.onmessage = ({ data }: MessageEvent<VideoResponse | undefined>) => resolve(data);
-    page.postMessage(question, [port2]);
+    page.postMessage(request, [port2]);
   });
 }

@@ -54,9 +54,9 @@ export interface GroupKeepersPort {
   now(): number;
   /** What follows from the current event. */
   outcome(): {
-    readonly wishes: KeeperRequest[];
+    readonly keeperRequests: KeeperRequest[];
     readonly saves: (readonly [key: string, value: unknown])[];
-    readonly news: GroupUpdate[];
+    readonly updates: GroupUpdate[];
     isErasure?: boolean;
   };
   /** Something new came from a keeper. */
@@ -125,8 +125,8 @@ export class GroupKeepers {
         ring,
         now: () => port.now(),
         save: (key, value) => void port.outcome().saves.push([key, value]),
-        post: (keeper, post) => void port.outcome().wishes.push({ type: 'post', keeper, post }),
-        tooLarge: () => port.outcome().news.push({ type: 'event', event: { name: 'too-large', reason: TOO_LARGE } }),
+        post: (keeper, post) => void port.outcome().keeperRequests.push({ type: 'post', keeper, post }),
+        tooLarge: () => port.outcome().updates.push({ type: 'event', event: { name: 'too-large', reason: TOO_LARGE } }),
       },
       saved,
       keys.length > 0,
@@ -143,7 +143,7 @@ export class GroupKeepers {
     if (this.#sync !== undefined) return;
     const port = this.#port;
     const { ring } = port;
-    const wish = (one: KeeperRequest): void => void port.outcome().wishes.push(one);
+    const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
     const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
     const former = (this.#former = new code.FormerKeepers({ ...port, save }));
     if (port.isErasing)
@@ -153,7 +153,7 @@ export class GroupKeepers {
           now: () => port.now(),
           save,
           storeIdAt: (keeper) => this.storeIdAt(keeper),
-          redact: (job) => wish({ type: 'redact', keeper: job.keeper, job }),
+          redact: (job) => request({ type: 'redact', keeper: job.keeper, job }),
         },
         port.saved,
       );
@@ -175,19 +175,19 @@ export class GroupKeepers {
         sealErasable: (name, item, upload) => (name === 'log' ? this.#uploads?.seal(item, upload) : undefined),
         encode: (value) => encodePayload(value, Infinity),
         decode: dataIn,
-        follow: (keeper, shelf) => wish({ type: 'follow', keeper, shelf, isInside: this.#isInside(keeper) }),
-        unfollow: (keeper, shelf) => wish({ type: 'unfollow', keeper, shelf }),
-        close: (keeper, shelf) => wish({ type: 'close', keeper, shelf }),
-        ask: (keeper, shelf, chain) => wish({ type: 'ask', keeper, shelf, chain }),
-        read: (keeper, shelf, chain, after) => wish({ type: 'read', keeper, shelf, chain, after }),
-        put: (keeper, put) => wish({ type: 'put', keeper, put }),
-        remember: (key, place) => save(CURSORS + key, place ?? null),
+        follow: (keeper, shelf) => request({ type: 'follow', keeper, shelf, isInside: this.#isInside(keeper) }),
+        unfollow: (keeper, shelf) => request({ type: 'unfollow', keeper, shelf }),
+        close: (keeper, shelf) => request({ type: 'close', keeper, shelf }),
+        ask: (keeper, shelf, chain) => request({ type: 'ask', keeper, shelf, chain }),
+        read: (keeper, shelf, chain, after) => request({ type: 'read', keeper, shelf, chain, after }),
+        put: (keeper, put) => request({ type: 'put', keeper, put }),
+        remember: (key, cursor) => save(CURSORS + key, cursor ?? null),
         forget: (key) => save(CURSORS + key, undefined),
         accuse: (keeper, what) => {
           // Our letters may be lost, too.
           if (what === 'lost') this.returned(keeper);
           const reason = `a friend who keeps for this group ${REASONS[what]}`;
-          port.outcome().news.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
+          port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
         },
       },
       FIRST,
@@ -209,7 +209,7 @@ export class GroupKeepers {
 
   remove(name: string): void {
     this.#replicas.delete(name);
-    this.run((keeping) => keeping.remove(name, this.#port.now()));
+    this.run((keeperSync) => keeperSync.remove(name, this.#port.now()));
   }
 
   /** Call it in the event that drops the content of a message. The content then leaves our disk, and the keepers'. */
@@ -234,25 +234,25 @@ export class GroupKeepers {
   wipe(): void {
     const { our, ring, outcome } = this.#port;
     outcome().isErasure = true;
-    outcome().wishes.push({ type: 'drop', keeper: our, shelf: ring.storeAtMember(our).id });
+    outcome().keeperRequests.push({ type: 'drop', keeper: our, shelf: ring.storeAtMember(our).id });
   }
 
   /** One event. */
-  run(act: (keeping: KeeperSync) => void): void {
+  run(act: (keeperSync: KeeperSync) => void): void {
     // Members may keep shared data for us, so we are not caught up before we could ask them.
     if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
     act(this.#sync);
     this.isReading = this.#sync.isReading;
     const ids = [...this.#sync.keepers.keys()];
-    const shelves = `${ids.join()} ${this.#port.members.secrets.join()}`;
-    if (shelves !== this.#notedStores) for (const id of ids) this.#mail.noteStore(id, true);
-    this.#notedStores = shelves;
+    const stores = `${ids.join()} ${this.#port.members.secrets.join()}`;
+    if (stores !== this.#notedStores) for (const id of ids) this.#mail.noteStore(id, true);
+    this.#notedStores = stores;
     this.#mail.flush({ keeping: ids, answering: this.#sync.answering, isClosed: this.#sync.isClosed });
     this.#uploads?.startDue(this.#sync.answering, (keeper) => this.#sync!.isPutting(keeper, 'log'));
     const keepers = this.#keepers;
-    const told = JSON.stringify(keepers);
-    if (told !== this.#reported) this.#port.outcome().news.push({ type: 'keepers', keepers });
-    this.#reported = told;
+    const announced = JSON.stringify(keepers);
+    if (announced !== this.#reported) this.#port.outcome().updates.push({ type: 'keepers', keepers });
+    this.#reported = announced;
     if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => this.#friends.includes(id)));
   }
 
@@ -286,8 +286,8 @@ export class GroupKeepers {
   }
 
   /** @param letter its content, once that is merged */
-  answer(letter: readonly Uint8Array[]): void {
-    this.#mail.answer(letter);
+  answer(item: readonly Uint8Array[]): void {
+    this.#mail.answer(item);
     // Our user may close the app before the next tick.
     this.run(() => undefined);
   }
@@ -335,8 +335,8 @@ export class GroupKeepers {
     const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
     const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
     ranked.sort((a, b) => a.rank - b.rank);
-    const told = isNeeded ? this.#findAnnounced() : [];
-    this.isAsking = ranked.length + told.length > 0;
+    const announced = isNeeded ? this.#findAnnounced() : [];
+    this.isAsking = ranked.length + announced.length > 0;
     const helpers = sync.neighbours.filter(
       (peer) => isNeeded && members.mayRead(peer) && [...shared].some((name) => sync.lacks(peer, name)),
     );
@@ -344,9 +344,9 @@ export class GroupKeepers {
       ...(isNeeded ? [our] : []),
       ...helpers.slice(0, MAX_MEMBERS),
       ...ranked.slice(0, MAX_ASKED).map(({ peer }) => peer),
-      ...told,
+      ...announced,
     ];
-    this.run((keeping) => keeping.use(asked, now()));
+    this.run((keeperSync) => keeperSync.use(asked, now()));
   }
 
   /** Whether a device that is out wrote messages that count, and that have not come yet. A keeper may have them. */
@@ -357,12 +357,12 @@ export class GroupKeepers {
 
   /** Keepers who are no friends of ours. */
   #findAnnounced(): readonly PeerId[] {
-    const { announced: told, outcome } = this.#port;
-    const all = this.#former?.beside(told.all) ?? [...told.all];
+    const { announced, outcome } = this.#port;
+    const all = this.#former?.beside(announced.all) ?? [...announced.all];
     const others = all.filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
     return others.slice(0, MAX_ANNOUNCED).map(([keeper, addresses]) => {
       const text = addresses.join();
-      if (this.#found.get(keeper) !== text) outcome().wishes.push({ type: 'find', keeper, addresses });
+      if (this.#found.get(keeper) !== text) outcome().keeperRequests.push({ type: 'find', keeper, addresses });
       this.#found.set(keeper, text);
       this.#mail.noteStore(keeper, false);
       return keeper;

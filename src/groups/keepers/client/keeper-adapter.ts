@@ -14,7 +14,7 @@ export interface KeeperAdapterPort {
   readonly members: MemberStores;
   isMember(peer: PeerId): boolean;
   /** Runs an event of the core. */
-  runEvent(run: (keeping: KeeperSync, nowMs: number) => void): void;
+  runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
   /** A friend says where it can be dialled. */
   introduced(keeper: PeerId, addresses: unknown): void;
   /** A keeper refused a letter, or was gone before it got one. */
@@ -37,21 +37,21 @@ export class KeeperAdapter {
     this.#port = port;
   }
 
-  perform(wish: KeeperRequest): void {
-    const { keeper } = wish;
+  perform(request: KeeperRequest): void {
+    const { keeper } = request;
     const { our, keepers, runEvent: said, returned, redacted } = this.#port;
-    if (wish.type === 'find') return keepers.find(keeper, wish.addresses);
-    if (wish.type === 'post')
-      return keepers.post(keeper, wish.post, (refused) => {
+    if (request.type === 'find') return keepers.find(keeper, request.addresses);
+    if (request.type === 'post')
+      return keepers.post(keeper, request.post, (refused) => {
         if (refused !== undefined) returned(keeper);
       });
     // The wish comes from that code, so it has loaded.
-    if (wish.type === 'redact')
-      return void keeperCode$.value!.redact(keepers, our, wish.job).then((how) => redacted(wish.job, how));
-    const shelf = wish.type === 'put' ? wish.put.shelf : wish.shelf;
-    if (wish.type === 'follow') return this.#follow(keeper, shelf, wish.isInside);
+    if (request.type === 'redact')
+      return void keeperCode$.value!.redact(keepers, our, request.job).then((how) => redacted(request.job, how));
+    const shelf = request.type === 'put' ? request.put.shelf : request.shelf;
+    if (request.type === 'follow') return this.#follow(keeper, shelf, request.isInside);
     const links: KeeperStoreLinks = this.#inside.has(shelf) ? this.#port.members : keepers;
-    switch (wish.type) {
+    switch (request.type) {
       case 'unfollow':
         this.#followed.get(shelf)?.();
         return void this.#followed.delete(shelf);
@@ -60,25 +60,25 @@ export class KeeperAdapter {
       case 'drop':
         return this.#port.members.drop(shelf);
       case 'ask':
-        return this.#ask(shelf, wish.chain, (done) =>
-          links.ask(keeper, shelf, wish.chain, (summary) => {
+        return this.#ask(shelf, request.chain, (done) =>
+          links.ask(keeper, shelf, request.chain, (summary) => {
             done();
-            said((keeping, nowMs) => keeping.summarized(shelf, wish.chain, summary, nowMs));
+            said((keeperSync, nowMs) => keeperSync.summarized(shelf, request.chain, summary, nowMs));
           }),
         );
       case 'read':
-        return this.#ask(shelf, wish.chain, (done) =>
-          links.read(keeper, shelf, wish.chain, wish.after, (items, last) => {
+        return this.#ask(shelf, request.chain, (done) =>
+          links.read(keeper, shelf, request.chain, request.after, (items, last) => {
             done();
-            said((keeping, nowMs) => {
-              for (const item of items) keeping.item(shelf, wish.chain, item, nowMs);
-              keeping.ended(shelf, wish.chain, last, nowMs);
+            said((keeperSync, nowMs) => {
+              for (const item of items) keeperSync.item(shelf, request.chain, item, nowMs);
+              keeperSync.ended(shelf, request.chain, last, nowMs);
             });
           }),
         );
       case 'put':
-        return links.put(keeper, wish.put, (refused) =>
-          said((keeping, nowMs) => keeping.answered(shelf, wish.put.chain, refused, nowMs)),
+        return links.put(keeper, request.put, (refused) =>
+          said((keeperSync, nowMs) => keeperSync.answered(shelf, request.put.chain, refused, nowMs)),
         );
     }
   }
@@ -104,17 +104,17 @@ export class KeeperAdapter {
       this.membersChanged();
     }
     const end = (isInside ? members : keepers).follow(keeper, shelf, {
-      linked: () => said((keeping) => keeping.linked(shelf)),
+      linked: () => said((keeperSync) => keeperSync.linked(shelf)),
       receivedState: (state) => {
         if (state.addresses !== undefined) this.#port.introduced(keeper, state.addresses);
-        said((keeping, nowMs) => keeping.receivedState(shelf, state, nowMs));
+        said((keeperSync, nowMs) => keeperSync.receivedState(shelf, state, nowMs));
       },
       lost: () => {
         // Nobody answers them any more.
         for (const [endOne, on] of this.#asked) if (on.shelf === shelf && this.#asked.delete(endOne)) endOne();
-        said((keeping) => keeping.lost(shelf));
+        said((keeperSync) => keeperSync.lost(shelf));
       },
-      refused: () => said((keeping) => keeping.refused(shelf)),
+      refused: () => said((keeperSync) => keeperSync.refused(shelf)),
     });
     this.#followed.set(shelf, () => {
       end();

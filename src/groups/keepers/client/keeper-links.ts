@@ -141,8 +141,8 @@ export class KeeperLinks extends KeeperStoreLinks {
   }
 
   /** No group needs the keeper. Otherwise we would go on dialling it. */
-  #leave(keeper: PeerId, { mailbox: letters }: Gate): void {
-    letters?.end();
+  #leave(keeper: PeerId, { mailbox: items }: Gate): void {
+    items?.end();
     this.#gates.delete(keeper);
     this.#unopened.delete(keeper);
     this.#names.delete(keeper);
@@ -164,23 +164,23 @@ export class KeeperLinks extends KeeperStoreLinks {
   /** Letters for this device, also those that came before. @returns ends that */
   onMailboxItems(reads: MailboxReader): () => void {
     this.#readers.add(reads);
-    for (const [keeper, letters] of this.#unopened)
-      for (const [number, bytes] of [...letters]) if (reads(bytes, this.#took(keeper, number))) letters.delete(number);
+    for (const [keeper, items] of this.#unopened)
+      for (const [number, bytes] of [...items]) if (reads(bytes, this.#took(keeper, number))) items.delete(number);
     return () => void this.#readers.delete(reads);
   }
 
   #watchMailbox(keeper: PeerId): RemoteWatch {
-    const letters = new Map<number, Uint8Array>();
-    this.#unopened.set(keeper, letters);
+    const items = new Map<number, Uint8Array>();
+    this.#unopened.set(keeper, items);
     return this.peers.watch(keeper, this.topic, `/letters/${this.#our}`, {
-      acked: () => letters.clear(),
+      acked: () => items.clear(),
       fact: (_mark, payload) => {
-        const letter = dataIn(payload);
-        if (!isMailboxItem(letter)) return;
-        const { number, bytes } = letter;
+        const item = dataIn(payload);
+        if (!isMailboxItem(item)) return;
+        const { number, bytes } = item;
         for (const reads of [...this.#readers]) if (reads(bytes, this.#took(keeper, number))) return;
-        letters.set(number, bytes);
-        keepNewest(letters, MAX_UNOPENED);
+        items.set(number, bytes);
+        keepNewest(items, MAX_UNOPENED);
       },
       rumors: () => undefined,
       lost: () => undefined,

@@ -12,15 +12,16 @@
  * With a new secret, the group gets a new shelf. Members first read the old one to its end, and the new chains begin
  * where the old ones end.
  */
-import { backoff } from '../../../base/util/backoff.ts';
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_SUMMARY_BYTES, PART_BYTES } from '../server/wire.ts';
 import type { ChainState, KeeperStoreState } from '../server/wire.ts';
 import { readItem, writeItem } from './chain.ts';
+import { ChainCursors } from './chain-cursors.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {
+  backOff,
   chainIn,
   chainOf,
   comesNext,
@@ -31,12 +32,16 @@ import {
   isFinished,
   isPuttable,
   MAX_DELTA_BYTES,
+  markDone,
+  markIncomplete,
   mayLack,
+  nextBackoffMs,
   partsIn,
   remoteStoreOf,
   START,
   stateOf,
   summaryAfter,
+  WELL_MS,
 } from './store-state.ts';
 import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
@@ -45,8 +50,6 @@ import type { Replica } from '../../sync/anti-entropy.ts';
 const MAX_KEEPERS = 4;
 /** Shelves from before new secrets that we still read, for each keeper (our choice: one is usual). */
 const MAX_OLD = 4;
-/** Places that we remember (our choice: those of 500 documents at 8 members). */
-const MAX_CURSORS = 4_096;
 /** Twice what a keeper sends at once. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 /**
@@ -65,10 +68,6 @@ const MAX_IDLE = 2;
 const MAX_OLD_IDLE = 24;
 /** Chains on one shelf that we remember: twice as many as an honest keeper has. */
 const MAX_STATES = 1_024;
-/** How long a chain rests in which something was wrong, in ms. It doubles each time, until all was well for an hour. */
-const REST_MS = 1_000;
-const MAX_REST_MS: number = 24 * 60 * 60 * 1000;
-const WELL_MS: number = 60 * 60 * 1000;
 
 const NOTHING = new Uint8Array(0);
 
@@ -81,8 +80,7 @@ export class KeeperSync {
   readonly #stores = new Map<string, RemoteStore>();
   /** By replica: the last chain that we read. */
   readonly #reading = new Map<string, RemoteChain>();
-  /** Where we are in each chain, by {@link cursorKey}. `undefined`: something was wrong. */
-  readonly #cursors: Map<string, ChainCursor | undefined>;
+  readonly #cursors: ChainCursors;
 
   /**
    * @param first replicas that all others wait for: messages of people whom we do not know yet would be lost
@@ -91,11 +89,11 @@ export class KeeperSync {
   constructor(
     port: KeeperSyncPort,
     first: readonly string[],
-    places: ReadonlyMap<string, ChainCursor | undefined> = new Map(),
+    cursors: ReadonlyMap<string, ChainCursor | undefined> = new Map(),
   ) {
     this.#port = port;
     this.#first = first;
-    this.#cursors = new Map(places);
+    this.#cursors = new ChainCursors(port, cursors);
   }
 
   /** The friends who answer and have something of this group: whether they have everything that we have. */
@@ -127,11 +125,11 @@ export class KeeperSync {
 
   /** Whether something is on its way that members who are online keep for us, or this device itself. */
   get isReading(): boolean {
-    return [...this.#stores.values()].some((shelf) => {
-      if (!shelf.isInside || shelf.idle > MAX_IDLE) return false;
-      if (shelf.states === undefined)
-        return [...this.#replicas.keys()].some((name) => this.#port.wants(shelf.keeper, name));
-      return [...shelf.chains.values()].some(({ job }) => job !== undefined && job.type !== 'put');
+    return [...this.#stores.values()].some((store) => {
+      if (!store.isInside || store.idle > MAX_IDLE) return false;
+      if (store.states === undefined)
+        return [...this.#replicas.keys()].some((name) => this.#port.wants(store.keeper, name));
+      return [...store.chains.values()].some(({ job }) => job !== undefined && job.type !== 'put');
     });
   }
 
@@ -142,23 +140,23 @@ export class KeeperSync {
 
   add(name: string, replica: Replica): void {
     this.#replicas.set(name, replica);
-    for (const shelf of this.#stores.values()) {
-      this.#fill(shelf, [name]);
-      const chain = shelf.chains.get(name);
+    for (const store of this.#stores.values()) {
+      this.#fill(store, [name]);
+      const chain = store.chains.get(name);
       if (chain !== undefined) chain.isLeaving = false;
     }
   }
 
   /** Our own shelf gets what it lacks, so that others can have it while this device does not open it. */
   remove(name: string, nowMs: number): void {
-    for (const shelf of this.#stores.values()) {
-      const chain = shelf.chains.get(name);
-      if (chain !== undefined && shelf.keeper === this.#port.our) {
+    for (const store of this.#stores.values()) {
+      const chain = store.chains.get(name);
+      if (chain !== undefined && store.keeper === this.#port.our) {
         chain.isLeaving = true;
-        this.#advance(shelf, chain, nowMs, true);
+        this.#advance(store, chain, nowMs, true);
       }
       // The rest of a difference may still have to get there.
-      if (chain?.job?.type !== 'put') shelf.chains.delete(name);
+      if (chain?.job?.type !== 'put') store.chains.delete(name);
     }
     this.#replicas.delete(name);
   }
@@ -174,38 +172,38 @@ export class KeeperSync {
    * @param name of the replica. By default, all of them have to
    */
   hurry(nowMs: number, name?: string): void {
-    for (const [shelf, chain] of this.#all()) {
-      if (shelf.isOld || (name !== undefined && chain.name !== name)) continue;
+    for (const [store, chain] of this.#all()) {
+      if (store.isOld || (name !== undefined && chain.name !== name)) continue;
       Object.assign(chain, { isUrgent: true, isDone: false, isLeaving: name === undefined });
-      this.#advance(shelf, chain, nowMs);
+      this.#advance(store, chain, nowMs);
     }
   }
 
   /** Shared data changed. They go there at the next tick, since more changes may follow. */
   changed(name: string): void {
-    for (const [shelf, chain] of this.#all()) if (chain.name === name && !shelf.isOld) chain.isDone = false;
+    for (const [store, chain] of this.#all()) if (chain.name === name && !store.isOld) chain.isDone = false;
   }
 
   /** Call it every few seconds. What others said goes to the keepers now, unless its author was faster. */
   tick(nowMs: number): void {
-    for (const [shelf, chain] of this.#all()) {
+    for (const [store, chain] of this.#all()) {
       const { job } = chain;
       // If our clock was set back, the time is far away.
       if (job !== undefined && (nowMs >= job.untilMs || nowMs < job.untilMs - PUT_TIMEOUT_MS)) {
         chain.job = undefined;
-        if (job.type === 'put') this.#missed(chain);
-        this.#rest(chain, nowMs);
+        if (job.type === 'put') markIncomplete(chain);
+        backOff(chain, nowMs);
       }
-      this.#advance(shelf, chain, nowMs, true);
+      this.#advance(store, chain, nowMs, true);
     }
-    for (const shelf of [...this.#stores.values()]) {
-      const isWaitedFor = shelf.isOld ? this.#successorOf(shelf)?.states !== undefined : shelf.states === undefined;
-      if (isWaitedFor) shelf.idle += 1;
-      this.#finish(shelf, nowMs);
+    for (const store of [...this.#stores.values()]) {
+      const isWaitedFor = store.isOld ? this.#successorOf(store)?.states !== undefined : store.states === undefined;
+      if (isWaitedFor) store.idle += 1;
+      this.#finish(store, nowMs);
     }
     for (const keeper of this.#keepers.filter((one) => this.#port.isFormer?.(one))) {
-      const shelves = [...this.#stores.values()].filter((shelf) => shelf.keeper === keeper);
-      if (shelves.length > 0 && shelves.every(isExhausted)) this.#port.exhausted?.(keeper);
+      const stores = [...this.#stores.values()].filter((store) => store.keeper === keeper);
+      if (stores.length > 0 && stores.every(isExhausted)) this.#port.exhausted?.(keeper);
     }
   }
 
@@ -213,75 +211,75 @@ export class KeeperSync {
 
   /** There is a new link to a keeper. It says next what stands on the shelf. */
   linked(id: string): void {
-    const shelf = this.#stores.get(id);
-    if (shelf === undefined) return;
-    Object.assign(shelf, { isFresh: true, idle: 0 });
-    if (shelf.isOld) this.#port.close(shelf.keeper, id);
+    const store = this.#stores.get(id);
+    if (store === undefined) return;
+    Object.assign(store, { isFresh: true, idle: 0 });
+    if (store.isOld) this.#port.close(store.keeper, id);
   }
 
   /** The keeper keeps nothing for us. */
   refused(id: string): void {
-    const shelf = this.#stores.get(id);
-    if (shelf !== undefined) shelf.idle = Infinity;
+    const store = this.#stores.get(id);
+    if (store !== undefined) store.idle = Infinity;
   }
 
   lost(id: string): void {
-    const shelf = this.#stores.get(id);
-    if (shelf === undefined) return;
-    shelf.states = undefined;
-    for (const chain of shelf.chains.values()) Object.assign(chain, { job: undefined, parts: [], summary: undefined });
+    const store = this.#stores.get(id);
+    if (store === undefined) return;
+    store.states = undefined;
+    for (const chain of store.chains.values()) Object.assign(chain, { job: undefined, parts: [], summary: undefined });
   }
 
   receivedState(id: string, { isClosed, chains }: KeeperStoreState, nowMs: number): void {
-    const shelf = this.#stores.get(id);
-    if (shelf === undefined) return;
-    shelf.isClosed = isClosed;
-    const { isFresh, states = new Map<string, ChainState>() } = shelf;
-    Object.assign(shelf, { isFresh: false, states });
+    const store = this.#stores.get(id);
+    if (store === undefined) return;
+    store.isClosed = isClosed;
+    const { isFresh, states = new Map<string, ChainState>() } = store;
+    Object.assign(store, { isFresh: false, states });
     if (isFresh) {
       states.clear();
-      this.#fill(shelf);
+      this.#fill(store);
     }
     for (const [name, state] of Object.entries(chains)) {
-      const [, tip, mark] = stateOf(shelf, { sealed: { id: name } });
+      const [, tip, mark] = stateOf(store, { sealed: { id: name } });
       if (states.size < MAX_STATES || states.has(name)) states.set(name, state);
-      const chain = chainOf(shelf, name);
+      const chain = chainOf(store, name);
       if (chain === undefined) continue;
       if (tip !== state[1]) chain.changedMs = isFresh ? -Infinity : nowMs;
       // Nobody believes what is said about an old chain from now on.
-      if ((tip !== state[1] || mark !== state[2]) && !shelf.isOld) chain.summary = undefined;
+      if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
-    for (const chain of [...shelf.chains.values()]) {
-      if (chain.read[0] > stateOf(shelf, chain)[0]) this.#accuse(shelf, chain, 'lost', nowMs);
+    for (const chain of [...store.chains.values()]) {
+      if (chain.read[0] > stateOf(store, chain)[0]) this.#accuse(store, chain, 'lost', nowMs);
       chain.isUrgent ||= isFresh;
-      if (isFresh || chain.sealed.id in chains) this.#advance(shelf, chain, nowMs);
+      if (isFresh || chain.sealed.id in chains) this.#advance(store, chain, nowMs);
     }
-    this.#finish(shelf, nowMs);
+    this.#finish(store, nowMs);
   }
 
   /** The sealed summary of a chain. */
   summarized(on: string, id: string, sealed: Uint8Array, nowMs: number): void {
-    const shelf = this.#stores.get(on);
-    const chain = chainOf(shelf, id);
-    if (shelf === undefined || chain?.job?.type !== 'ask') return;
+    const store = this.#stores.get(on);
+    const chain = chainOf(store, id);
+    if (store === undefined || chain?.job?.type !== 'ask') return;
     const content = chain.sealed.open(sealed);
     const list = content && this.#port.decode(content);
     const [of, summary = null] = Array.isArray(list) ? (list as readonly unknown[]) : [];
-    Object.assign(chain, { job: undefined, summary, isOpen: of !== stateOf(shelf, chain)[1] });
-    this.#advance(shelf, chain, nowMs, true);
-    this.#finish(shelf, nowMs);
+    Object.assign(chain, { job: undefined, summary, isOpen: of !== stateOf(store, chain)[1] });
+    this.#advance(store, chain, nowMs, true);
+    this.#finish(store, nowMs);
   }
 
   item(on: string, id: string, bytes: Uint8Array, nowMs: number): void {
-    const shelf = this.#stores.get(on);
-    const chain = chainOf(shelf, id);
+    const store = this.#stores.get(on);
+    const chain = chainOf(store, id);
     const job = chain?.job;
-    if (shelf === undefined || chain === undefined || job?.type !== 'read') return;
+    if (store === undefined || chain === undefined || job?.type !== 'read') return;
     const content = chain.sealed.open(bytes);
     const opened = content && unwrap(content);
     const item = opened && readItem(opened.item);
     const isNext = item !== undefined && comesNext(item, job);
-    if (!isNext) this.#accuse(shelf, chain, 'changed', nowMs);
+    if (!isNext) this.#accuse(store, chain, 'changed', nowMs);
     job.tip = opened?.tip ?? this.#port.hashOf(bytes);
     job.bytes += bytes.length;
     job.untilMs = nowMs + TIMEOUT_MS;
@@ -297,54 +295,54 @@ export class KeeperSync {
 
   /** There are no more items, or we have to ask again for the rest. @param number of the last one that came */
   ended(on: string, id: string, number: number, nowMs: number): void {
-    const shelf = this.#stores.get(on);
-    const chain = chainOf(shelf, id);
+    const store = this.#stores.get(on);
+    const chain = chainOf(store, id);
     const job = chain?.job;
-    if (shelf?.states === undefined || chain === undefined || job?.type !== 'read') return;
+    if (store?.states === undefined || chain === undefined || job?.type !== 'read') return;
     chain.job = undefined;
-    shelf.idle = 0;
-    const [last, tip] = stateOf(shelf, chain);
+    store.idle = 0;
+    const [last, tip] = stateOf(store, chain);
     const isMore = job.after < number && number < last;
     chain.read = isMore ? [number, job.tip] : [last, tip];
     if (!isMore && (chain.isBroken || job.tip !== tip)) {
       // It may be there next time. Until then we go on as if we had read everything.
-      if (job.tip !== tip) this.#accuse(shelf, chain, 'changed', nowMs);
-      chain.againMs = nowMs + this.#restMs(chain, nowMs);
+      if (job.tip !== tip) this.#accuse(store, chain, 'changed', nowMs);
+      chain.againMs = nowMs + nextBackoffMs(chain, nowMs);
     } else if (!isMore && chain.againMs === 0) chain.againMs = Infinity;
-    if (chain.parts.length === 0) this.#remember(shelf, chain);
-    this.#advanceDependents(shelf, chain, nowMs);
-    this.#finish(shelf, nowMs);
+    if (chain.parts.length === 0) this.#cursors.remember(store, chain);
+    this.#advanceDependents(store, chain, nowMs);
+    this.#finish(store, nowMs);
   }
 
   /** The answer to a `put`. */
   answered(on: string, id: string, refused: string | undefined, nowMs: number): void {
-    const shelf = this.#stores.get(on);
-    const chain = chainOf(shelf, id);
+    const store = this.#stores.get(on);
+    const chain = chainOf(store, id);
     const job = chain?.job;
-    if (shelf?.states === undefined || chain === undefined || job?.type !== 'put') return;
-    const [last, tip, , bytes, isCut] = stateOf(shelf, chain);
+    if (store?.states === undefined || chain === undefined || job?.type !== 'put') return;
+    const [last, tip, , bytes, isCut] = stateOf(store, chain);
     if (refused !== undefined) {
       chain.job = undefined;
-      this.#missed(chain);
-      if (refused === 'closed') shelf.isClosed = true;
+      markIncomplete(chain);
+      if (refused === 'closed') store.isClosed = true;
       // If somebody was faster, we have heard of it by now.
-      else if (refused !== 'behind' || tip === job.after) this.#rest(chain, nowMs);
-      this.#advance(shelf, chain, nowMs);
-      return this.#finish(shelf, nowMs);
+      else if (refused !== 'behind' || tip === job.after) backOff(chain, nowMs);
+      this.#advance(store, chain, nowMs);
+      return this.#finish(store, nowMs);
     }
     const isLast = job.sent === partsIn(job.bytes);
     chain.read = job.place;
     // We may have heard of the next item already.
     const isNewest = last <= job.place[0];
     const mark = isLast && job.isSure ? this.#markOf(chain, job.summary) : '';
-    if (isNewest) shelf.states.set(id, [...job.place, mark, bytes, isCut]);
-    if (!isLast) return this.#putNext(shelf, chain, job, nowMs);
+    if (isNewest) store.states.set(id, [...job.place, mark, bytes, isCut]);
+    if (!isLast) return this.#putNext(store, chain, job, nowMs);
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
-    this.#remember(shelf, chain);
+    this.#cursors.remember(store, chain);
     // There may be more by now.
-    this.#advanceDependents(shelf, chain, nowMs);
-    this.#finish(shelf, nowMs);
+    this.#advanceDependents(store, chain, nowMs);
+    this.#finish(store, nowMs);
   }
 
   #follow(nowMs: number): void {
@@ -354,41 +352,41 @@ export class KeeperSync {
       if (sealed === undefined) continue;
       now.set(sealed.id, this.#stores.get(sealed.id) ?? remoteStoreOf(keeper, sealed, this.#port.isInside(keeper)));
     }
-    for (const [id, shelf] of [...this.#stores]) {
-      if (now.has(id)) shelf.isOld = false;
-      else if (!this.#keepers.includes(shelf.keeper) || shelf.isInside) this.#leave(shelf);
-      else if (!shelf.isOld) this.#retire(shelf, nowMs);
+    for (const [id, store] of [...this.#stores]) {
+      if (now.has(id)) store.isOld = false;
+      else if (!this.#keepers.includes(store.keeper) || store.isInside) this.#leave(store);
+      else if (!store.isOld) this.#retire(store, nowMs);
     }
-    for (const [id, shelf] of now) {
+    for (const [id, store] of now) {
       if (this.#stores.has(id)) continue;
-      this.#stores.set(id, shelf);
-      this.#port.follow(shelf.keeper, id);
+      this.#stores.set(id, store);
+      this.#port.follow(store.keeper, id);
     }
-    for (const shelf of [...this.#stores.values()]) {
-      this.#fill(shelf);
-      this.#finish(shelf, nowMs);
+    for (const store of [...this.#stores.values()]) {
+      this.#fill(store);
+      this.#finish(store, nowMs);
     }
   }
 
   /** The group has a new secret. Whoever does not have it must not change anything. */
-  #retire(shelf: RemoteStore, nowMs: number): void {
-    Object.assign(shelf, { isOld: true, idle: 0 });
-    if (shelf.states !== undefined) this.#port.close(shelf.keeper, shelf.sealed.id);
-    for (const chain of shelf.chains.values()) this.#advance(shelf, chain, nowMs);
-    const old = [...this.#stores.values()].filter(({ keeper, isOld }) => isOld && keeper === shelf.keeper);
+  #retire(store: RemoteStore, nowMs: number): void {
+    Object.assign(store, { isOld: true, idle: 0 });
+    if (store.states !== undefined) this.#port.close(store.keeper, store.sealed.id);
+    for (const chain of store.chains.values()) this.#advance(store, chain, nowMs);
+    const old = [...this.#stores.values()].filter(({ keeper, isOld }) => isOld && keeper === store.keeper);
     if (old.length > MAX_OLD) this.#leave(old[0]!);
   }
 
   /** Once an old shelf is read to its end, or does not answer, the new one begins. */
-  #finish(shelf: RemoteStore, nowMs: number): void {
-    if (!shelf.isOld) return;
-    const chains = [...shelf.chains.values()];
-    const isRead = shelf.states !== undefined && chains.every((chain) => isFinished(shelf, chain));
-    if (!isRead && shelf.idle <= MAX_OLD_IDLE) return;
-    const next = this.#successorOf(shelf);
-    this.#leave(shelf);
+  #finish(store: RemoteStore, nowMs: number): void {
+    if (!store.isOld) return;
+    const chains = [...store.chains.values()];
+    const isRead = store.states !== undefined && chains.every((chain) => isFinished(store, chain));
+    if (!isRead && store.idle <= MAX_OLD_IDLE) return;
+    const next = this.#successorOf(store);
+    this.#leave(store);
     if (next === undefined) return;
-    for (const chain of chains) if (isFinished(shelf, chain)) next.before.set(chain.name, chain.summary);
+    for (const chain of chains) if (isFinished(store, chain)) next.before.set(chain.name, chain.summary);
     for (const chain of [...next.chains.values()]) this.#advance(next, chain, nowMs);
   }
 
@@ -401,34 +399,32 @@ export class KeeperSync {
     this.#stores.delete(sealed.id);
     this.#port.unfollow(keeper, sealed.id);
     // A member comes and goes, and always has the same shelf.
-    if (!isInside) for (const chain of chains.values()) this.#forget(cursorKey(sealed.id, chain.sealed.id));
+    if (!isInside) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
   }
 
   /** Begins the chains that the shelf lacks. */
-  #fill(shelf: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
-    if (shelf.states === undefined) return;
+  #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
+    if (store.states === undefined) return;
     for (const name of names) {
-      const isWanted = this.#port.wants(shelf.keeper, name);
-      if (isWanted === shelf.chains.has(name)) continue;
-      if (!isWanted) shelf.chains.delete(name);
+      const isWanted = this.#port.wants(store.keeper, name);
+      if (isWanted === store.chains.has(name)) continue;
+      if (!isWanted) store.chains.delete(name);
       else {
-        const sealed = shelf.sealed.chain(name);
-        const key = cursorKey(shelf.sealed.id, sealed.id);
-        const place = this.#cursors.get(key);
-        shelf.chains.set(name, chainIn(sealed, name, place ?? START, this.#cursors.has(key) && place === undefined));
+        const sealed = store.sealed.chain(name);
+        store.chains.set(name, chainIn(sealed, name, ...this.#cursors.of(store.sealed.id, sealed.id)));
       }
     }
   }
 
   *#all(): Iterable<readonly [RemoteStore, RemoteChain]> {
-    for (const shelf of this.#stores.values()) for (const chain of shelf.chains.values()) yield [shelf, chain];
+    for (const store of this.#stores.values()) for (const chain of store.chains.values()) yield [store, chain];
   }
 
   /** After a chain is done, also with those that waited for it. */
-  #advanceDependents(shelf: RemoteStore, chain: RemoteChain, nowMs: number): void {
-    this.#advance(shelf, chain, nowMs);
+  #advanceDependents(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
+    this.#advance(store, chain, nowMs);
     for (const [other, each] of this.#all())
-      if (each !== chain && (each.name === chain.name || (other === shelf && this.#first.includes(chain.name))))
+      if (each !== chain && (each.name === chain.name || (other === store && this.#first.includes(chain.name))))
         this.#advance(other, each, nowMs);
   }
 
@@ -437,104 +433,104 @@ export class KeeperSync {
    * @param isDue what others said may go there now. What our user waits for always may
    */
   #advance(
-    shelf: RemoteStore,
+    store: RemoteStore,
     chain: RemoteChain,
     nowMs: number,
-    isDue: boolean = chain.isUrgent || shelf.isOld,
+    isDue: boolean = chain.isUrgent || store.isOld,
   ): void {
     const replica = this.#replicas.get(chain.name);
-    if (replica === undefined && chain.job === undefined) shelf.chains.delete(chain.name);
-    if (replica === undefined || this.#isBusy(shelf, chain, nowMs)) return;
-    const [last, tip, mark] = stateOf(shelf, chain);
+    if (replica === undefined && chain.job === undefined) store.chains.delete(chain.name);
+    if (replica === undefined || this.#isBusy(store, chain, nowMs)) return;
+    const [last, tip, mark] = stateOf(store, chain);
     const ours = replica.summary() ?? null;
     if (nowMs >= chain.againMs) Object.assign(chain, { read: START, againMs: 0, isBroken: false });
     const isSame = mark !== '' && mark === this.#markOf(chain, ours);
-    const isRead = !isBehind(shelf, chain) || (isSame && chain.againMs !== 0);
+    const isRead = !isBehind(store, chain) || (isSame && chain.againMs !== 0);
     // What the keeper got is often on its way to us, too.
     if (!isDue && !(isRead && isSame)) return;
-    if (!isRead && !this.#maySkipReading(shelf, chain, replica, nowMs)) return;
-    if (isBehind(shelf, chain)) {
+    if (!isRead && !this.#maySkipReading(store, chain, replica, nowMs)) return;
+    if (isBehind(store, chain)) {
       chain.read = [last, tip];
-      this.#remember(shelf, chain);
+      this.#cursors.remember(store, chain);
     }
-    if (isSame) return this.#reached(chain, ours);
-    this.#begin(shelf, chain);
-    if (chain.summary === undefined) return this.#ask(shelf, chain, nowMs);
-    this.#add(shelf, chain, replica, ours, nowMs);
+    if (isSame) return markDone(chain, ours);
+    this.#begin(store, chain);
+    if (chain.summary === undefined) return this.#ask(store, chain, nowMs);
+    this.#add(store, chain, replica, ours, nowMs);
   }
 
   /** A chain without items begins where the one on the old shelf ends. Only once: the keeper may lose everything. */
-  #begin(shelf: RemoteStore, chain: RemoteChain): void {
-    if (hasBegun(stateOf(shelf, chain))) shelf.before.delete(chain.name);
-    else chain.summary = shelf.before.get(chain.name) ?? null;
+  #begin(store: RemoteStore, chain: RemoteChain): void {
+    if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
+    else chain.summary = store.before.get(chain.name) ?? null;
   }
 
   /** Reads the next items, unless we have it all from members. @returns whether that is so */
-  #maySkipReading(shelf: RemoteStore, chain: RemoteChain, replica: Replica, nowMs: number): boolean {
-    const isNew = chain.read === START && chain.againMs !== 0 && stateOf(shelf, chain)[0] > 0;
-    if (isNew && chain.summary === undefined) this.#ask(shelf, chain, nowMs);
-    else if (!isNew || chain.isOpen || mayLack(replica, chain.summary)) this.#read(shelf, chain, nowMs);
+  #maySkipReading(store: RemoteStore, chain: RemoteChain, replica: Replica, nowMs: number): boolean {
+    const isNew = chain.read === START && chain.againMs !== 0 && stateOf(store, chain)[0] > 0;
+    if (isNew && chain.summary === undefined) this.#ask(store, chain, nowMs);
+    else if (!isNew || chain.isOpen || mayLack(replica, chain.summary)) this.#read(store, chain, nowMs);
     else return true;
     return false;
   }
 
-  #isBusy(shelf: RemoteStore, chain: RemoteChain, nowMs: number): boolean {
-    if (shelf.states === undefined || chain.job !== undefined || nowMs < chain.restUntilMs) return true;
+  #isBusy(store: RemoteStore, chain: RemoteChain, nowMs: number): boolean {
+    if (store.states === undefined || chain.job !== undefined || nowMs < chain.restUntilMs) return true;
     // The new chain begins where the old one ends.
-    if (!shelf.isOld && [...this.#stores.values()].some((old) => old.isOld && old.keeper === shelf.keeper)) return true;
-    const [, tip, mark] = stateOf(shelf, chain);
+    if (!store.isOld && [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper)) return true;
+    const [, tip, mark] = stateOf(store, chain);
     // Somebody is putting a difference in parts, and the next one comes soon. If not, we go on without it.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
     // The same may come from another keeper.
     if (this.#reading.get(chain.name)?.job?.type === 'read') return true;
     if (this.#first.includes(chain.name)) return false;
     return this.#first.some((name) => {
-      const first = shelf.chains.get(name);
-      return first !== undefined && nowMs >= first.restUntilMs && (first.job !== undefined || isBehind(shelf, first));
+      const first = store.chains.get(name);
+      return first !== undefined && nowMs >= first.restUntilMs && (first.job !== undefined || isBehind(store, first));
     });
   }
 
-  #ask(shelf: RemoteStore, chain: RemoteChain, nowMs: number): void {
+  #ask(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     chain.job = { type: 'ask', untilMs: nowMs + TIMEOUT_MS };
-    this.#port.ask(shelf.keeper, shelf.sealed.id, chain.sealed.id);
+    this.#port.ask(store.keeper, store.sealed.id, chain.sealed.id);
   }
 
-  #read(shelf: RemoteStore, chain: RemoteChain, nowMs: number): void {
-    const [last] = stateOf(shelf, chain);
+  #read(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
+    const [last] = stateOf(store, chain);
     // The keeper went back in time, and others have gone on from there.
     if (chain.read[0] >= last) chain.read = START;
     const [after, tip] = chain.read;
     if (after === 0) Object.assign(chain, { parts: [], isBroken: false });
     this.#reading.set(chain.name, chain);
     chain.job = { type: 'read', untilMs: nowMs + TIMEOUT_MS, after, tip, bytes: 0 };
-    this.#port.read(shelf.keeper, shelf.sealed.id, chain.sealed.id, after);
+    this.#port.read(store.keeper, store.sealed.id, chain.sealed.id, after);
   }
 
   /** We have read everything. Adds what the chain lacks, and says what it adds up to. */
-  #add(shelf: RemoteStore, chain: RemoteChain, replica: Replica, ours: unknown, nowMs: number): void {
-    if (!this.#isForOthers(shelf, chain)) return this.#reached(chain);
+  #add(store: RemoteStore, chain: RemoteChain, replica: Replica, ours: unknown, nowMs: number): void {
+    if (!this.#isForOthers(store, chain)) return markDone(chain);
     const { summary, claimed, isOpen } = chain;
-    const difference = replica.missing(summary, MAX_DELTA_BYTES);
+    const delta = replica.missing(summary, MAX_DELTA_BYTES);
     // If something was wrong, we may lack more than the chain does. Then nobody may believe our summary.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
     // A chain that goes on from an old one has to say so.
-    const isFirst = summary !== null && !hasBegun(stateOf(shelf, chain));
-    const isNews = difference !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
-    if (!isNews) return this.#reached(chain);
-    if (shelf.isClosed || !this.#mayPut(shelf)) return this.#missed(chain);
-    const bytes = difference ?? NOTHING;
+    const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
+    const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
+    if (!hasChanges) return markDone(chain);
+    if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
+    const bytes = delta ?? NOTHING;
     // As a rule the keeper still has what we added last.
     const isKnown = claimed === undefined || claimed === summary;
-    const news = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
-    if (!isSure && news.length === 0) return;
-    if (news.length < bytes.length) {
+    const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
+    if (!isSure && unclaimed.length === 0) return;
+    if (unclaimed.length < bytes.length) {
       // The keeper lost what we put there, or says so. Or somebody lacks it.
       chain.claimed = undefined;
-      this.#missed(chain);
-      return this.#rest(chain, nowMs);
+      markIncomplete(chain);
+      return backOff(chain, nowMs);
     }
     const after = summaryAfter(replica, summary, bytes, ours);
-    const whole = this.#wholeFor(shelf, chain, replica);
+    const whole = this.#wholeFor(store, chain, replica);
     const job: ChainJob = {
       type: 'put',
       untilMs: 0,
@@ -546,8 +542,8 @@ export class KeeperSync {
       after: '',
       place: START,
     };
-    if (!isPuttable(job)) return this.#missed(chain);
-    this.#putNext(shelf, chain, job, nowMs);
+    if (!isPuttable(job)) return markIncomplete(chain);
+    this.#putNext(store, chain, job, nowMs);
   }
 
   /** Nobody needs our own shelf for what this device has open. */
@@ -556,8 +552,8 @@ export class KeeperSync {
   }
 
   /** The whole replica, if it should take the place of many differences now. */
-  #wholeFor(shelf: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
-    const [last, , , bytes] = stateOf(shelf, chain);
+  #wholeFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
+    const [last, , , bytes] = stateOf(store, chain);
     if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
     const whole = replica.missing(null, MAX_DELTA_BYTES);
     // A difference of nearly that size may be a first part.
@@ -565,9 +561,9 @@ export class KeeperSync {
     return isSmall ? whole : undefined;
   }
 
-  #putNext(shelf: RemoteStore, chain: RemoteChain, job: Extract<ChainJob, { type: 'put' }>, nowMs: number): void {
+  #putNext(store: RemoteStore, chain: RemoteChain, job: Extract<ChainJob, { type: 'put' }>, nowMs: number): void {
     const { bytes, summary, isSure, isWhole, sent } = job;
-    const [last, after] = sent === 0 ? stateOf(shelf, chain) : job.place;
+    const [last, after] = sent === 0 ? stateOf(store, chain) : job.place;
     const of = partsIn(bytes);
     const isLast = sent + 1 === of;
     const part = bytes.subarray(sent * PART_BYTES, (sent + 1) * PART_BYTES);
@@ -577,71 +573,47 @@ export class KeeperSync {
     const plain = writeItem({ before: after || undefined, isWhole, content });
     const item = isEmpty
       ? NOTHING
-      : this.#seal(shelf, chain, plain, { number: last + 1, part: sent, parts: of, delta: bytes });
-    const place: ChainCursor = isEmpty ? [last, after] : [last + 1, this.#port.hashOf(item)];
-    const isSaid = isLast && isSure;
-    const sealed = isSaid ? chain.sealed.seal(this.#port.encode([place[1], summary])) : NOTHING;
-    if (sealed.length > MAX_SUMMARY_BYTES) return this.#missed(chain);
-    Object.assign(job, { sent: sent + 1, after, place, untilMs: nowMs + PUT_TIMEOUT_MS });
+      : this.#seal(store, chain, plain, { number: last + 1, part: sent, parts: of, delta: bytes });
+    const cursor: ChainCursor = isEmpty ? [last, after] : [last + 1, this.#port.hashOf(item)];
+    const hasSummary = isLast && isSure;
+    const sealed = hasSummary ? chain.sealed.seal(this.#port.encode([cursor[1], summary])) : NOTHING;
+    if (sealed.length > MAX_SUMMARY_BYTES) return markIncomplete(chain);
+    Object.assign(job, { sent: sent + 1, after, place: cursor, untilMs: nowMs + PUT_TIMEOUT_MS });
     chain.job = job;
-    this.#port.put(shelf.keeper, {
-      shelf: shelf.sealed.id,
+    this.#port.put(store.keeper, {
+      shelf: store.sealed.id,
       chain: chain.sealed.id,
       after,
       item,
       summary: sealed,
-      mark: isSaid ? this.#markOf(chain, summary) : '',
+      mark: hasSummary ? this.#markOf(chain, summary) : '',
       whole: isLast && isWhole ? of : 0,
     });
   }
 
   #seal(
-    shelf: RemoteStore,
+    store: RemoteStore,
     chain: RemoteChain,
     item: Uint8Array,
     where: Omit<Upload, 'keeper' | 'shelf' | 'chain'>,
   ): Uint8Array {
-    const upload = { ...where, keeper: shelf.keeper, shelf: shelf.sealed.id, chain: chain.sealed };
+    const upload = { ...where, keeper: store.keeper, shelf: store.sealed.id, chain: chain.sealed };
     return this.#port.sealErasable?.(chain.name, item, upload) ?? chain.sealed.seal(item);
   }
 
-  #reached(chain: RemoteChain, summary: unknown = chain.summary): void {
-    Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
-  }
-
-  /** The keeper lacks something that we have, whoever wrote it, and does not get it now. */
-  #missed(chain: RemoteChain): void {
-    chain.isDone = false;
-  }
-
   /** We do not ask more friends than necessary, and prefer those who keep for the group already. */
-  #mayPut(shelf: RemoteStore): boolean {
+  #mayPut(store: RemoteStore): boolean {
     return (
-      hasSomething(shelf) || (this.#port.mayBegin(shelf.keeper) && (shelf.isInside || this.keepers.size < MAX_KEEPERS))
+      hasSomething(store) || (this.#port.mayBegin(store.keeper) && (store.isInside || this.keepers.size < MAX_KEEPERS))
     );
   }
 
-  #remember({ sealed }: RemoteStore, chain: RemoteChain): void {
-    const key = cursorKey(sealed.id, chain.sealed.id);
-    const place = chain.againMs === Infinity ? chain.read : undefined;
-    // A Map keeps the order in which keys were added.
-    this.#cursors.delete(key);
-    this.#cursors.set(key, place);
-    this.#port.remember(key, place);
-    const [oldest] = this.#cursors.keys();
-    if (this.#cursors.size > MAX_CURSORS) this.#forget(oldest!);
-  }
-
-  #forget(key: string): void {
-    if (this.#cursors.delete(key)) this.#port.forget(key);
-  }
-
   /** Without room, or after a month, an honest keeper drops things, too. It says so. */
-  #accuse(shelf: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
-    const [, , , , isCut] = stateOf(shelf, chain);
-    if (shelf.isInside || isCut || nowMs < shelf.accusedMs + WELL_MS) return;
-    shelf.accusedMs = nowMs;
-    this.#port.accuse(shelf.keeper, what);
+  #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
+    const [, , , , isCut] = stateOf(store, chain);
+    if (store.isInside || isCut || nowMs < store.accusedMs + WELL_MS) return;
+    store.accusedMs = nowMs;
+    this.#port.accuse(store.keeper, what);
   }
 
   #markOf(chain: RemoteChain, summary: unknown): string {
@@ -659,19 +631,4 @@ export class KeeperSync {
       chain.isBroken = true;
     }
   }
-
-  #rest(chain: RemoteChain, nowMs: number): void {
-    chain.restUntilMs = nowMs + this.#restMs(chain, nowMs);
-  }
-
-  #restMs(chain: RemoteChain, nowMs: number): number {
-    chain.faults = nowMs > chain.faultMs + WELL_MS ? 1 : chain.faults + 1;
-    chain.faultMs = nowMs;
-    return backoff(REST_MS, chain.faults, MAX_REST_MS);
-  }
-}
-
-/** Names the place in a chain that a member remembers. */
-function cursorKey(shelf: string, chain: string): string {
-  return `${shelf}/${chain}`;
 }

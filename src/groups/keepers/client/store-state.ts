@@ -1,4 +1,5 @@
 /** What a member knows of the shelves that a group has at keepers, and of the chains on them. Pure. */
+import { backoff } from '../../../base/util/backoff.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { PART_BYTES } from '../server/wire.ts';
 import type { ChainState } from '../server/wire.ts';
@@ -8,6 +9,10 @@ import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
 /** The largest difference: 4 MiB, as between members. */
 export const MAX_DELTA_BYTES: number = 4 * 2 ** 20;
 const MAX_PARTS: number = MAX_DELTA_BYTES / PART_BYTES;
+/** How long a chain rests in which something was wrong, in ms. It doubles each time, until all was well for an hour. */
+const REST_MS = 1_000;
+const MAX_REST_MS: number = 24 * 60 * 60 * 1000;
+export const WELL_MS: number = 60 * 60 * 1000;
 
 /** The group's place at one keeper. Only members can make its keys. */
 export interface KeeperStoreKeys {
@@ -170,8 +175,8 @@ export function chainIn(sealed: ChainKeys, name: string, read: ChainCursor, isAg
   };
 }
 
-export function chainOf(shelf: RemoteStore | undefined, id: string): RemoteChain | undefined {
-  for (const chain of shelf?.chains.values() ?? []) if (chain.sealed.id === id) return chain;
+export function chainOf(store: RemoteStore | undefined, id: string): RemoteChain | undefined {
+  for (const chain of store?.chains.values() ?? []) if (chain.sealed.id === id) return chain;
   return undefined;
 }
 
@@ -180,19 +185,19 @@ export function stateOf({ states }: RemoteStore, { sealed }: { readonly sealed: 
   return states?.get(sealed.id) ?? EMPTY;
 }
 
-export function isBehind(shelf: RemoteStore, chain: RemoteChain): boolean {
-  return chain.read[1] !== stateOf(shelf, chain)[1];
+export function isBehind(store: RemoteStore, chain: RemoteChain): boolean {
+  return chain.read[1] !== stateOf(store, chain)[1];
 }
 
 /** Whether we have all of it, and know what it adds up to. */
-export function isFinished(shelf: RemoteStore, chain: RemoteChain): boolean {
-  return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(shelf, chain);
+export function isFinished(store: RemoteStore, chain: RemoteChain): boolean {
+  return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(store, chain);
 }
 
 /** Whether we have read all of a shelf, or its keeper has refused it. */
-export function isExhausted(shelf: RemoteStore): boolean {
-  const { states, chains, idle } = shelf;
-  return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(shelf, chain));
+export function isExhausted(store: RemoteStore): boolean {
+  const { states, chains, idle } = store;
+  return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(store, chain));
 }
 
 /** Whether anybody has ever begun that chain. */
@@ -216,12 +221,12 @@ export function partsIn(bytes: Uint8Array): number {
 export function summaryAfter(
   replica: Replica | PartialReplica,
   before: unknown,
-  difference: Uint8Array,
+  delta: Uint8Array,
   ours: unknown,
 ): unknown {
-  if (difference.length < MAX_DELTA_BYTES / 2) return ours;
+  if (delta.length < MAX_DELTA_BYTES / 2) return ours;
   if ('summaryAfter' in replica) return replica.summaryAfter(before, MAX_DELTA_BYTES) ?? ours;
-  return replica.missing(before, 2 * MAX_DELTA_BYTES)?.length === difference.length ? ours : undefined;
+  return replica.missing(before, 2 * MAX_DELTA_BYTES)?.length === delta.length ? ours : undefined;
 }
 
 /** There may have been no room for the first items. A whole replica needs none before it. */
@@ -240,4 +245,26 @@ export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }
 /** Whether a chain may hold something that we lack. It also holds what the author of its summary has pruned since. */
 export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
+}
+
+/** Notes that the keeper needs nothing more from this device for the chain. */
+export function markDone(chain: RemoteChain, summary: unknown = chain.summary): void {
+  Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
+}
+
+/** Notes that the keeper lacks data that this device has, by any author, and does not get them now. */
+export function markIncomplete(chain: RemoteChain): void {
+  chain.isDone = false;
+}
+
+/** Pauses all requests for the chain after a fault. */
+export function backOff(chain: RemoteChain, nowMs: number): void {
+  chain.restUntilMs = nowMs + nextBackoffMs(chain, nowMs);
+}
+
+/** Counts a fault of the chain. @returns the exponential backoff that follows it, in ms */
+export function nextBackoffMs(chain: RemoteChain, nowMs: number): number {
+  chain.faults = nowMs > chain.faultMs + WELL_MS ? 1 : chain.faults + 1;
+  chain.faultMs = nowMs;
+  return backoff(REST_MS, chain.faults, MAX_REST_MS);
 }

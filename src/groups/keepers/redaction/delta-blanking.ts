@@ -8,21 +8,21 @@ import { AUTHOR_BYTES, headerOf } from '../../keys/group-crypto.ts';
 import { listOf } from '../../messages/wire.ts';
 
 /** The messages that have a content to erase. */
-export function erasableIn(difference: Uint8Array): readonly Entry[] {
-  return erasable(listOf(difference)).filter((entry) => entry !== undefined);
+export function erasableIn(delta: Uint8Array): readonly Entry[] {
+  return erasable(listOf(delta)).filter((entry) => entry !== undefined);
 }
 
 /**
  * Overwrites the salt and the content of these messages with zeros. All other bytes stay where they are, so each part
  * of the difference can be replaced by itself. Readers count such a message as a gap until they have its take-back.
  */
-export function blanked(difference: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
-  const list = listOf(difference);
+export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
+  const list = listOf(delta);
   const blank = erasable(list).map((entry, i) => {
     if (entry === undefined || !ids.has(idOf(entry.author, entry.number))) return list[i]!;
     return Uint8Array.from(list[i]!).fill(0, headerOf(entry.signed).length - AUTHOR_BYTES);
   });
-  return blank.every((one, i) => one === list[i]) ? difference : encodePayload(blank, Infinity);
+  return blank.every((one, i) => one === list[i]) ? delta : encodePayload(blank, Infinity);
 }
 
 /** @returns for each element of the list its message, unless it is an author, or a message without such a content */

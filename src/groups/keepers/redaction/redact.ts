@@ -58,7 +58,7 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
 async function readRange(links: Links, our: PeerId, job: Redaction): Promise<ItemRange> {
   const { keeper, shelf, key, from, to } = job;
   const chain = chainWith(key);
-  const differences = new Map<number, Part[]>();
+  const deltas = new Map<number, Part[]>();
   let [last, bytes] = [from - 1, 0];
   while (last < to) {
     const after = last;
@@ -75,19 +75,19 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
       const first = number - index;
       // Differences that begin elsewhere belong to another stretch, which has all of their parts.
       if (first < from || first > job.lastFirst) continue;
-      differences.set(first, [...(differences.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
+      deltas.set(first, [...(deltas.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
     }
     if (end <= after) break;
     last = end;
   }
-  return { deltas: differences, last, bytes };
+  return { deltas, last, bytes };
 }
 
 /** The parts that differ in this version of their difference, with their new items. */
-function changedIn(parts: readonly Part[], difference: Uint8Array): readonly Part[] {
+function changedIn(parts: readonly Part[], delta: Uint8Array): readonly Part[] {
   let at = 0;
   return parts.flatMap((part) => {
-    const bytes = difference.subarray(at, (at += part.bytes.length));
+    const bytes = delta.subarray(at, (at += part.bytes.length));
     if (bytes.every((byte, i) => byte === part.bytes[i])) return [];
     return { ...part, bytes, item: concat([part.item.subarray(0, part.item.length - bytes.length), bytes]) };
   });

@@ -156,8 +156,8 @@ export class Uploads {
     this.#set(key, isGone ? undefined : { ...span, ids: span.ids.filter((id) => !done.has(id)) });
   }
 
-  #note({ keeper, shelf, chain, number, parts, delta: difference }: Upload): void {
-    const entries = erasableIn(difference);
+  #note({ keeper, shelf, chain, number, parts, delta }: Upload): void {
+    const entries = erasableIn(delta);
     if (entries.length === 0) return;
     const key = keyOf(shelf, number);
     const { from = number, lastFirst = 0, to = 0, ids = [], ...known } = this.#spans.get(key) ?? { authors: {} };

@@ -143,8 +143,8 @@ class Keeper {
       const [first = device] = [...(this.#port.devicesOf?.(device as PeerId) ?? [])].sort();
       return first;
     });
-    const letters = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
-    this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, letters);
+    const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
+    this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
     // Only now, or every start would rewrite all shelves.
     this.#hasRemains = saved.length > 0;
@@ -201,7 +201,7 @@ class Keeper {
   async watched(path: string, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
     const [, kind, name = '', chain, number] = path.split('/');
     if (kind === 'letters' && name === src)
-      return this.#mailboxes.for(src).map((letter) => fact([], 'letter', received(letter)));
+      return this.#mailboxes.for(src).map((item) => fact([], 'letter', received(item)));
     if (kind !== 'shelf' || !ID.test(name)) return refuse('no-such-path');
     if (!this.#mayUse(src, name)) return refuse('forbidden');
     if (chain === undefined) {
@@ -216,8 +216,8 @@ class Keeper {
   }
 
   left(path: string): undefined {
-    const place = this.#followed.indexOf(path);
-    if (place >= 0) this.#followed.splice(place, 1);
+    const index = this.#followed.indexOf(path);
+    if (index >= 0) this.#followed.splice(index, 1);
     return undefined;
   }
 

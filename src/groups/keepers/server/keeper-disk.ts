@@ -18,9 +18,9 @@ export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'a
 }
 
 /** The same for members of our own groups. */
-export function keeperForMembers(store: Store, shelves: Pick<MemberStores, 'mayUse'>): Agent {
+export function keeperForMembers(store: Store, stores: Pick<MemberStores, 'mayUse'>): Agent {
   const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
-  return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, shelf) => shelves.mayUse(peer, shelf) });
+  return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, shelf) => stores.mayUse(peer, shelf) });
 }
 
 export function keeperDisk(store: Pick<Store, 'readAgent' | 'readValues' | 'append'>, name: string = KEPT): KeeperDisk {

@@ -102,8 +102,8 @@ export class KeeperStores {
     this.#personOf = personOf;
     const kinds: Readonly<Record<string, KeeperRecord[]>> = { shelf: [], chain: [], summary: [], item: [] };
     for (const one of saved) kinds[one.key.slice(0, one.key.indexOf('/'))]?.push(one);
-    const { shelf: shelves = [], chain: chains = [], summary: summaries = [], item: items = [] } = kinds;
-    for (const { key, value } of shelves) this.#add(key.split('/')[1]!, value as SavedKeeperStore);
+    const { shelf: stores = [], chain: chains = [], summary: summaries = [], item: items = [] } = kinds;
+    for (const { key, value } of stores) this.#add(key.split('/')[1]!, value as SavedKeeperStore);
     for (const { key, value } of chains) {
       const [, id, name] = key.split('/');
       this.#begin(this.#stores.get(id!)!, name!, value as SavedChain);
@@ -123,16 +123,16 @@ export class KeeperStores {
       found.push([Number(key.slice(end + 1)), bytes]);
     }
     for (const [key, found] of byChain) {
-      const [shelf, chain] = this.#at(key);
-      for (const [number, bytes] of found.sort(([a], [b]) => a - b)) this.#addItem(shelf, chain, number, bytes);
+      const [store, chain] = this.#at(key);
+      for (const [number, bytes] of found.sort(([a], [b]) => a - b)) this.#addItem(store, chain, number, bytes);
     }
   }
 
   /** The chain that a key on disk is about. */
   #at(key: string): readonly [KeeperStore, Chain] {
     const [, id, name] = key.split('/');
-    const shelf = this.#stores.get(id!)!;
-    return [shelf, shelf.chains.get(name!)!];
+    const store = this.#stores.get(id!)!;
+    return [store, store.chains.get(name!)!];
   }
 
   get count(): number {
@@ -159,10 +159,10 @@ export class KeeperStores {
 
   /** Somebody follows a shelf, so it stays. */
   use(id: string, nowMs: number): readonly KeeperWrite[] {
-    const shelf = this.#stores.get(id);
-    if (shelf === undefined || Math.abs(nowMs - shelf.usedMs) < DAY_MS) return [];
-    shelf.usedMs = nowMs;
-    return [saved(shelf)];
+    const store = this.#stores.get(id);
+    if (store === undefined || Math.abs(nowMs - store.usedMs) < DAY_MS) return [];
+    store.usedMs = nowMs;
+    return [saved(store)];
   }
 
   /**
@@ -187,33 +187,33 @@ export class KeeperStores {
     if (refusal !== undefined) return refusal;
     this.#changes = [...this.use(put.shelf, nowMs)];
     if (known === undefined && this.#stores.size >= this.#limits.maxShelves && !this.#freeStore()) return 'full';
-    const shelf = known ?? this.#add(put.shelf, [by, nowMs, false]);
-    if (known === undefined) this.#changes.push(saved(shelf));
-    else if (shelf.by !== by) this.#give(shelf, by);
-    this.#write(shelf, before ?? this.#begin(shelf, put.chain, [0, '', '', 1, nowMs, src]), put, tip, nowMs);
+    const store = known ?? this.#add(put.shelf, [by, nowMs, false]);
+    if (known === undefined) this.#changes.push(saved(store));
+    else if (store.by !== by) this.#give(store, by);
+    this.#write(store, before ?? this.#begin(store, put.chain, [0, '', '', 1, nowMs, src]), put, tip, nowMs);
     while (this.#bytes > this.#limits.maxBytes) this.#makeRoom();
     return { changes: this.#changes, updates: this.#takeUpdates() };
   }
 
-  #refusalOf(shelf: KeeperStore | undefined, chain: Chain | undefined, after: string): string | undefined {
-    if (shelf?.isClosed === true) return 'closed';
+  #refusalOf(store: KeeperStore | undefined, chain: Chain | undefined, after: string): string | undefined {
+    if (store?.isClosed === true) return 'closed';
     if ((chain?.tip ?? '') !== after) return 'behind';
-    return chain === undefined && (shelf?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
+    return chain === undefined && (store?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
   }
 
   /** From now on, members can only read what is there. */
   close(id: string): KeeperOutcome {
-    const shelf = this.#stores.get(id);
-    if (shelf === undefined || shelf.isClosed) return { changes: [], updates: [] };
-    shelf.isClosed = true;
-    return { changes: [saved(shelf)], updates: [{ shelf: id, state: { isClosed: true, chains: {} } }] };
+    const store = this.#stores.get(id);
+    if (store === undefined || store.isClosed) return { changes: [], updates: [] };
+    store.isClosed = true;
+    return { changes: [saved(store)], updates: [{ shelf: id, state: { isClosed: true, chains: {} } }] };
   }
 
   /** Deletes a shelf. */
   drop(id: string): readonly KeeperWrite[] {
     this.#changes = [];
-    const shelf = this.#stores.get(id);
-    if (shelf !== undefined) this.#remove(shelf);
+    const store = this.#stores.get(id);
+    if (store !== undefined) this.#remove(store);
     this.#changed.clear();
     return this.#changes;
   }
@@ -244,35 +244,35 @@ export class KeeperStores {
   /** Drops what nobody uses, and what was replaced long ago. */
   tidy(nowMs: number): readonly KeeperWrite[] {
     this.#changes = [];
-    for (const shelf of [...this.#stores.values()]) {
-      if (shelf.usedMs + this.#limits.unusedMs < nowMs) this.#remove(shelf);
-      for (const chain of shelf.chains.values()) {
+    for (const store of [...this.#stores.values()]) {
+      if (store.usedMs + this.#limits.unusedMs < nowMs) this.#remove(store);
+      for (const chain of store.chains.values()) {
         if (chain.wholeMs + this.#limits.replacedMs >= nowMs) continue;
-        for (const number of [...chain.items.keys()]) if (number < chain.whole) this.#drop(shelf, chain, number);
+        for (const number of [...chain.items.keys()]) if (number < chain.whole) this.#drop(store, chain, number);
       }
     }
     this.#changed.clear();
     return this.#changes;
   }
 
-  #remove(shelf: KeeperStore): void {
-    for (const chain of [...shelf.chains.values()]) this.#end(shelf, chain);
-    this.#stores.delete(shelf.id);
-    this.#resize(shelf, -OVERHEAD_BYTES);
-    this.#changes.push({ key: `shelf/${shelf.id}`, value: undefined });
+  #remove(store: KeeperStore): void {
+    for (const chain of [...store.chains.values()]) this.#end(store, chain);
+    this.#stores.delete(store.id);
+    this.#resize(store, -OVERHEAD_BYTES);
+    this.#changes.push({ key: `shelf/${store.id}`, value: undefined });
   }
 
-  #write(shelf: KeeperStore, chain: Chain, { item, summary, mark, whole }: Put, tip: string, nowMs: number): void {
-    const place = `${shelf.id}/${chain.name}`;
+  #write(store: KeeperStore, chain: Chain, { item, summary, mark, whole }: Put, tip: string, nowMs: number): void {
+    const path = `${store.id}/${chain.name}`;
     if (item.length > 0) {
       chain.last += 1;
       chain.tip = tip;
-      this.#addItem(shelf, chain, chain.last, item.length);
-      this.#changes.push({ key: `item/${place}/${chain.last}`, value: item });
+      this.#addItem(store, chain, chain.last, item.length);
+      this.#changes.push({ key: `item/${path}/${chain.last}`, value: item });
     }
     if (summary.length > 0) {
-      this.#summarize(shelf, chain, summary.length);
-      this.#changes.push({ key: `summary/${place}`, value: summary });
+      this.#summarize(store, chain, summary.length);
+      this.#changes.push({ key: `summary/${path}`, value: summary });
     }
     if (whole > 0) {
       Object.assign(chain, { whole: Math.max(1, chain.last + 1 - whole), wholeMs: nowMs, neededBytes: 0 });
@@ -280,8 +280,8 @@ export class KeeperStores {
     }
     chain.mark = mark;
     const toSave: SavedChain = [chain.last, chain.tip, chain.mark, chain.whole, chain.wholeMs, chain.by];
-    this.#changes.push({ key: `chain/${place}`, value: toSave });
-    this.#changed.set(chain, shelf);
+    this.#changes.push({ key: `chain/${path}`, value: toSave });
+    this.#changed.set(chain, store);
   }
 
   /**
@@ -290,9 +290,9 @@ export class KeeperStores {
    */
   #makeRoom(): void {
     const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
-    const shelves = [...this.#stores.values()].filter(({ by }) => this.#personOf(by) === most);
-    const all = shelves.flatMap((shelf) => [...shelf.chains.values()].map((chain) => ({ shelf, chain })));
-    if (all.length === 0) return this.#remove(shelves[0]!);
+    const stores = [...this.#stores.values()].filter(({ by }) => this.#personOf(by) === most);
+    const all = stores.flatMap((store) => [...store.chains.values()].map((chain) => ({ shelf: store, chain })));
+    if (all.length === 0) return this.#remove(stores[0]!);
     const chains = ofLargestOwner(
       all,
       ({ chain }) => this.#personOf(chain.by),
@@ -308,19 +308,19 @@ export class KeeperStores {
   }
 
   /** A file goes whole. Its shelf stays, closed and empty, so that its writer does not put it again. */
-  #dropFile(shelf: KeeperStore): void {
-    this.#end(shelf, shelf.chains.get(FILE_CHAIN)!);
-    shelf.isClosed = true;
-    this.#changes.push(saved(shelf));
+  #dropFile(store: KeeperStore): void {
+    this.#end(store, store.chains.get(FILE_CHAIN)!);
+    store.isClosed = true;
+    this.#changes.push(saved(store));
   }
 
   /** Many small files must not keep groups from beginning shelves. @returns whether a shelf went */
   #freeStore(): boolean {
     const all = [...this.#stores.values()];
     const most = ofLargestOwner(all, ({ by }) => this.#personOf(by));
-    const shelf = all.find(({ chains }) => chains.size === 0) ?? oldestFile(most);
-    if (shelf !== undefined) this.#remove(shelf);
-    return shelf !== undefined;
+    const store = all.find(({ chains }) => chains.size === 0) ?? oldestFile(most);
+    if (store !== undefined) this.#remove(store);
+    return store !== undefined;
   }
 
   #sharesOfPeople(): ReadonlyMap<string, number> {
@@ -333,32 +333,32 @@ export class KeeperStores {
   }
 
   #takeUpdates(): KeeperOutcome['updates'] {
-    const shelves = new Set(this.#changed.values());
-    const news = [...shelves].map((shelf) => {
-      const chains = [...this.#changed].flatMap(([chain, { id }]) => (id === shelf.id ? [chain] : []));
-      return { shelf: shelf.id, state: { isClosed: shelf.isClosed, chains: statesOf(chains) } };
+    const stores = new Set(this.#changed.values());
+    const updates = [...stores].map((store) => {
+      const chains = [...this.#changed].flatMap(([chain, { id }]) => (id === store.id ? [chain] : []));
+      return { shelf: store.id, state: { isClosed: store.isClosed, chains: statesOf(chains) } };
     });
     this.#changed.clear();
-    return news;
+    return updates;
   }
 
   /** Whoever began it is no friend any more, so it counts against another one. */
-  #give(shelf: KeeperStore, by: string): void {
-    const bytes = [...shelf.chains.values()].reduce((sum, chain) => sum + bytesOf(chain), OVERHEAD_BYTES);
-    this.#resize(shelf, -bytes);
-    shelf.by = by;
-    this.#resize(shelf, bytes);
-    this.#changes.push(saved(shelf));
+  #give(store: KeeperStore, by: string): void {
+    const bytes = [...store.chains.values()].reduce((sum, chain) => sum + bytesOf(chain), OVERHEAD_BYTES);
+    this.#resize(store, -bytes);
+    store.by = by;
+    this.#resize(store, bytes);
+    this.#changes.push(saved(store));
   }
 
   #add(id: string, [by, usedMs, isClosed]: SavedKeeperStore): KeeperStore {
-    const shelf: KeeperStore = { id, by, usedMs, isClosed, chains: new Map() };
-    this.#stores.set(id, shelf);
-    this.#resize(shelf, OVERHEAD_BYTES);
-    return shelf;
+    const store: KeeperStore = { id, by, usedMs, isClosed, chains: new Map() };
+    this.#stores.set(id, store);
+    this.#resize(store, OVERHEAD_BYTES);
+    return store;
   }
 
-  #begin(shelf: KeeperStore, name: string, [last, tip, mark, whole, wholeMs, by]: SavedChain): Chain {
+  #begin(store: KeeperStore, name: string, [last, tip, mark, whole, wholeMs, by]: SavedChain): Chain {
     const chain: Chain = {
       name,
       by,
@@ -372,41 +372,41 @@ export class KeeperStores {
       itemBytes: 0,
       neededBytes: 0,
     };
-    shelf.chains.set(name, chain);
-    this.#resize(shelf, OVERHEAD_BYTES);
+    store.chains.set(name, chain);
+    this.#resize(store, OVERHEAD_BYTES);
     return chain;
   }
 
-  #end(shelf: KeeperStore, chain: Chain): void {
-    for (const number of [...chain.items.keys()]) this.#drop(shelf, chain, number);
-    shelf.chains.delete(chain.name);
-    this.#resize(shelf, -OVERHEAD_BYTES - chain.summaryBytes);
-    const place = `${shelf.id}/${chain.name}`;
-    this.#changes.push({ key: `chain/${place}`, value: undefined }, { key: `summary/${place}`, value: undefined });
+  #end(store: KeeperStore, chain: Chain): void {
+    for (const number of [...chain.items.keys()]) this.#drop(store, chain, number);
+    store.chains.delete(chain.name);
+    this.#resize(store, -OVERHEAD_BYTES - chain.summaryBytes);
+    const path = `${store.id}/${chain.name}`;
+    this.#changes.push({ key: `chain/${path}`, value: undefined }, { key: `summary/${path}`, value: undefined });
     // For those who follow it, it begins anew.
     Object.assign(chain, { last: 0, tip: '', mark: '' });
-    this.#changed.set(chain, shelf);
+    this.#changed.set(chain, store);
   }
 
-  #addItem(shelf: KeeperStore, chain: Chain, number: number, bytes: number): void {
+  #addItem(store: KeeperStore, chain: Chain, number: number, bytes: number): void {
     chain.items.set(number, bytes);
     chain.itemBytes += bytes;
     if (number >= chain.whole) chain.neededBytes += bytes;
-    this.#resize(shelf, OVERHEAD_BYTES + bytes);
+    this.#resize(store, OVERHEAD_BYTES + bytes);
   }
 
-  #drop(shelf: KeeperStore, chain: Chain, number: number): void {
+  #drop(store: KeeperStore, chain: Chain, number: number): void {
     const bytes = chain.items.get(number)!;
     chain.items.delete(number);
     chain.itemBytes -= bytes;
     if (number >= chain.whole) chain.neededBytes -= bytes;
-    this.#resize(shelf, -OVERHEAD_BYTES - bytes);
-    this.#changes.push({ key: `item/${shelf.id}/${chain.name}/${number}`, value: undefined });
-    this.#changed.set(chain, shelf);
+    this.#resize(store, -OVERHEAD_BYTES - bytes);
+    this.#changes.push({ key: `item/${store.id}/${chain.name}/${number}`, value: undefined });
+    this.#changed.set(chain, store);
   }
 
-  #summarize(shelf: KeeperStore, chain: Chain, bytes: number): void {
-    this.#resize(shelf, bytes - chain.summaryBytes);
+  #summarize(store: KeeperStore, chain: Chain, bytes: number): void {
+    this.#resize(store, bytes - chain.summaryBytes);
     chain.summaryBytes = bytes;
   }
 
@@ -424,9 +424,9 @@ function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
 }
 
 /** Files that release 9ff840f saved have no time of their own. Among them, the last use counts. */
-function oldestFile(shelves: readonly KeeperStore[]): KeeperStore | undefined {
+function oldestFile(stores: readonly KeeperStore[]): KeeperStore | undefined {
   const sinceMs = ({ chains }: KeeperStore): number => chains.get(FILE_CHAIN)!.wholeMs;
-  const files = shelves.filter(({ chains }) => chains.has(FILE_CHAIN));
+  const files = stores.filter(({ chains }) => chains.has(FILE_CHAIN));
   return files.sort((a, b) => sinceMs(a) - sinceMs(b) || a.usedMs - b.usedMs)[0];
 }
 

@@ -35,14 +35,12 @@ export class Mailboxes {
 
   constructor(limits: MailboxLimits, saved: readonly StoredMailboxItem[] = []) {
     this.#limits = limits;
-    this.#items = new Map(
-      [...saved].sort((a, b) => a.number - b.number).map((letter) => [letter.number, letter] as const),
-    );
+    this.#items = new Map([...saved].sort((a, b) => a.number - b.number).map((item) => [item.number, item] as const));
     for (const number of this.#items.keys()) this.#last = number;
   }
 
   for(to: PeerId): readonly StoredMailboxItem[] {
-    return [...this.#items.values()].filter((letter) => letter.to === to);
+    return [...this.#items.values()].filter((item) => item.to === to);
   }
 
   /** Puts a letter there, and drops old ones if there are too many. */
@@ -54,21 +52,21 @@ export class Mailboxes {
   ): { readonly letter: StoredMailboxItem; readonly changes: readonly KeeperWrite[] } {
     const { maxWritten, maxWaiting, maxLetters } = this.#limits;
     this.#last = Math.max(this.#last + 1, nowMs);
-    const letter: StoredMailboxItem = { number: this.#last, to, by, atMs: nowMs, bytes };
-    this.#items.set(letter.number, letter);
-    const changes: KeeperWrite[] = [{ key: `letter/${letter.number}`, value: letter }];
+    const item: StoredMailboxItem = { number: this.#last, to, by, atMs: nowMs, bytes };
+    this.#items.set(item.number, item);
+    const changes: KeeperWrite[] = [{ key: `letter/${item.number}`, value: item }];
     const written = [...this.#items.values()].filter((one) => one.by === by);
     if (written.length > maxWritten) changes.push(this.#drop(surplus(written)));
     const waiting = this.for(to);
     if (waiting.length > maxWaiting) changes.push(this.#drop(surplus(waiting)));
     if (this.#items.size > maxLetters) changes.push(this.#drop(surplus([...this.#items.values()])));
-    return { letter, changes };
+    return { letter: item, changes };
   }
 
   /** Only the receiver takes letters out. */
   take(to: PeerId, numbers: readonly number[]): readonly KeeperWrite[] {
-    const taken = numbers.flatMap((number) => this.#items.get(number) ?? []).filter((letter) => letter.to === to);
-    return taken.map((letter) => this.#drop(letter));
+    const taken = numbers.flatMap((number) => this.#items.get(number) ?? []).filter((item) => item.to === to);
+    return taken.map((item) => this.#drop(item));
   }
 
   #drop({ number }: StoredMailboxItem): KeeperWrite {
@@ -78,7 +76,7 @@ export class Mailboxes {
 }
 
 /** The letter that goes first, of these. */
-function surplus(letters: readonly StoredMailboxItem[]): StoredMailboxItem {
-  const ofWriter = ofLargestOwner(letters, ({ by }) => by);
+function surplus(items: readonly StoredMailboxItem[]): StoredMailboxItem {
+  const ofWriter = ofLargestOwner(items, ({ by }) => by);
   return ofLargestOwner(ofWriter, ({ to }) => to)[0]!;
 }

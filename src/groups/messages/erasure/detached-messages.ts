@@ -62,12 +62,17 @@ export const DETACHED_MESSAGES: MessageCodec = {
     );
   },
 
-  signed(position, said, sign) {
+  signed(position, fields, sign) {
     const { number, order, at, before } = position;
     const link = before === undefined ? NONE : primitives().sha256(headerOf(before.signed));
     const headerWith = (commitment: Uint8Array): Uint8Array =>
-      sign(encodePayload(bodyOf(number, at, commitment, said, link, order)));
-    return ownEntry(position, said, link, isTakeBack(said) ? headerWith(NONE) : withContent(said.data, headerWith));
+      sign(encodePayload(bodyOf(number, at, commitment, fields, link, order)));
+    return ownEntry(
+      position,
+      fields,
+      link,
+      isTakeBack(fields) ? headerWith(NONE) : withContent(fields.data, headerWith),
+    );
   },
 };
 

@@ -52,7 +52,7 @@ export class Resident {
   readonly #saved = new Map<string, unknown>();
   readonly #wishes: KeeperRequest[] = [];
   /** What it told neighbours, while members meet. */
-  readonly told: EventOutcome['told'][number][] = [];
+  readonly told: EventOutcome['unicasts'][number][] = [];
   /** Shelves that it knows. */
   readonly shelves: Set<string> = new Set<string>();
   /** How often it said that a keeper lost something. */
@@ -105,7 +105,7 @@ export class Resident {
     const { letters } = this.#keeper;
     for (const { number, bytes } of letters.for(this.id)) {
       let isRead = false;
-      this.act((core) => void (isRead = core.opens(bytes)));
+      this.act((core) => void (isRead = core.membership.receiveSealedBox(bytes)));
       if (isRead) letters.take(this.id, [number]);
     }
     this.#serve();
@@ -121,9 +121,9 @@ export class Resident {
       if (value === undefined) this.#saved.delete(key);
       else this.#saved.set(key, value);
     }
-    this.#wishes.push(...outcome.wishes);
-    this.told.push(...outcome.told);
-    this.warnings += outcome.news.filter((one) => one.type === 'event' && one.event.name === 'keeper').length;
+    this.#wishes.push(...outcome.keeperRequests);
+    this.told.push(...outcome.unicasts);
+    this.warnings += outcome.updates.filter((one) => one.type === 'event' && one.event.name === 'keeper').length;
   }
 
   #serve(): void {
@@ -162,7 +162,7 @@ export function meet(residents: readonly Resident[]): void {
   for (let isNews = true; isNews;) {
     isNews = false;
     for (const from of residents)
-      for (const { to, sealed, isGift } of from.told.splice(0)) {
+      for (const { to, sealed, hasDelta: isGift } of from.told.splice(0)) {
         isNews = true;
         residents.find(({ id }) => id === to)?.act((core) => core.received(from.id, sealed));
         if (isGift) from.act((core) => core.delivered(to));

@@ -94,7 +94,7 @@ function logOf(input: Author, during: ReturnType<typeof coreOf>): Uint8Array {
   const [ring, newcomer] = [ringOf(input), publicKeyOf('Ben').toString('hex') as PeerId];
   during((core) => core.letIn(newcomer, false, 'Ben'));
   const want = ring.seal('sync', encodePayload({ type: 'want', name: 'log', summary: null }))!;
-  const { told } = during((core) => core.received(newcomer, want));
+  const { unicasts: told } = during((core) => core.received(newcomer, want));
   return (dataIn(ring.open('sync', told[0]!.sealed)) as { bytes: Uint8Array }).bytes;
 }
 
@@ -187,7 +187,7 @@ const PRODUCT: Implementation = {
   async hello(input) {
     const during = coreOf(input);
     const { result } = await drawing([input.nonce], () => during((core) => core.met('0'.repeat(64) as PeerId)));
-    return { envelope: hex(result.told[0]!.sealed) };
+    return { envelope: hex(result.unicasts[0]!.sealed) };
   },
 
   async shelf(input) {

@@ -9,7 +9,7 @@ import { machine } from './machine.ts';
 export {
   aboutPath,
   affordedBytes,
-  filmAddress,
+  videoAddress,
   paysForData,
 } from '../../../../../src/groups/files/storage/folder-store.ts';
 
