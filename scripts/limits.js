@@ -21,7 +21,7 @@ const ELSEWHERE = {
     [
       'Devices in all, and those that one person may let in',
       'groups/membership/v1/v1-roster.ts MAX_DEVICES',
-      'groups/membership/v1/v1-roster.ts MAX_LET_IN',
+      'groups/membership/v1/v1-roster.ts MAX_ADMITTED',
     ],
     [
       'Messages with `ephemeral: true`: at once, and then a second',
@@ -49,7 +49,7 @@ const ELSEWHERE = {
     ],
     [
       'Invites, and removals, that one device can sign in a group without roles',
-      'groups/membership/statements.ts MAX_SAID',
+      'groups/membership/statements.ts MAX_PER_GRANT',
     ],
     [
       'Take-backs that members remember after the history has dropped them',
@@ -66,7 +66,7 @@ const ELSEWHERE = {
       'Values of one depth that are tested one by one for whether a schema needs them',
       'marks/outgoing-data.ts MAX_SINGLY',
     ],
-    ['Groups that were left offline, and whose goodbye waits', 'groups/invites/directory-agent.ts MAX_FAREWELLS'],
+    ['Groups that were left offline, and whose goodbye waits', 'groups/invites/directory-agent.ts MAX_PENDING_LEAVES'],
     ['Groups that were left, and whose goodbye a device remembers', 'groups/invites/directory-agent.ts MAX_PASTS'],
     ['Messages that a device repairs after it ran on an old copy', 'groups/messages/forks.ts MAX_COMPARED'],
     [

@@ -45,7 +45,7 @@ const inBrowser = (): void => {
       while (missing().length > 0) await new Promise((resolve) => real(resolve, 20));
       return before;
     }, Object.keys(scripts));
-    expect(atStart.join()).toMatch(/group-code/);
+    expect(atStart.join()).toMatch(/group-chunk/);
     server.close();
     const sent = await tab.run(async () => {
       const marks = hearsay.defineMarks({ line: String });

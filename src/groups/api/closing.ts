@@ -18,7 +18,7 @@ export interface ClosingHost {
   readonly shell: GroupShell | undefined;
   readonly people: Group['people'];
   readonly files: Pick<MessageFiles, 'remove'>;
-  departures(): Promise<Pick<Departures, 'sayGoodbye'>>;
+  departures(): Promise<Pick<Departures, 'signGoodbye'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
   finish(): Promise<unknown> | undefined;
   end(): Promise<void>;
@@ -89,7 +89,7 @@ export class Closing {
   async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<void> {
     const group = this.#group;
     await this.#closing;
-    const isHeard = await (await group.departures()).sayGoodbye(isEverywhere, isUrgent, successor);
+    const isHeard = await (await group.departures()).signGoodbye(isEverywhere, isUrgent, successor);
     // Otherwise a document would be saved after the wipe.
     await group.finish();
     await group.shell!.eraseApps();

@@ -106,7 +106,7 @@ export class JoinStages<T> {
       group.files.erase();
     };
     const say = async (): Promise<void> =>
-      (rareCalls ?? (await loadRareCalls())).sayWaiting(group.shell!, group.shell!.our);
+      (rareCalls ?? (await loadRareCalls())).sendPendingCopies(group.shell!, group.shell!.our);
     await (this.#sendingPending ??= say().then(over, over));
   }
 }

@@ -48,14 +48,14 @@ export function differencesIn(
  */
 export function withDependentDevices(
   group: MembershipLog,
-  mine: MembershipLog,
+  deviceGroup: MembershipLog,
   lost: readonly PeerId[],
   backups: readonly string[],
 ): readonly PeerId[] {
   const found = new Set(lost);
   // A grant comes after that of its signer.
   for (const { id, device, under, isOwn } of group.grants) {
-    const isVouchedFor = mine.isIn(device) || backups.includes(id);
+    const isVouchedFor = deviceGroup.isIn(device) || backups.includes(id);
     const hasOtherGrant = (): boolean =>
       group.grants.some((one) => one.device === device && one.isOpen && !(one.isOwn && found.has(one.under!.device)));
     if (isOwn && under !== undefined && found.has(under.device) && !isVouchedFor && !hasOtherGrant()) found.add(device);

@@ -58,17 +58,17 @@ export class DeviceLinkServer {
     return link;
   }
 
-  onRequest(knock: DeviceLinkRequest): DeviceLinkAnswer | undefined {
-    const link = this.#links.get(knock.token);
+  onRequest(request: DeviceLinkRequest): DeviceLinkAnswer | undefined {
+    const link = this.#links.get(request.token);
     if (link === undefined) return undefined;
-    const { requests: knocks, expiresMs } = link;
+    const { requests, expiresMs } = link;
     // A device whose link was lost comes again.
-    const before = knocks.get(knock.device);
+    const before = requests.get(request.device);
     if (before !== undefined) return before;
-    if (knocks.size >= MAX_REQUESTS || isUsed(link) || expiresMs <= this.#port.clock.now()) return undefined;
+    if (requests.size >= MAX_REQUESTS || isUsed(link) || expiresMs <= this.#port.clock.now()) return undefined;
     const answer = { type: 'code', code: newCode() } as const;
-    knocks.set(knock.device, answer);
-    link.queue = link.queue.then(() => this.#ask(link, knock, answer.code));
+    requests.set(request.device, answer);
+    link.queue = link.queue.then(() => this.#ask(link, request, answer.code));
     return answer;
   }
 
@@ -85,8 +85,8 @@ export class DeviceLinkServer {
   }
 }
 
-function isUsed({ requests: knocks }: Link): boolean {
-  return [...knocks.values()].some(({ type }) => type === 'welcome');
+function isUsed({ requests }: Link): boolean {
+  return [...requests.values()].some(({ type }) => type === 'welcome');
 }
 
 /** Our dice make it once the device has knocked, so nobody can choose a key that fits. */

@@ -71,15 +71,15 @@ export class DeviceLinking {
   }
 
   /** A backup is older than what the other devices have, so they get some seconds to answer. */
-  async learnTrust(mine: MyDevices): Promise<void> {
+  async learnTrust(myDevices: MyDevices): Promise<void> {
     const isRestored = this.#app.peek(IS_RESTORED) === true;
-    if (isRestored) await mine.answered().then(() => mine.reconciled());
+    if (isRestored) await myDevices.answered().then(() => myDevices.reconciled());
     await this.trust.reconciled();
     if (isRestored) await this.#command({ type: 'save', key: IS_RESTORED, value: undefined });
   }
 
   async link(confirm: Parameters<DeviceLinkServer['open']>[0]): Promise<string> {
-    const mine = await this.begin();
+    const myDevices = await this.begin();
     const { clock, invites } = this.#port;
     this.linkServer ??= new DeviceLinkServer({
       clock,
@@ -92,18 +92,18 @@ export class DeviceLinking {
     });
     const link = await this.linkServer.open(confirm);
     // Everything is ready when the new device comes.
-    void mine.reconciled();
+    void myDevices.reconciled();
     return link;
   }
 
   async backup(): Promise<Required<Backup>> {
     const { makeBackup } = await loadBackups();
-    const mine = await this.begin();
-    await mine.reconciled();
+    const myDevices = await this.begin();
+    await myDevices.reconciled();
     await this.trust.reconciled();
     const device = this.#port.device();
     const { data, words, leftOut, unseen } = await makeBackup(device, this.#port.givenName(), this.#port.hold);
-    await mine.revocation.recordBackup(unseen, device.nowMs);
+    await myDevices.revocation.recordBackup(unseen, device.nowMs);
     this.backedUpMs = device.nowMs;
     return { data, words, leftOut };
   }
@@ -131,10 +131,10 @@ export class DeviceLinking {
     await this.#port.rename(name);
     await this.#port.agree(name);
     await this.#port.pals.meet(by);
-    const mine = await this.#save({ ...credentials, person, invite }, true);
-    await mine.joined();
+    const myDevices = await this.#save({ ...credentials, person, invite }, true);
+    await myDevices.joined();
     await this.trust.reconciled();
-    if (mine.inside.includes(this.#port.our)) await mine.revocation.adopt(backups);
+    if (myDevices.inside.includes(this.#port.our)) await myDevices.revocation.adopt(backups);
   }
 
   /** The group of our devices. Concurrent callers get the same one. */
@@ -156,10 +156,10 @@ export class DeviceLinking {
   }
 
   async #open(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
-    const mine = await MyDevices.open(this.#port, group, () => this.#list.changed(), isNew);
-    this.myDevices = this.#port.running.own = mine;
+    const myDevices = await MyDevices.open(this.#port, group, () => this.#list.changed(), isNew);
+    this.myDevices = this.#port.running.own = myDevices;
     this.#list.changed();
-    return mine;
+    return myDevices;
   }
 
   #command(command: MeCommand): Promise<void> {

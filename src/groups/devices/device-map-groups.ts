@@ -15,8 +15,8 @@ export interface GroupEntry extends GroupCredentials {
 }
 
 /** By id, also those of versions that this node does not speak. */
-export function groupEntries(notes: DeviceMap): ReadonlyMap<string, GroupEntry> {
-  return new Map([...notes.all<GroupEntry>(GROUP), ...notes.all<GroupEntry>(NEWER_GROUP)]);
+export function groupEntries(map: DeviceMap): ReadonlyMap<string, GroupEntry> {
+  return new Map([...map.all<GroupEntry>(GROUP), ...map.all<GroupEntry>(NEWER_GROUP)]);
 }
 
 export function groupKey(id: string, group: GroupCredentials): string {
@@ -29,16 +29,16 @@ export function withoutGroup(id: string): Readonly<Record<string, null>> {
 }
 
 /** Whether a device has said that it speaks this version, or need not say so. */
-export function speaks(notes: DeviceMap, device: PeerId, version: number): boolean {
-  return !isAboveV2({ rules: version }) || isSpoken({ rules: version }, Number(notes.get(SPEAKS + device)));
+export function speaks(map: DeviceMap, device: PeerId, version: number): boolean {
+  return !isAboveV2({ rules: version }) || isSpoken({ rules: version }, Number(map.get(SPEAKS + device)));
 }
 
 /** Whether a device is too old for one of our groups. */
-export function missesGroups(notes: DeviceMap, device: PeerId): boolean {
-  return [...groupEntries(notes).values()].some((group) => isTooOld(notes, device, versionOf(group)));
+export function missesGroups(map: DeviceMap, device: PeerId): boolean {
+  return [...groupEntries(map).values()].some((group) => isTooOld(map, device, versionOf(group)));
 }
 
 /** Whether a device is known not to speak this version. One that was linked a moment ago has written nothing yet. */
-export function isTooOld(notes: DeviceMap, device: PeerId, version: number): boolean {
-  return notes.get(DEVICE + device) !== undefined && !speaks(notes, device, version);
+export function isTooOld(map: DeviceMap, device: PeerId, version: number): boolean {
+  return map.get(DEVICE + device) !== undefined && !speaks(map, device, version);
 }

@@ -53,7 +53,7 @@ export interface DeviceLinkRequest {
 
 export interface MeAgentPort {
   /** @returns `undefined` if the link is of no use */
-  onLinkRequest(knock: DeviceLinkRequest): DeviceLinkAnswer | undefined;
+  onLinkRequest(request: DeviceLinkRequest): DeviceLinkAnswer | undefined;
   /** A peer shows its devices. @returns what to save, or `undefined` if it is no friend */
   onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
   /** A peer has statements about our devices that this one did not show. */
@@ -83,8 +83,8 @@ export function meAgent(port: MeAgentPort): Agent {
     onWatch: (path, { src }) => {
       const [, , token = '', device, encoded = '', speaks] = path.split('/');
       const name = decodeName(encoded);
-      const knock = { path, token, device: src, speaks: Math.max(PROTOCOL_V2, Number(speaks) || 0) };
-      const answer = device === src && name !== undefined ? port.onLinkRequest({ ...knock, name }) : undefined;
+      const request = { path, token, device: src, speaks: Math.max(PROTOCOL_V2, Number(speaks) || 0) };
+      const answer = device === src && name !== undefined ? port.onLinkRequest({ ...request, name }) : undefined;
       return answer === undefined ? refuse('link-over') : fact([], 'answer', answer);
     },
   };

@@ -96,10 +96,10 @@ export class MeHandle implements Me {
     this.#app = await this.#port.run(
       ME,
       meAgent({
-        onLinkRequest: (knock: DeviceLinkRequest) => this.#linking?.linkServer?.onRequest(knock),
+        onLinkRequest: (request: DeviceLinkRequest) => this.#linking?.linkServer?.onRequest(request),
         onDeviceList: async (...shown) => {
-          const { meetDevices, removeLost, returnMissing } = await loadFriends();
-          const known = await meetDevices(
+          const { receiveDeviceList, removeLost, returnMissing } = await loadFriends();
+          const known = await receiveDeviceList(
             this.#port.pals,
             ...shown,
             (news) => this.#learn(news),

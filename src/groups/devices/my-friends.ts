@@ -62,9 +62,9 @@ export class MyFriends {
   /** Our devices at the latest {@link reconcile}. */
   #inside: readonly PeerId[] = [];
 
-  constructor(port: MyFriendsPort, notes: DeviceMap, ours: () => OwnDeviceState) {
+  constructor(port: MyFriendsPort, map: DeviceMap, ours: () => OwnDeviceState) {
     this.#port = port;
-    this.#map = notes;
+    this.#map = map;
     this.#ours = ours;
   }
 
@@ -84,8 +84,8 @@ export class MyFriends {
     this.#inside = inside;
     const targets = new Set<string>(pals.targets());
     const devices = all.filter((device) => device !== our && inside.includes(device) !== targets.has(device));
-    const notes = this.#map.all<Labels | false>(PAL);
-    const friends = new Set([...notes.keys(), ...targets]);
+    const entries = this.#map.all<Labels | false>(PAL);
+    const friends = new Set([...entries.keys(), ...targets]);
     for (const device of all) friends.delete(device);
     const [lists, agreed] = [this.#lists, this.#map.agreed<Labels>(PAL)];
     const writes: Writes = { entries: {}, agreed: {} };
@@ -178,12 +178,12 @@ export class MyFriends {
         const isFriend = (this.#map.get(PAL + peer) ?? false) !== false;
         const cause = takeCause(pals, peer);
         if (isFriend === (type === 'meet')) return;
-        const { entries: news, agreed } =
+        const { entries, agreed } =
           type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
         // `settle` notes a new friend anyway, but would take a dropped one for news from another device.
         const forLater = type === 'part' ? { [DROPPED + peer]: cause === undefined ? [] : [cause] } : {};
         this.#map
-          .write(news, agreed)
+          .write(entries, agreed)
           .catch(() => this.#map.write({}, forLater))
           // The disk has failed, which the node reports.
           .catch(() => undefined);
@@ -195,10 +195,10 @@ export class MyFriends {
   /** Tells a friend which devices are ours, unless it knows. Older versions refuse it. */
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, place } = this.#port;
-    const { all, inside, deviceList: shown, groups, isCurrent } = this.#ours();
+    const { all, inside, deviceList, groups, isCurrent } = this.#ours();
     // A friend acts on a loss only when it first hears of it, so `covered` has to be right by then.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
-    const devices = shown();
+    const devices = deviceList();
     // A single device may have revoked a backup, which must not become the friend's friend.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
     // Only a friend who hears of a lost device needs to know where we remove it ourselves.

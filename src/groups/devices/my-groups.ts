@@ -74,10 +74,10 @@ export class MyGroups {
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
 
-  constructor(port: MyGroupsPort, notes: DeviceMap, mine: DeviceGroupView) {
-    [this.#port, this.#map, this.#devices] = [port, notes, mine];
+  constructor(port: MyGroupsPort, map: DeviceMap, ownDevices: DeviceGroupView) {
+    [this.#port, this.#map, this.#devices] = [port, map, ownDevices];
     const { running } = port;
-    running.opened$.pipe(takeUntil(this.#closed$)).subscribe(() => this.#hasSiblings && mine.changed());
+    running.opened$.pipe(takeUntil(this.#closed$)).subscribe(() => this.#hasSiblings && ownDevices.changed());
     running.accepted$.pipe(takeUntil(this.#closed$)).subscribe((handle) => void this.#readmit(handle));
   }
 
@@ -143,14 +143,14 @@ export class MyGroups {
    * @param patience how often this device has waited for another one to act
    * @returns `false` if something waits for another device
    */
-  async reconcile(patience: number): Promise<boolean> {
-    const hasAll = await this.#reconcileList(patience);
+  async reconcile(retries: number): Promise<boolean> {
+    const hasAll = await this.#reconcileList(retries);
     // A single device has nobody to let in, so it only has open what the app opens.
     if (!this.#hasSiblings) return hasAll;
     const open = new Set(this.#port.running.handles.filter(({ isClosed }) => !isClosed).map(({ name }) => name));
     const due = [...this.#here].filter(([id, [name]]) => open.has(name) || !this.#wereOpen.has(id));
     const results = await Promise.allSettled(
-      due.map(async ([id, [name]]) => this.#reconcileGroup(await this.#open(id, name), id, patience)),
+      due.map(async ([id, [name]]) => this.#reconcileGroup(await this.#open(id, name), id, retries)),
     );
     return hasAll && results.every((result) => result.status === 'fulfilled' && result.value);
   }
@@ -180,27 +180,27 @@ export class MyGroups {
   }
 
   /** @returns whether this device is in all groups */
-  async #reconcileList(patience: number): Promise<boolean> {
+  async #reconcileList(retries: number): Promise<boolean> {
     const { our, directory, running } = this.#port;
-    const notes = groupEntries(this.#map);
-    const outdated = [...this.#here].filter(([id, [, group]]) => isBelow(group, versionOf(notes.get(id) ?? group)));
-    const renewed = await Promise.allSettled(
-      outdated.map(([id, [name]]) => running.upgrade(name, versionOf(notes.get(id)!))),
+    const entries = groupEntries(this.#map);
+    const outdated = [...this.#here].filter(([id, [, group]]) => isBelow(group, versionOf(entries.get(id) ?? group)));
+    const upgraded = await Promise.allSettled(
+      outdated.map(([id, [name]]) => running.upgrade(name, versionOf(entries.get(id)!))),
     );
     const others = this.#devices.inside.filter((device) => device !== our);
     const busy = new Set([...this.#here.keys(), ...directory.pendingLeaves.map(({ group }) => idOfGroup(group))]);
     // Without a device of ours in it, nobody would let us in.
     const isLeftByAll = (id: string): boolean => others.length > 0 && others.every((one) => this.#hasLeft(id, one));
-    const missing = [...notes].filter(
+    const missing = [...entries].filter(
       ([id, noted]) => isSpoken(noted) && !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id),
     );
     const taken = new Set(directory.groups.keys());
-    const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, patience)));
+    const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
     // Our user did not ask for these, so a note of leaving that came meanwhile stands.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
-    const news = [...here].filter(([id, [, group]]) => !notes.has(id) || isBelow(notes.get(id)!, versionOf(group)));
+    const news = [...here].filter(([id, [, group]]) => !entries.has(id) || isBelow(entries.get(id)!, versionOf(group)));
     // The others are in before they hear of the group, so they get everything at once.
     if (others.length > 0)
       await Promise.allSettled(
@@ -211,7 +211,7 @@ export class MyGroups {
       return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
     });
     // The note holds the group's first secret, which must not outlive the last of our devices there.
-    const over = [...notes].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
+    const over = [...entries].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
     const gone = [...this.#map.all(STATE).keys()]
       .map((key) => key.split('/'))
       .flatMap(([id = '', device]) => (device === our && !here.has(id) ? stateKey(id, our) : []));
@@ -220,7 +220,7 @@ export class MyGroups {
     );
     await this.#map.write(Object.fromEntries([...noted, ...deleted]));
     const hasAll = joined.every((result) => result.status === 'fulfilled' && result.value);
-    return hasAll && renewed.every(({ status }) => status === 'fulfilled');
+    return hasAll && upgraded.every(({ status }) => status === 'fulfilled');
   }
 
   /** Hides the groups that our user left on another device, and forgets that for those joined again. */
@@ -259,7 +259,7 @@ export class MyGroups {
   async #join(
     { name, person, replaces, ...credentials }: GroupEntry,
     taken: Set<string>,
-    patience: number,
+    retries: number,
   ): Promise<boolean> {
     const { our, directory, running } = this.#port;
     const group: SavedGroup = { ...credentials, ...(person !== our && { person }) };
@@ -274,7 +274,7 @@ export class MyGroups {
         await this.#map.write(withoutGroup(idOfGroup(same!)));
         return true;
       }
-      if (verdict === 'later' && patience === 0) return false;
+      if (verdict === 'later' && retries === 0) return false;
       let free = name;
       for (let i = 2; taken.has(free); i += 1) free = `${name}-${i}`;
       taken.add(free);
@@ -342,7 +342,7 @@ export class MyGroups {
   }
 
   /** @returns `false` if something waits for another device */
-  async #reconcileGroup(group: DeviceGroup, id: string, patience: number): Promise<boolean> {
+  async #reconcileGroup(group: DeviceGroup, id: string, retries: number): Promise<boolean> {
     const { our } = this.#port;
     // Another group has taken the name meanwhile, and the notes of this id say nothing about that one.
     if (!this.#here.has(id)) return false;
@@ -354,7 +354,7 @@ export class MyGroups {
     await this.#recallMerged(group.shell!, id);
     for (const [device, state] of this.#map.all(stateKey(id, '')))
       if (device !== our) await group.personal.merge(state);
-    const isDone = await this.#reconcileMembers(group, id, patience);
+    const isDone = await this.#reconcileMembers(group, id, retries);
     if (this.#devices.inside.length > 1) await this.#map.write({ [stateKey(id, our)]: group.personal.state });
     return isDone;
   }
@@ -368,7 +368,7 @@ export class MyGroups {
   }
 
   /** Makes our devices in a group the same as here. One device is enough for that, so they take turns. */
-  async #reconcileMembers(group: DeviceGroup, id: string, patience: number = Infinity): Promise<boolean> {
+  async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell!;
     const { version } = group.protocol;
@@ -387,7 +387,7 @@ export class MyGroups {
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));
     const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
-    if (turn > patience) return false;
+    if (turn > retries) return false;
     const claimed = group.command((core) => {
       // The log may have grown while this waited for the disk.
       const now = differencesIn(core.members, our, wanted, [], group.protocol);

@@ -114,20 +114,20 @@ export class MyTrust {
 
   async #reconcile(given: Readonly<Record<string, unknown>>): Promise<void> {
     const { our, devices, clock } = this.#port;
-    const notes = devices()?.map;
+    const map = devices()?.map;
     let isShared = false;
     try {
       const local = { ...(await this.#configs()), ...this.#blocks() };
-      const noted = [...(notes?.all(TRUST).keys() ?? [])].map((key) => TRUST + key);
+      const noted = [...(map?.all(TRUST).keys() ?? [])].map((key) => TRUST + key);
       const keys = new Set([...this.#savedKeys, ...noted, ...Object.keys({ ...local, ...given })]);
       const all: Record<string, Registers> = {};
       for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || one.startsWith(BLOCKS)))
-        all[key] = mergedAt(key, [this.#saved(key), local[key], notes?.get(key), given[key]]);
+        all[key] = mergedAt(key, [this.#saved(key), local[key], map?.get(key), given[key]]);
       await this.#apply(all);
       const isIn = devices()?.inside.includes(our) === true;
       isShared =
         !isIn ||
-        (await notes?.write(all).then(
+        (await map?.write(all).then(
           () => true,
           () => false,
         )) !== false;
@@ -196,8 +196,8 @@ export class MyTrust {
   }
 
   #warn(isShared: boolean): void {
-    const { map: notes, inside = [] } = this.#port.devices() ?? {};
-    const outdated = inside.filter((id) => notes?.isOutdated(id) === true);
+    const { map, inside = [] } = this.#port.devices() ?? {};
+    const outdated = inside.filter((id) => map?.isOutdated(id) === true);
     const reason = 'this device of yours has a version of hearsay that ignores your blocks and config: update it';
     const warnings = [
       ...outdated.filter((peer) => peer !== this.#port.our).map((peer) => ({ name: 'device-outdated', peer, reason })),

@@ -39,7 +39,7 @@ export class Revocation {
 
   /** Notes a backup that this device has made. Nobody else can see its grants before somebody restores it. */
   async recordBackup(grants: BackupGrants, atMs: number): Promise<void> {
-    const { our, map: notes, id } = this.#port;
+    const { our, map, id } = this.#port;
     const ours = [...this.#entries].filter(([, { by, grants: known }]) => by === our && known !== undefined);
     const older = ours.sort(([, a], [, b]) => (b.atMs ?? 0) - (a.atMs ?? 0));
     const kept = older.map(([key, { grants: known, ...rest }], i) => [
@@ -47,19 +47,19 @@ export class Revocation {
       i < MAX_DETAILED - 1 ? { ...rest, grants: known } : rest,
     ]);
     const made: BackupEntry = { by: our, atMs, grants };
-    await notes.write({ ...Object.fromEntries(kept), [BACKUP + our]: grants, [BACKUPS + grants[id]]: made });
+    await map.write({ ...Object.fromEntries(kept), [BACKUP + our]: grants, [BACKUPS + grants[id]]: made });
   }
 
   /** See {@link Me.backups}. */
   get backups(): readonly (SavedBackup & { readonly by: PeerId })[] {
-    const { handle, map: notes, id: mine, nameOf } = this.#port;
+    const { handle, map, id: deviceGroupId, nameOf } = this.#port;
     const { members } = handle.shell!;
     const all = new Map(this.#entries);
     for (const { id, device, under } of members.grants)
       if (members.isSpare(device) && !all.has(id)) all.set(id, { by: under!.device });
     const works = (id: string, { by }: BackupEntry): boolean =>
       members.grants.find((grant) => grant.id === id)?.isOpen ??
-      (!members.isRevoked(id) && (members.isIn(by) || notes.backupGrantsOf([by], mine).includes(id)));
+      (!members.isRevoked(id) && (members.isIn(by) || map.backupGrantsOf([by], deviceGroupId).includes(id)));
     return [...all]
       .filter((entry) => works(...entry))
       .map(([id, { by, atMs }]) => ({ id, by, device: nameOf(by), atMs }))
@@ -68,24 +68,24 @@ export class Revocation {
 
   /** The notes of this device's backups that still work, for the map of the devices that it is about to join. */
   get backupEntries(): Readonly<Record<string, unknown>> {
-    const { our, map: notes } = this.#port;
+    const { our, map } = this.#port;
     const noted = this.#entries;
     const all = this.backups.map(({ id }) => [BACKUPS + id, { ...noted.get(id), by: our }] as const);
-    return { ...Object.fromEntries(all), [BACKUP + our]: notes.get(BACKUP + our) ?? null };
+    return { ...Object.fromEntries(all), [BACKUP + our]: map.get(BACKUP + our) ?? null };
   }
 
   /** Takes over the {@link notes} from before this device was linked. */
-  adopt(notes: Readonly<Record<string, unknown>>): Promise<void> {
-    return this.#port.map.write(notes);
+  adopt(entries: Readonly<Record<string, unknown>>): Promise<void> {
+    return this.#port.map.write(entries);
   }
 
   /** Versions up to data format 5 noted only the last backup of each device, without a time. */
   get #entries(): ReadonlyMap<string, BackupEntry> {
-    const { map: notes, id } = this.#port;
-    const last = [...notes.all<BackupGrants>(BACKUP)].flatMap(([by, grants]) =>
+    const { map, id } = this.#port;
+    const last = [...map.all<BackupGrants>(BACKUP)].flatMap(([by, grants]) =>
       grants[id] === undefined ? [] : [[grants[id], { by: by as PeerId, grants }] as const],
     );
-    return new Map([...last, ...notes.all<BackupEntry>(BACKUPS)]);
+    return new Map([...last, ...map.all<BackupEntry>(BACKUPS)]);
   }
 
   /** See {@link Me.revoke}. */
@@ -139,7 +139,7 @@ export class Revocation {
 
   /** See {@link Me.remove}. */
   async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
-    const { handle, map: notes, groups, id } = this.#port;
+    const { handle, map, groups, id } = this.#port;
     const all = await groups.openAll();
     const open = all.flatMap((group) => (group.handle?.shell!.members.isIn(lost) === true ? group.handle : []));
     await this.#catchUp([handle, ...open], lost, isUrgent);
@@ -151,7 +151,7 @@ export class Revocation {
     await handle.command((core) => {
       // Its entries in the map end with it. Those that we need are ours from now on.
       const written = Object.entries(core.map.replica.valuesBy(lost));
-      core.remove(devices, notes.backupGrantsOf([lost], id));
+      core.remove(devices, map.backupGrantsOf([lost], id));
       // A thief may have filled the map, and that must not stop the removal.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
@@ -161,14 +161,14 @@ export class Revocation {
 
   async #removeFrom({ name, id, handle }: OpenedGroup, lost: readonly PeerId[]): Promise<StillThere[]> {
     if (handle === undefined) return [stillThere(name, 'failed', lost)];
-    const { groups, map: notes } = this.#port;
-    const mine = this.#port.handle.shell!.members;
+    const { groups, map } = this.#port;
+    const ownDevices = this.#port.handle.shell!.members;
     const left = (): readonly PeerId[] =>
-      withDependentDevices(handle.shell!.members, mine, lost, notes.backupGrantsOf(lost, id));
+      withDependentDevices(handle.shell!.members, ownDevices, lost, map.backupGrantsOf(lost, id));
     try {
       // Group protocol v1 protects the first device. If only our devices are there, nobody else has to update.
       const isProtected = left().some((device) => !handle.shell!.members.mayRemove(device));
-      if (isProtected && handle.isOnlyOf([...mine.members.keys()])) await handle.renew();
+      if (isProtected && handle.isOnlyOf([...ownDevices.members.keys()])) await handle.renew();
       await groups.removeFrom(handle, id, lost);
       return left().length === 0 ? [] : [this.#report(handle, reasonOf({ value: 'not-yours' }, handle), left())];
     } catch (error) {
@@ -177,8 +177,8 @@ export class Revocation {
   }
 
   #report({ name, people }: DeviceGroup, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {
-    const mine = this.#port.handle.shell!.members.members;
-    const friends = people.filter((person) => !person.me && person.devices.some((device) => !mine.has(device)));
+    const ownDevices = this.#port.handle.shell!.members.members;
+    const friends = people.filter((person) => !person.me && person.devices.some((device) => !ownDevices.has(device)));
     return { ...stillThere(name, reason, devices), friends: friends.map((person) => person.name) };
   }
 

@@ -68,7 +68,7 @@ export function signedDeviceList(group: GroupCredentials, statements: readonly U
  * @returns what to save, and under which key, or `undefined` if it is neither a friend nor blocked
  * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
  */
-export async function meetDevices(
+export async function receiveDeviceList(
   pals: PalsHandle,
   peer: PeerId,
   data: unknown,
@@ -130,7 +130,7 @@ async function changeDevices(
 /**
  * Tells a friend's device of the removals that it has missed. Devices of one person who are never online together
  * would otherwise go on letting a lost one into their groups.
- * @param data what the device showed, which {@link meetDevices} has accepted
+ * @param data what the device showed, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
   { peers, place }: { readonly peers: RemoteAgents; readonly place: string },

@@ -175,7 +175,7 @@ function pendingLeavesIn(saved: ReadonlyMap<string, unknown>): readonly SavedPen
     .filter((key) => key.startsWith(PENDING_LEAVE))
     .map((key) => saved.get(key) as SavedPendingLeave)
     .sort((a, b) => b.sinceMs - a.sinceMs)
-    .map((farewell, i) => ({ ...farewell, isGivenUp: i >= MAX_PENDING_LEAVES }));
+    .map((pending, i) => ({ ...pending, isGivenUp: i >= MAX_PENDING_LEAVES }));
 }
 
 export function directoryAgent(port: DirectoryPort): Agent {

@@ -29,7 +29,7 @@ export interface KeyRules {
   /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
   isOverruled?(grant: string): boolean;
   /** Whether the author of a current secret may have known that this grant is gone, although it names no removal. */
-  isWithheld?(place: EvaluatedGrant): boolean;
+  isWithheld?(grant: EvaluatedGrant): boolean;
   /** Ids of grants that do not count, although their devices may have been welcomed. */
   readonly refused?: readonly string[];
 }
@@ -54,35 +54,35 @@ export class KeyAccess {
   readonly isStale: boolean;
 
   /** @param witnessed ids of grants that this device has seen ended */
-  constructor(rules: KeyRules, census: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
-    const { grants: places } = census;
-    const open = places.filter(({ ends }) => ends.length === 0);
+  constructor(rules: KeyRules, state: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
+    const { grants } = state;
+    const open = grants.filter(({ ends }) => ends.length === 0);
     // The target of a removal could otherwise name the same secret again, without `out`.
     const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
     // A removed member can sign removals at will. They matter only if this device or a key's author saw them count.
-    const doubtful = open.filter((place) => named.has(tagOf(place)) || witnessed.has(place.add));
-    const isByOtherPerson = (place: EvaluatedGrant, { statement }: SignedStatement): boolean =>
-      !places.some((one) => one.add === statement.place && personAt(one) === personAt(place));
+    const doubtful = open.filter((grant) => named.has(tagOf(grant)) || witnessed.has(grant.add));
+    const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
+      !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
     this.undone = new Map([
-      ...open.flatMap((place) => overtaken(place, census)),
-      ...doubtful.flatMap((place) => {
-        const removal = rules.removalsOf(place.add).find((one) => isByOtherPerson(place, one));
-        return removal === undefined ? [] : [[place, removal] as const];
+      ...open.flatMap((place) => overtaken(place, state)),
+      ...doubtful.flatMap((grant) => {
+        const removal = rules.removalsOf(grant.add).find((one) => isByOtherPerson(grant, one));
+        return removal === undefined ? [] : [[grant, removal] as const];
       }),
     ]);
     this.#announced = new Set(
-      doubtful.filter((place) => namedNow.has(tagOf(place)) && rules.removalsOf(place.add).length === 0),
+      doubtful.filter((grant) => namedNow.has(tagOf(grant)) && rules.removalsOf(grant.add).length === 0),
     );
     this.#overruled = [...this.#announced].filter(({ add }) => rules.isOverruled?.(add) === true);
-    this.#places = places;
-    this.#voided = [...new Set([...voidedIn(census), ...(rules.refused ?? [])])].map(voidTagOf);
-    const isAnnounced = (place: EvaluatedGrant): boolean =>
-      lineOf(place).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
+    this.#places = grants;
+    this.#voided = [...new Set([...voidedIn(state), ...(rules.refused ?? [])])].map(voidTagOf);
+    const isAnnounced = (grant: EvaluatedGrant): boolean =>
+      lineOf(grant).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
     const devicesOf = (some: readonly EvaluatedGrant[]): Set<PeerId> => new Set(some.map(({ device }) => device));
     this.#readers = devicesOf(open.filter((place) => !this.#isUndone(place) && !isAnnounced(place)));
-    this.suspended = [...devicesOf(open.filter((place) => this.#isUndone(place) && !this.#readers.has(place.device)))];
+    this.suspended = [...devicesOf(open.filter((grant) => this.#isUndone(grant) && !this.#readers.has(grant.device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
     const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
     this.isStale = this.#overruled.length > 0 || [...out, ...this.#voided].some((tag) => !excluded.has(tag));
@@ -100,8 +100,8 @@ export class KeyAccess {
    */
   outFor(by: EvaluatedGrant | undefined): Uint8Array | undefined {
     const cleared = new Set([...lineOf(by), ...this.#overruled]);
-    const places = [...this.#ended, ...[...this.#announced].filter((place) => !cleared.has(place))];
-    const out = [...places.map(tagOf), ...this.#voided];
+    const grants = [...this.#ended, ...[...this.#announced].filter((place) => !cleared.has(place))];
+    const out = [...grants.map(tagOf), ...this.#voided];
     const bytes = new Uint8Array(out.length * TAG_BYTES);
     for (const [i, tag] of out.entries()) writeHex(tag, bytes, i * TAG_BYTES, TAG_BYTES);
     return out.length === 0 ? undefined : bytes;
@@ -109,28 +109,28 @@ export class KeyAccess {
 
   /** The key of a link never had a secret, so its end needs no new one. */
   get #ended(): readonly EvaluatedGrant[] {
-    return this.#places.filter((place) => !isLinkKey(place) && (place.ends.length > 0 || this.undone.has(place)));
+    return this.#places.filter((grant) => !isLinkKey(grant) && (grant.ends.length > 0 || this.undone.has(grant)));
   }
 
   /** A removal also ends the grants that its target signed, unless it keeps them. */
-  #isUndone(place: EvaluatedGrant): boolean {
+  #isUndone(grant: EvaluatedGrant): boolean {
     return (
-      this.undone.has(place) ||
-      lineOf(place).some((one) => this.undone.get(one.under!)?.statement.keeps.includes(one.add) === false)
+      this.undone.has(grant) ||
+      lineOf(grant).some((one) => this.undone.get(one.under!)?.statement.keeps.includes(one.add) === false)
     );
   }
 }
 
 /** The grant with a removal of its device that its signer had not heard of, if no user asked for the grant. */
 function overtaken(
-  place: EvaluatedGrant,
-  { grants: places, counted }: MembershipState,
+  grant: EvaluatedGrant,
+  { grants, counted }: MembershipState,
 ): readonly (readonly [EvaluatedGrant, SignedStatement<Removal>])[] {
-  const add = counted.get(place.add)?.statement;
+  const add = counted.get(grant.add)?.statement;
   if (add?.type !== 'add' || add.knew === undefined) return [];
-  const ended = places.filter(({ device, ends }) => device === place.device && ends.length > 0);
+  const ended = grants.filter(({ device, ends }) => device === grant.device && ends.length > 0);
   const [last] = ended.flatMap(({ ends }) => ends).sort((a, b) => b.statement.upTo - a.statement.upTo);
-  return ended.length > add.knew ? [[place, last!]] : [];
+  return ended.length > add.knew ? [[grant, last!]] : [];
 }
 
 export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
@@ -142,17 +142,17 @@ function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);
 }
 
-function voidedIn({ grants: places, counted, stored }: MembershipState): readonly string[] {
-  const keys = new Set(places.filter(isLinkKey).map(({ add }) => add));
+function voidedIn({ grants, counted, stored }: MembershipState): readonly string[] {
+  const keys = new Set(grants.filter(isLinkKey).map(({ add }) => add));
   return [...(keys.size === 0 ? [] : stored.values())]
     .filter(({ id, statement }) => statement.type === 'add' && keys.has(statement.place) && !counted.has(id))
     .map(({ id }) => id);
 }
 
 /** A grant, the grant of its signer, and so on up to the creator. */
-export function lineOf(place: EvaluatedGrant | undefined): readonly EvaluatedGrant[] {
+export function lineOf(grant: EvaluatedGrant | undefined): readonly EvaluatedGrant[] {
   const line: EvaluatedGrant[] = [];
-  for (let one = place; one !== undefined; one = one.under) line.push(one);
+  for (let one = grant; one !== undefined; one = one.under) line.push(one);
   return line;
 }
 

@@ -116,21 +116,21 @@ export class KeyDistribution {
   /** Writes the removals by which this device has left. A shelf can expire, and a letter does not. */
   writeGoodbye(): void {
     const { our, members } = this.#port;
-    const ours = members.removalProofs.filter((papers) => authorOf(papers.at(-1)!) === our);
+    const ours = members.removalProofs.filter((proof) => authorOf(proof.at(-1)!) === our);
     // An owner's handover goes with it. The goodbye comes last, since the last statement names the writer.
     this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
   }
 
   askForSecrets(): void {
-    const { profileProof: ourPapers } = this.#port.members;
-    if (ourPapers.length > 0) this.#write(ourPapers, []);
+    const { profileProof } = this.#port.members;
+    if (profileProof.length > 0) this.#write(profileProof, []);
   }
 
   /** Call it once the content of a letter is merged. */
-  answer(letter: readonly Uint8Array[]): void {
+  answer(content: readonly Uint8Array[]): void {
     const { ring, members } = this.#port;
-    const given = letter.filter(({ length }) => length === SECRET_BYTES).flatMap((one) => ring.namesOf(one));
-    const last = letter.findLast(({ length }) => length > SECRET_BYTES);
+    const given = content.filter(({ length }) => length === SECRET_BYTES).flatMap((one) => ring.namesOf(one));
+    const last = content.findLast(({ length }) => length > SECRET_BYTES);
     if (last === undefined || given.includes(ring.hashOf(CONTINUED))) return;
     const writer = authorOf(last);
     if (!members.mayRead(writer)) return;
@@ -150,7 +150,7 @@ export class KeyDistribution {
     const before = this.#backoffs.get(keeper);
     const refusals = before === undefined || nowMs > before.sinceMs + 2 * DAY_MS ? 1 : before.refusals + 1;
     this.#backoffs.set(keeper, { refusals, sinceMs: nowMs });
-    this.#save(this.#outbox.map((mail) => ({ ...mail, at: mail.at.filter((one) => one !== keeper) })));
+    this.#save(this.#outbox.map((entry) => ({ ...entry, at: entry.at.filter((one) => one !== keeper) })));
   }
 
   /** Asks for the secrets if a letter may be lost, and posts what the keepers lack. */
@@ -179,40 +179,40 @@ export class KeyDistribution {
     const nowMs = this.#port.now();
     const isRecent = ({ atMs }: OutboxEntry): boolean => atMs + MAILBOX_TTL_MS > nowMs;
     // Until somebody begins the new shelf, an old one is all that the keeper knows of the group.
-    const shelves = new Map(this.#outbox.filter(isRecent).flatMap((mail) => mail.shelves ?? []));
-    for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !shelves.has(keeper)) shelves.set(keeper, id);
-    const isReplaced = (mail: OutboxEntry): boolean =>
-      to === undefined ? secrets.length > 0 && (mail.to !== undefined || !isRecent(mail)) : mail.to === to;
-    const next: OutboxEntry = { atMs: nowMs, parts, ...(to !== undefined && { to }), at: [], shelves: [...shelves] };
+    const stores = new Map(this.#outbox.filter(isRecent).flatMap((entry) => entry.shelves ?? []));
+    for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !stores.has(keeper)) stores.set(keeper, id);
+    const isReplaced = (entry: OutboxEntry): boolean =>
+      to === undefined ? secrets.length > 0 && (entry.to !== undefined || !isRecent(entry)) : entry.to === to;
+    const next: OutboxEntry = { atMs: nowMs, parts, ...(to !== undefined && { to }), at: [], shelves: [...stores] };
     // A request has the same content each time, and must not push out the secrets.
-    const isSame = (mail: OutboxEntry): boolean => mail.to === to && hashOf(mail.parts ?? []) === hashOf(parts);
-    const all = [...this.#outbox.filter((mail) => !isReplaced(mail) && !isSame(mail)), next];
+    const isSame = (entry: OutboxEntry): boolean => entry.to === to && hashOf(entry.parts ?? []) === hashOf(parts);
+    const all = [...this.#outbox.filter((entry) => !isReplaced(entry) && !isSame(entry)), next];
     const kept = new Set([
-      ...all.filter((mail) => mail.to === undefined).slice(-MAX_BROADCASTS),
-      ...all.filter((mail) => mail.to !== undefined).slice(-MAX_ANSWERS),
+      ...all.filter((entry) => entry.to === undefined).slice(-MAX_BROADCASTS),
+      ...all.filter((entry) => entry.to !== undefined).slice(-MAX_ANSWERS),
     ]);
-    this.#save(all.filter((mail) => kept.has(mail)));
+    this.#save(all.filter((entry) => kept.has(entry)));
   }
 
   /** @param hasShelf whether the keeper has the current shelf */
-  #post(keeper: PeerId, hasShelf: boolean): void {
+  #post(keeper: PeerId, hasStore: boolean): void {
     const { ring, members } = this.#port;
     const known = this.#stores.get(keeper);
-    const mail = this.#outbox.map((one) => {
+    const outbox = this.#outbox.map((one) => {
       const before = known?.isSeen === true ? known.id : new Map(one.shelves).get(keeper);
-      const shelf = hasShelf ? ring.storeAtKeeper(keeper)?.id : before;
+      const store = hasStore ? ring.storeAtKeeper(keeper)?.id : before;
       // Nobody has asked this friend to keep for the group.
-      if (one.at.includes(keeper) || shelf === undefined) return one;
+      if (one.at.includes(keeper) || store === undefined) return one;
       for (const [to, bytes] of one.letters ?? [])
-        if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf });
+        if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf: store });
       for (const [to, key] of this.#receivers(one.to))
         for (const part of one.parts ?? []) {
           const bytes = sealBox(key, part, ring.sealedBoxTag);
-          if (bytes !== undefined) this.#port.post(keeper, { to, bytes, shelf });
+          if (bytes !== undefined) this.#port.post(keeper, { to, bytes, shelf: store });
         }
       return { ...one, at: [...one.at, keeper] };
     });
-    if (mail.some((one, i) => one !== this.#outbox[i])) this.#save(mail);
+    if (outbox.some((one, i) => one !== this.#outbox[i])) this.#save(outbox);
   }
 
   /** The other devices that may get secrets, with their keys for letters. */
@@ -225,9 +225,9 @@ export class KeyDistribution {
     });
   }
 
-  #save(mail: readonly OutboxEntry[]): void {
-    this.#outbox = mail;
-    this.#port.save(OUTBOX_KEY, mail);
+  #save(entry: readonly OutboxEntry[]): void {
+    this.#outbox = entry;
+    this.#port.save(OUTBOX_KEY, entry);
   }
 }
 
@@ -257,10 +257,10 @@ function fits(letter: readonly Uint8Array[]): boolean {
 function newestOf(removals: MembershipLog['removalProofs']): readonly Uint8Array[] {
   const found = new Set<Uint8Array>();
   let room = MAX_REMOVALS_BYTES;
-  for (const papers of removals.filter((all) => all.every((one) => fits([one, CONTINUED])))) {
-    for (const one of papers) if (!found.has(one)) room -= one.length;
+  for (const proof of removals.filter((all) => all.every((one) => fits([one, CONTINUED])))) {
+    for (const one of proof) if (!found.has(one)) room -= one.length;
     if (room < 0) break;
-    for (const one of papers) found.add(one);
+    for (const one of proof) found.add(one);
   }
   return [...found];
 }

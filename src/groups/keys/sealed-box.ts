@@ -26,11 +26,11 @@ export function sealBox(to: Uint8Array, content: Uint8Array, tag: Uint8Array): U
 }
 
 /** @returns `undefined` if it is for somebody else, or was altered */
-export function openBox(secret: Uint8Array, letter: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
-  if (letter.length <= BOX_KEY_BYTES) return undefined;
-  const from = letter.subarray(0, BOX_KEY_BYTES);
+export function openBox(secret: Uint8Array, box: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
+  if (box.length <= BOX_KEY_BYTES) return undefined;
+  const from = box.subarray(0, BOX_KEY_BYTES);
   const key = keyOf(tag, from, boxPublicKeyOf(secret), primitives().x25519(secret, from));
-  return key && primitives().open(key, NONCE, letter.subarray(BOX_KEY_BYTES), tag);
+  return key && primitives().open(key, NONCE, box.subarray(BOX_KEY_BYTES), tag);
 }
 
 function keyOf(

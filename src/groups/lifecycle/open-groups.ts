@@ -40,9 +40,9 @@ export class OpenGroups {
 
   /** The open group, or the one that opens now. @param open starts one if there is none */
   get(name: string, open: () => Promise<AnyHandle>): Promise<AnyHandle> {
-    const place = this.#entries.get(name);
-    if (place?.closing === undefined) return place?.opened ?? this.set(name, open());
-    const { handle, closing } = place;
+    const entry = this.#entries.get(name);
+    if (entry?.closing === undefined) return entry?.opened ?? this.set(name, open());
+    const { handle, closing } = entry;
     const over = closing.catch(() => undefined);
     // It stays open if it could not be left.
     return this.set(
@@ -53,16 +53,16 @@ export class OpenGroups {
 
   /** From now on, everybody gets this one. @param handle if it is known already */
   set(name: string, opened: Promise<AnyHandle>, handle?: AnyHandle): Promise<AnyHandle> {
-    const place: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
-    this.#entries.set(name, place);
+    const entry: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
+    this.#entries.set(name, entry);
     opened.then(
       (found) => {
-        place.handle = found;
+        entry.handle = found;
         // It may have begun to close before it had this place.
         const closing = this.#closing.get(found);
         if (closing !== undefined) this.closes(found, closing);
       },
-      () => this.#forget(name, place),
+      () => this.#forget(name, entry),
     );
     return opened;
   }
@@ -70,22 +70,22 @@ export class OpenGroups {
   /** The group closes, and has closed once the promise settles. */
   closes(handle: AnyHandle, closing: Promise<unknown>): void {
     const found = this.#entries.get(handle.name);
-    const place = found?.handle === handle ? found : undefined;
+    const entry = found?.handle === handle ? found : undefined;
     this.#closing.set(handle, closing);
-    if (place !== undefined) place.closing = closing;
+    if (entry !== undefined) entry.closing = closing;
     const over = (): void => {
       // A `close` may follow a `leave` that fails.
       if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
       if (!handle.isClosed) this.#closing.delete(handle);
-      if (place === undefined) return;
-      if (handle.isClosed) this.#forget(handle.name, place);
-      else delete place.closing;
+      if (entry === undefined) return;
+      if (handle.isClosed) this.#forget(handle.name, entry);
+      else delete entry.closing;
     };
     closing.then(over, over);
   }
 
   /** Only this place: by now, another group may have the name. */
-  #forget(name: string, place: OpenGroup): void {
-    if (this.#entries.get(name) === place) this.#entries.delete(name);
+  #forget(name: string, entry: OpenGroup): void {
+    if (this.#entries.get(name) === entry) this.#entries.delete(name);
   }
 }

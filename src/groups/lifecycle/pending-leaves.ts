@@ -47,8 +47,8 @@ export class PendingLeaves {
 
   /** Waits until the farewell from that group is over. @returns `false` if it still runs after that time */
   async ended(id: string, withinMs: number): Promise<boolean> {
-    const farewell = this.#running.get(id);
-    if (farewell !== undefined) await firstValueFrom(merge(farewell.over, after(this.#port.clock, withinMs)));
+    const pending = this.#running.get(id);
+    if (pending !== undefined) await firstValueFrom(merge(pending.over, after(this.#port.clock, withinMs)));
     return !this.#port.directory.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
   }
 
@@ -61,9 +61,9 @@ export class PendingLeaves {
     const giveUp = new ReplaySubject<boolean>(1);
     const forget = (): void => void this.#running.delete(id);
     // After a failure the entry stays on disk, and the next `resume` tries again.
-    const farewell = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
-    this.#running.set(id, farewell);
-    return farewell;
+    const pending = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
+    this.#running.set(id, pending);
+    return pending;
   }
 
   async #run(id: string, group: SavedGroup, giveUp$: Observable<boolean>): Promise<void> {

@@ -14,7 +14,7 @@ const MAX_AT_ONCE = 50;
 const MAX_BYTES_AT_ONCE: number = 256 * 1024;
 
 /** Says all that waits. Each message is said and forgotten in one commit, so it is said once. */
-export async function sayWaiting(group: GroupShell, our: PeerId): Promise<void> {
+export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise<void> {
   const waiting = [...pendingCopiesIn(group)];
   let copies: ReadonlyMap<string | undefined, Entry> | undefined;
   while (waiting.length > 0) {

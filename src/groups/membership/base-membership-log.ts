@@ -144,14 +144,14 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
     key: () => Uint8Array,
     isOutdated: boolean = false,
   ): Iterable<Statement> {
-    const { our, roster: all } = this;
+    const { our, roster } = this;
     const { person, name, isOwn } = profile;
-    const grant = all.toAgree(our, person, isOwn);
-    if (grant !== undefined) yield all.agreement(our, grant);
-    const letterKey = key();
-    const { name: said, key: known } = all.profileBy(our) ?? {};
-    const hasKey = known !== undefined && primitives().isSame(known, letterKey);
-    const isRenamed = this.nameOf(person) !== name && said !== name;
-    if (!hasKey || isRenamed || isOutdated) yield all.profile(our, name, letterKey);
+    const grant = roster.toAgree(our, person, isOwn);
+    if (grant !== undefined) yield roster.agreement(our, grant);
+    const boxKey = key();
+    const { name: signedName, key: known } = roster.profileBy(our) ?? {};
+    const hasKey = known !== undefined && primitives().isSame(known, boxKey);
+    const isRenamed = this.nameOf(person) !== name && signedName !== name;
+    if (!hasKey || isRenamed || isOutdated) yield roster.profile(our, name, boxKey);
   }
 }

@@ -18,9 +18,9 @@ interface Profiles {
   readonly names: ReadonlyMap<PeerId | undefined, string>;
 }
 
-export abstract class BaseRoster<Taken extends MembershipState = MembershipState> {
+export abstract class BaseRoster<State extends MembershipState = MembershipState> {
   readonly creator: PeerId;
-  protected state: Taken;
+  protected state: State;
   /** Everybody who is, or was, in. */
   members: ReadonlyMap<PeerId, Member>;
   /** Ids of grants that this object has seen ended. */
@@ -30,21 +30,21 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
   #grants: readonly Grant[] | undefined;
   #profiles: Profiles | undefined;
 
-  constructor(creator: PeerId, census: Taken) {
+  constructor(creator: PeerId, state: State) {
     this.creator = creator;
-    this.state = census;
-    this.members = membersIn(census.grants);
+    this.state = state;
+    this.members = membersIn(state.grants);
   }
 
   /** Replaces the census. @returns whether other statements are stored now */
-  protected adopt(census: Taken): boolean {
+  protected adopt(state: State): boolean {
     const before = this.state.stored;
     const ended = this.state.grants.filter(({ add, ends }) => ends.length > 0 || this.#witnessed.has(add));
     this.#witnessed = new Set(ended.map(({ add }) => add));
     this.#access = this.#grants = this.#profiles = undefined;
-    this.state = census;
-    this.members = membersIn(census.grants);
-    return before.size !== census.stored.size || [...census.stored.keys()].some((id) => !before.has(id));
+    this.state = state;
+    this.members = membersIn(state.grants);
+    return before.size !== state.stored.size || [...state.stored.keys()].some((id) => !before.has(id));
   }
 
   /** The parts of {@link access} that depend on the protocol version. */
@@ -89,13 +89,13 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
 
   /** Whether the device is out, and did not leave by itself. */
   isRemoved(device: PeerId): boolean {
-    const places = this.state.grants.filter((place) => place.device === device);
+    const grants = this.state.grants.filter((grant) => grant.device === device);
     // A goodbye names all grants that its device knew, so one that names them all came after any removal.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
-      (places.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= places.length);
-    if (this.isIn(device) || places.some(({ ends }) => ends.some(isLastWord))) return false;
-    return places.some(({ ends }) => !ends.some(({ by }) => by === device));
+      (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
+    if (this.isIn(device) || grants.some(({ ends }) => ends.some(isLastWord))) return false;
+    return grants.some(({ ends }) => !ends.some(({ by }) => by === device));
   }
 
   /** The name in the person's newest profile, or else in the `add` of their first device. */
@@ -137,9 +137,9 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
    * @param isOwn whether a device is linked to this one
    */
   toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
-    return this.state.grants.find((place) => {
-      const { under, home, ends } = place;
-      if (place.device !== device || ends.length > 0 || home !== undefined || !this.#isClaimed(place)) return false;
+    return this.state.grants.find((grant) => {
+      const { under, home, ends } = grant;
+      if (grant.device !== device || ends.length > 0 || home !== undefined || !this.#isClaimed(grant)) return false;
       return under !== undefined && (personAt(under).device === person || isOwn(under.device));
     })?.add;
   }
@@ -180,13 +180,13 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
   endsOf(device: PeerId): readonly SignedStatement[] {
     return this.isIn(device)
       ? []
-      : this.state.grants.filter((place) => place.device === device).flatMap(({ ends }) => ends);
+      : this.state.grants.filter((grant) => grant.device === device).flatMap(({ ends }) => ends);
   }
 
   /** The same, and the removals of devices that let it in too late for that to count. */
   reasonsAgainst(device: PeerId): readonly SignedStatement[] {
     const asked = new Set([device]);
-    const { counted, grants: places } = this.state;
+    const { counted, grants } = this.state;
     const reasons: SignedStatement[] = [];
     for (const one of asked) {
       reasons.push(...this.endsOf(one));
@@ -194,15 +194,15 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
         if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
           asked.add(by);
           // The signer may be back, under another grant.
-          reasons.push(...(places.find(({ add }) => add === statement.place)?.ends ?? []));
+          reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
         }
     }
     return reasons;
   }
 
   /** These statements, after all that they need to count for somebody who knows nothing. */
-  withDependencies(said: readonly SignedStatement[]): readonly SignedStatement[] {
-    const { counted, grants: places } = this.state;
+  withDependencies(statements: readonly SignedStatement[]): readonly SignedStatement[] {
+    const { counted, grants } = this.state;
     const overruled = this.statements.filter(({ id, statement }) => statement.type === 'remove' && !counted.has(id));
     const agreements = new Map(this.counted<Agreement>('agree').map((one) => [one.statement.place, one]));
     const found = new Set<SignedStatement>();
@@ -215,13 +215,13 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
       // The reader may know a removal of its author, and not the removal which overrules that one.
       for (const { statement } of overruled as readonly SignedStatement<Removal>[])
         if (statement.ends.includes(one.statement.place)) {
-          for (const end of places.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
+          for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
           // Where devices remove each other, the oldest one's statement that the removal does not keep decides.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }
     };
-    said.forEach(take);
+    statements.forEach(take);
     return [...found];
   }
 
@@ -243,9 +243,9 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
   }
 
   protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
-    const open = this.state.grants.filter((place) => place.device === device && place.ends.length === 0);
+    const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
     // Anybody can claim a device. It speaks from such a grant only if it has no other.
-    return open.find((place) => place.home !== undefined || !this.#isClaimed(place)) ?? open[0];
+    return open.find((grant) => grant.home !== undefined || !this.#isClaimed(grant)) ?? open[0];
   }
 
   protected origin(
@@ -265,9 +265,9 @@ export abstract class BaseRoster<Taken extends MembershipState = MembershipState
 }
 
 /** A device with several places has the best of them. A key is no member. */
-function membersIn(places: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
+function membersIn(grants: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
   const members = new Map<PeerId, Member>();
-  for (const place of places) {
+  for (const place of grants) {
     const { device, isKey, ends } = place;
     if (isKey) continue;
     const upTo = Math.min(...ends.map(({ statement }) => lastOf(statement, device)));

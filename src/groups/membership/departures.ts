@@ -128,7 +128,7 @@ export class Departures {
    * @param successor becomes the owner in the same event, so that members get both together
    * @returns whether somebody has it, or nobody needs it
    */
-  async sayGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
+  async signGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
     const group = this.#group;
     const { our } = this.#port;
     const isIn = (): boolean => group.people.some(({ me }) => me);

@@ -124,8 +124,8 @@ export interface MembershipLog {
   /** The signed statement with the key for letters to us, after those that let us in. */
   readonly profileProof: readonly Uint8Array[];
 
-  /** The signed statements that we store, by id. @param isLater those that members of the first version cannot read */
-  signed(isLater: boolean): ReadonlyMap<string, Uint8Array>;
+  /** The signed statements that we store, by id. @param isExtended those that members of the first version cannot read */
+  signed(isExtended: boolean): ReadonlyMap<string, Uint8Array>;
   /** The id of a signed statement. */
   idOf(signed: Uint8Array): string;
   has(id: string): boolean;

@@ -27,8 +27,8 @@ export interface MembershipState {
 }
 
 /** The person who has that place, by the person's first one. */
-export function personAt(place: EvaluatedGrant): EvaluatedGrant {
-  return place.home ?? place;
+export function personAt(grant: EvaluatedGrant): EvaluatedGrant {
+  return grant.home ?? grant;
 }
 
 /** The last message of a device that a removal keeps. */

@@ -98,10 +98,10 @@ export class NonMembers {
     this.#waiting.set(from, [...before, message].slice(-MAX_WAITING));
     keepNewest(this.#waiting, MAX_WAITING);
     if (message.type === 'want') return undefined;
-    const { [MEMBERSHIP_REPLICA]: roll } = message.summaries;
-    const known = new Set(idsOf(roll));
+    const { [MEMBERSHIP_REPLICA]: summary } = message.summaries;
+    const known = new Set(idsOf(summary));
     if (known.has([...this.#members.proofFor(from).keys()].at(-1) ?? '')) this.#unaware.delete(from);
-    return roll === undefined ? undefined : { type: 'have', summaries: { [MEMBERSHIP_REPLICA]: roll } };
+    return summary === undefined ? undefined : { type: 'have', summaries: { [MEMBERSHIP_REPLICA]: summary } };
   }
 
   /** What those said who are members by now. */
@@ -130,8 +130,8 @@ export class NonMembers {
   }
 
   #sendProof(peer: PeerId): undefined {
-    const papers = [...this.#members.proofFor(peer).values()];
-    const bytes = papers.length === 0 ? new Uint8Array(0) : encodePayload(papers, Infinity);
+    const proof = [...this.#members.proofFor(peer).values()];
+    const bytes = proof.length === 0 ? new Uint8Array(0) : encodePayload(proof, Infinity);
     for (const part of partsOf(MEMBERSHIP_REPLICA, bytes)) this.#port.send(peer, part);
   }
 }

@@ -8,13 +8,13 @@ import type { MembershipLog, MemberRole } from './membership-log.ts';
 export const RANKS: readonly MemberRole[] = ['owner', 'admin', 'member', 'reader'];
 
 /** Everybody who is, or was, in the group. A suspended device shows as out, which it is about to be. */
-export function peopleIn(roll: MembershipLog): readonly KnownPerson[] {
+export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
-  const claimed = claimedIn(roll);
-  const { suspended } = roll;
-  const isActive = (device: PeerId): boolean => roll.isIn(device) && !suspended.includes(device);
-  for (const { device, person: own } of roll.members.values()) {
-    if (roll.isSpare(device)) continue;
+  const claimed = claimedIn(log);
+  const { suspended } = log;
+  const isActive = (device: PeerId): boolean => log.isIn(device) && !suspended.includes(device);
+  for (const { device, person: own } of log.members.values()) {
+    if (log.isSpare(device)) continue;
     const person = claimed.get(device) ?? own;
     const found = people.get(person) ?? { isIn: false, devices: [] };
     people.set(person, found);
@@ -22,12 +22,12 @@ export function peopleIn(roll: MembershipLog): readonly KnownPerson[] {
     found.devices.push(device);
   }
   return [...people].map(([id, { isIn, devices }]) => {
-    const reassigned = devices.map((device) => roll.members.get(device)!).filter(({ former }) => former);
+    const reassigned = devices.map((device) => log.members.get(device)!).filter(({ former }) => former);
     const inside = devices.filter(isActive);
     // A device that joined by itself, and was claimed later, keeps the role that it had.
-    const roles = inside.map((device) => roll.roles?.roleOf(device));
+    const roles = inside.map((device) => log.roles?.roleOf(device));
     const role = RANKS.find((one) => roles.includes(one));
-    return { id, name: roll.nameOf(id), isIn, role, devices, inside, reassigned };
+    return { id, name: log.nameOf(id), isIn, role, devices, inside, reassigned };
   });
 }
 
@@ -35,10 +35,10 @@ export function peopleIn(roll: MembershipLog): readonly KnownPerson[] {
  * Devices that somebody let in as their own and that have been offline since, each with that person. A device that has
  * spoken decides for itself, so nobody can claim the messages of another.
  */
-function claimedIn(roll: MembershipLog): ReadonlyMap<PeerId, PeerId> {
-  const { grants } = roll;
+function claimedIn(log: MembershipLog): ReadonlyMap<PeerId, PeerId> {
+  const { grants } = log;
   const isSilent = (device: PeerId): boolean =>
-    !roll.hasProfile(device) && grants.every((grant) => grant.device !== device || isUnanswered(grant));
+    !log.hasProfile(device) && grants.every((grant) => grant.device !== device || isUnanswered(grant));
   return new Map(
     grants
       .filter((grant) => isUnanswered(grant) && isSilent(grant.device))

@@ -10,7 +10,7 @@ import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
 import { VoidFilter } from './void-filter.ts';
 import { VoidQuota } from './void-quota.ts';
-import { voidsOf } from './void-ranges.ts';
+import { voidRangesOf } from './void-ranges.ts';
 
 /** The parts of the core that roles need. `protocol.ts` loads this file, so it cannot import their types. */
 export interface CoreRolesPort {
@@ -57,7 +57,7 @@ export class CoreRoles {
   /** Refuses the current event if members would hide this message. @param said `undefined` for an ephemeral one */
   refusesToWrite(said?: MessageFields): boolean {
     const { our, members, author } = this.port;
-    const voids = voidsOf(members);
+    const voids = voidRangesOf(members);
     if (!voids.ranges.has(our) || !members.isIn(our) || said?.changes?.isTakenBack === true) return false;
     const isVoid = voids.silences(our) || voids.covers(our, author.numbers.next(0).number);
     return !this.expect(isVoid ? 'reader' : undefined);
@@ -71,7 +71,7 @@ export class CoreRoles {
   /** Ends a restriction of our user that a promotion had not seen, or that a takeover has kept. */
   releaseOfficer(): void {
     const { our, members, log } = this.port;
-    const role = voidsOf(members).silences(our) ? this.#roles.roleOf(our) : undefined;
+    const role = voidRangesOf(members).silences(our) ? this.#roles.roleOf(our) : undefined;
     if (role === 'owner' || role === 'admin') this.publish(this.#roles.release([our], (device) => log.high(device)));
   }
 

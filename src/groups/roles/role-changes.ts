@@ -11,7 +11,7 @@ import type { Refusals } from '../api/refusal-errors.ts';
 import { RoleStatements } from '../membership/v3/role-statements.ts';
 import type { CoreRoles } from './core-roles.ts';
 import { openProposalsOf } from './proposals.ts';
-import { voidsOf } from './void-ranges.ts';
+import { voidRangesOf } from './void-ranges.ts';
 
 /** The refusals that only these changes meet. */
 export const CHANGE_REFUSALS: Refusals = {
@@ -61,7 +61,7 @@ export class RoleChanges {
     const { members, log } = this.#core.port;
     const { inside } = this.#person(id)!;
     this.#core.publish(this.#statements.setRole(inside, role, (device) => log.high(device)));
-    const isAsWanted = (device: PeerId): boolean => voidsOf(members).silences(device) === (role === 'reader');
+    const isAsWanted = (device: PeerId): boolean => voidRangesOf(members).silences(device) === (role === 'reader');
     this.#expectEffect(this.#person(id)?.role === role && inside.every(isAsWanted));
   }
 
@@ -77,7 +77,7 @@ export class RoleChanges {
     if (this.#roles.roleOf(our) !== 'owner') this.#core.publish(this.#statements.propose());
     membership.introduce();
     this.#core.releaseOfficer();
-    this.#expectEffect(this.#roles.roleOf(our) === 'owner' && !voidsOf(members).silences(our));
+    this.#expectEffect(this.#roles.roleOf(our) === 'owner' && !voidRangesOf(members).silences(our));
   }
 
   follow(id: PeerId): void {

@@ -3,4 +3,4 @@ export { V3MembershipLog } from '../membership/v3/v3-membership-log.ts';
 export { CoreRoles } from './core-roles.ts';
 export { proposalsOf } from './proposals.ts';
 export { REFUSALS } from './role-refusals.ts';
-export { voidsOf } from './void-ranges.ts';
+export { voidRangesOf } from './void-ranges.ts';

@@ -7,7 +7,7 @@ import { isOfApp } from '../messages/app-log.ts';
 import type { Entry, MessageLog } from '../messages/log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/updates.ts';
-import { voidsOf } from './void-ranges.ts';
+import { voidRangesOf } from './void-ranges.ts';
 import type { VoidRanges } from './void-ranges.ts';
 
 export class VoidFilter {
@@ -17,17 +17,17 @@ export class VoidFilter {
   #voids: VoidRanges;
 
   constructor(members: MembershipLog, log: MessageLog) {
-    [this.#members, this.#log, this.#voids] = [members, log, voidsOf(members)];
+    [this.#members, this.#log, this.#voids] = [members, log, voidRangesOf(members)];
   }
 
   visible(entries: readonly Entry[]): readonly Entry[] {
-    const voids = voidsOf(this.#members);
+    const voids = voidRangesOf(this.#members);
     return voids.ranges.size === 0 ? entries : entries.filter((entry) => !voids.hides(entry));
   }
 
   /** Rewrites the news of one event. Call it once, when they are complete. */
   filter(news: GroupUpdate[]): void {
-    const [before, now] = [this.#voids, voidsOf(this.#members)];
+    const [before, now] = [this.#voids, voidRangesOf(this.#members)];
     this.#voids = now;
     if (before.ranges.size + now.ranges.size === 0) return;
     const given = news.splice(0);

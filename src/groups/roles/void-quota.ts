@@ -8,7 +8,7 @@ import type { Entry, MessageLog } from '../messages/log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../messages/tombstones.ts';
 import { groupBy } from '../membership/v3/grant-tree.ts';
-import { voidsOf } from './void-ranges.ts';
+import { voidRangesOf } from './void-ranges.ts';
 import type { VoidRanges } from './void-ranges.ts';
 
 /** Void messages of all readers together (our choice: more than anybody writes before hearing of a demotion). */
@@ -78,18 +78,18 @@ export class VoidQuota {
 
   /** Whether to store an app entry. Otherwise it becomes a hole. @param quota of the group's apps, in bytes */
   hasRoomFor(entry: Entry, quota: number): boolean {
-    if (!voidsOf(this.#members).hides(entry)) return true;
+    if (!voidRangesOf(this.#members).hides(entry)) return true;
     return this.#current.appBytes + bytesOf([entry]) <= limitBeside(quota);
   }
 
   /** Whether no app misses this hole. @param hole 0 stands for those of the author that the log does not list */
   excuses(author: PeerId, hole: number): boolean {
-    const voids = voidsOf(this.#members);
+    const voids = voidRangesOf(this.#members);
     return hole === 0 ? voids.ranges.has(author) : voids.covers(author, hole);
   }
 
   get #current(): Tally {
-    const voids = voidsOf(this.#members);
+    const voids = voidRangesOf(this.#members);
     if (this.#tally?.voids === voids) return this.#tally;
     const covered = [...voids.ranges].flatMap(([device, [first]]) =>
       first ? this.#log.entriesBy(device, first[0]).filter(({ number }) => voids.covers(device, number)) : [],

@@ -34,6 +34,6 @@ export class VoidRanges {
   }
 }
 
-export const voidsOf: (members: MembershipLog) => VoidRanges = memoizedPerState(
+export const voidRangesOf: (members: MembershipLog) => VoidRanges = memoizedPerState(
   ({ roles }) => new VoidRanges(roles!.voidRanges()),
 );

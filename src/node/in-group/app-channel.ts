@@ -86,7 +86,7 @@ export class AppChannel {
 
   /** The entries that readers wrote. They are in the log, and count nowhere. `undefined` in a group without roles. */
   get voids(): VoidRanges | undefined {
-    return this.#group.protocol.roles?.voidsOf(this.#shell.members);
+    return this.#group.protocol.roles?.voidRangesOf(this.#shell.members);
   }
 
   /** News of an entry may be older than its revocation. */

@@ -24,11 +24,11 @@ export type PauseApp = <T>(name: string, read: () => Promise<T>) => Promise<T>;
 const SEEN_BYTES = ID_BYTES + 1;
 
 /** Also those that do not run. Each is read between two of its events, so it has seen exactly what it has handled. */
-export async function readApps(store: Store, our: PeerId, hold: PauseApp): Promise<readonly BackedUpApp[]> {
+export async function readApps(store: Store, our: PeerId, pause: PauseApp): Promise<readonly BackedUpApp[]> {
   const apps: BackedUpApp[] = [];
   for (const name of store.agents.filter(mayBeApp)) {
     if (!(await isApp(store, name))) continue;
-    const app = await hold(name, async () => {
+    const app = await pause(name, async () => {
       const state = await store.readAgent(name);
       return state && backedUp(name, state, await seenBy(store, name), our);
     });

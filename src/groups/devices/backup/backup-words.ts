@@ -25,9 +25,9 @@ const loadList = /* @__PURE__ */ lazily(() =>
 
 export async function makeWords(): Promise<string> {
   const list = await loadList();
-  const dice = primitives().randomBytes(2 * COUNT);
+  const random = primitives().randomBytes(2 * COUNT);
   // The list has 2,048 words, so none is more likely than another.
-  return ORDINALS.map((_, i) => list[(dice[2 * i]! * 256 + dice[2 * i + 1]!) % list.length]).join(' ');
+  return ORDINALS.map((_, i) => list[(random[2 * i]! * 256 + random[2 * i + 1]!) % list.length]).join(' ');
 }
 
 /**

@@ -71,7 +71,7 @@ const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_EPHEMERAL, MAILBOX_SECRET];
 export async function makeBackup(
   device: NodeOnDisk,
   name: string | undefined,
-  hold: PauseApp = (_app, read) => read(),
+  pause: PauseApp = (_app, read) => read(),
 ): Promise<MadeBackup> {
   const words = await makeWords();
   const spare = primitives().randomBytes(32);
@@ -84,7 +84,7 @@ export async function makeBackup(
     dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
   const pals = await readFriends(device.store);
   const book = await readAddressBook(device, pals, key.id);
-  const [apps, blocked] = [await readApps(device.store, identity.id, hold), await readBlocked(device.store)];
+  const [apps, blocked] = [await readApps(device.store, identity.id, pause), await readBlocked(device.store)];
   const ofMe = (isTrust: boolean): EncodedValues =>
     Object.fromEntries(Object.entries(saved[ME] ?? {}).filter(([one]) => one.startsWith(TRUST) === isTrust));
   const optional = { files, apps, blocked, trust: ofMe(true) };
@@ -169,7 +169,7 @@ function withDevice(
     for (const [key, group] of groupsIn(list)) {
       const values = { ...saved[topicOf(group)] };
       const before = (dataIn(values[MEMBERSHIP_LOG_KEY]) ?? []) as readonly Uint8Array[];
-      const roll = admitOffline(before, group, by, device, called, nowMs);
+      const statements = admitOffline(before, group, by, device, called, nowMs);
       const inside = membersOf(group, by.id, before);
       const { members } = inside;
       const next: SavedGroup = {
@@ -180,8 +180,8 @@ function withDevice(
       };
       list[key] = encodePayload(next);
       for (const one of DEVICE_LOCAL_KEYS) delete values[one];
-      all[topicOf(group)] = { ...values, [MEMBERSHIP_LOG_KEY]: encodePayload(roll, Infinity) };
-      const news = roll.slice(before.length).find((one) => authorOf(one) === by.id);
+      all[topicOf(group)] = { ...values, [MEMBERSHIP_LOG_KEY]: encodePayload(statements, Infinity) };
+      const news = statements.slice(before.length).find((one) => authorOf(one) === by.id);
       if (news !== undefined) said[idOfGroup(group)] = inside.idOf(news);
     }
     all[name] = list;

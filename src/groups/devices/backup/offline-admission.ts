@@ -9,9 +9,9 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { Identity } from '../../../transport/identity.ts';
 
 /** The members of a group, as one of them sees them. @param roll what members have signed */
-export function membersOf(group: GroupCredentials, our: PeerId, roll: readonly Uint8Array[]): MembershipLog {
+export function membersOf(group: GroupCredentials, our: PeerId, statements: readonly Uint8Array[]): MembershipLog {
   const members = protocolOf(group).membership(our, group.creator);
-  members.merge(roll);
+  members.merge(statements);
   return members;
 }
 
@@ -21,7 +21,7 @@ export function membersOf(group: GroupCredentials, our: PeerId, roll: readonly U
  * @returns what members have signed, and what these two have to say
  */
 export function admitOffline(
-  roll: readonly Uint8Array[],
+  statements: readonly Uint8Array[],
   group: GroupCredentials,
   by: Identity,
   device: Identity,
@@ -29,13 +29,13 @@ export function admitOffline(
   nowMs: number,
 ): readonly Uint8Array[] {
   const context = contextOf(group);
-  const say = (who: Identity, statement: object): Uint8Array =>
+  const signBy = (who: Identity, statement: object): Uint8Array =>
     signed(who.id, (bytes) => who.sign(concat([context, bytes])), statement);
-  const inside = membersOf(group, by.id, roll);
-  if (!inside.isIn(by.id) || inside.isIn(device.id)) return roll;
+  const inside = membersOf(group, by.id, statements);
+  if (!inside.isIn(by.id) || inside.isIn(device.id)) return statements;
   const { person } = inside.members.get(by.id)!;
-  const added = [...roll, ...Array.from(inside.admit(device.id, true, name, nowMs), (one) => say(by, one))];
+  const added = [...statements, ...Array.from(inside.admit(device.id, true, name, nowMs), (one) => signBy(by, one))];
   // First it agrees to be a device of that person. A node says the rest itself.
   const [agreement] = membersOf(group, device.id, added).introduce({ person, name }, nowMs, () => new Uint8Array(32));
-  return agreement === undefined ? added : [...added, say(device, agreement)];
+  return agreement === undefined ? added : [...added, signBy(device, agreement)];
 }

@@ -43,13 +43,13 @@ export class Admission {
 
   /** Merges what is valid, and ignores the rest: the answer that follows says why. */
   async receive(from: PeerId, data: unknown): Promise<void> {
-    const shown = (data ?? {}) as { readonly [Field in keyof LinkRequest]?: unknown };
-    const { group, link } = shown;
+    const request = (data ?? {}) as { readonly [Field in keyof LinkRequest]?: unknown };
+    const { group, link } = request;
     if (typeof link !== 'string') return;
     const found = await this.#open(group);
     if (found === undefined) return;
-    if (shown.signatures === undefined) return this.#takeGrant(found, link, shown.grant);
-    await found.handle.command((core) => this.#admit(core, found, from, link, shown));
+    if (request.signatures === undefined) return this.#takeGrant(found, link, request.grant);
+    await found.handle.command((core) => this.#admit(core, found, from, link, request));
   }
 
   /** @param path `/link/<group id>/<hash of the token>/<places>/<newest protocol version of the newcomer>` */
@@ -105,12 +105,12 @@ export class Admission {
     found: Found,
     device: PeerId,
     link: string,
-    shown: Partial<Record<keyof LinkRequest, unknown>>,
+    request: Partial<Record<keyof LinkRequest, unknown>>,
   ): void {
     const { members, nowMs } = core;
-    const { name, signatures } = shown;
+    const { name, signatures } = request;
     const offer = offerOf(members, link, 1, nowMs);
-    const key = typeof offer === 'string' ? undefined : offer.find((one) => one.key === shown.key);
+    const key = typeof offer === 'string' ? undefined : offer.find((one) => one.key === request.key);
     if (key === undefined || members.mayRead(device) || !members.mayRead(this.#port.node.our)) return;
     if (!isPersonName(name) || !Array.isArray(signatures)) return;
     const left = signatures.filter((one): one is Uint8Array => isBytes(one) && one.length === SIGNATURE_BYTES);

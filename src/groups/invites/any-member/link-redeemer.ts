@@ -91,10 +91,10 @@ export class LinkRedeemer implements JoinRoute {
   async #enterAt(member: PeerContact): Promise<{ welcome: GroupWelcome; isUser: boolean; member: PeerContact }> {
     const keys = keysFrom(this.#invite.token, this.#part.places);
     const tried = new Set<string>();
-    let standing = await this.#ask(member, { grant: this.#part.grant });
+    let answer = await this.#ask(member, { grant: this.#part.grant });
     // Another newcomer may take the key that we chose. If that key is offered again, the member could not admit us.
-    while (standing.welcome === undefined) {
-      const { context, grants } = standing;
+    while (answer.welcome === undefined) {
+      const { context, grants } = answer;
       const offered = isBytes(context) && Array.isArray(grants) ? this.#verified(context, grants) : [];
       const [grant, key] = this.#choose(offered, keys, member) ?? [];
       if (grant === undefined || offered.some((one) => tried.has(one.key))) throw refusalError('failed');
@@ -103,9 +103,9 @@ export class LinkRedeemer implements JoinRoute {
       const signatures: Uint8Array[] = [];
       const sign = (message: Uint8Array): Uint8Array => signatures[signatures.push(key!.sign(message)) - 1]!;
       redemption(context as Uint8Array, grant, { device: this.#port.node.our, name }, sign);
-      standing = await this.#ask(member, { key: grant.key, name, signatures });
+      answer = await this.#ask(member, { key: grant.key, name, signatures });
     }
-    const { welcome, isUser } = standing;
+    const { welcome, isUser } = answer;
     const isOurs = isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, this.#part.rules);
     if (!isOurs || idOfGroup(welcome) !== this.groupId) throw refusalError('failed');
     return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member };

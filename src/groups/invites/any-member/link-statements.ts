@@ -69,11 +69,11 @@ export function redemption(
   sign: (message: Uint8Array) => Uint8Array,
 ): readonly Uint8Array[] {
   const { key, count, reign } = grant;
-  const say = (body: object): Uint8Array => signed(key, (message) => sign(concat([context, message])), body);
+  const signBody = (body: object): Uint8Array => signed(key, (message) => sign(concat([context, message])), body);
   const encoded = (hex: string): string | Uint8Array => (reign === undefined ? hex : bytesOf(hex));
   const place = encoded(grant.id);
-  const add = say({ type: 'add', place, count: count + 1, device: encoded(device), isOwn: false, name, reign });
-  return [add, say({ ...ending([grant], [idOf(add, reign)], reign !== undefined), place, count: count + 2 })];
+  const add = signBody({ type: 'add', place, count: count + 1, device: encoded(device), isOwn: false, name, reign });
+  return [add, signBody({ ...ending([grant], [idOf(add, reign)], reign !== undefined), place, count: count + 2 })];
 }
 
 /** The statements by which this device ends the grants of keys. Devices that a key has admitted stay. */

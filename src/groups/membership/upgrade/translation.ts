@@ -13,11 +13,11 @@ import type { Add, Removal, SignedStatement } from '../statements.ts';
 import { groupBy } from '../v3/grant-tree.ts';
 
 /** @param roll the statements of v1 @param statements those of v2. The result does not depend on their order */
-export function translated(roll: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
+export function translated(roster: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
   const all = [
-    ...translateV1(roll).statements.filter((one) => !isRemoval(one)),
+    ...translateV1(roster).statements.filter((one) => !isRemoval(one)),
     // Each by itself, since a removal of v3 may keep one and cut another.
-    ...roll.statements.flatMap((one) => removalsIn(roll.evaluatedGrants, [one])),
+    ...roster.statements.flatMap((one) => removalsIn(roster.evaluatedGrants, [one])),
     ...statements,
   ];
   const byId = new Map(all.map((one) => [one.id, one]));
@@ -43,8 +43,8 @@ function impliedAgreement(
   { id, statement: { isOwn, device, count } }: SignedStatement<Add>,
   under: readonly SignedStatement[],
 ): SignedStatement[] {
-  const said = under.filter(({ by, statement }) => isOwn && by === device && statement.count > count);
-  const add = said.some(({ statement }) => statement.type === 'agree') ? undefined : said.find(isAdd);
+  const statements = under.filter(({ by, statement }) => isOwn && by === device && statement.count > count);
+  const add = statements.some(({ statement }) => statement.type === 'agree') ? undefined : statements.find(isAdd);
   return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
 }
 

@@ -7,7 +7,7 @@ import { isBytes } from '../../../base/util/is-bytes.ts';
 import { V1Roster } from '../v1/v1-roster.ts';
 import type { SignedV1Statement } from '../v1/v1-roster.ts';
 import { bodyOf, shortHash } from '../../keys/group-crypto.ts';
-import { decodeV2Statement as saidInV2 } from '../v2/statement-wire.ts';
+import { decodeV2Statement } from '../v2/statement-wire.ts';
 import type { SignedStatement } from '../statements.ts';
 import { V3MembershipLog } from '../v3/v3-membership-log.ts';
 import { decodeV3Statement } from '../v3/statement-wire.ts';
@@ -42,8 +42,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return this.roster.profileBy(device)?.reign === undefined && !this.isSpare(device);
   }
 
-  override signed(isLater: boolean): ReadonlyMap<string, Uint8Array> {
-    const all = isLater ? this.#v1.statements : [...this.#v2.values(), ...this.#native];
+  override signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
+    const all = isExtended ? this.#v1.statements : [...this.#v2.values(), ...this.#native];
     return new Map(all.map(({ id, signed }) => [id, signed]));
   }
 
@@ -54,7 +54,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   override merge(signed: readonly Uint8Array[]): boolean {
     const [v1, v2, v3]: [SignedV1Statement[], SignedStatement[], SignedStatement[]] = [[], [], []];
     for (const one of signed) {
-      const [list, said] = isOfV3(one) ? [v3, decodeV3Statement(one)] : [v2, saidInV2(one)];
+      const [list, said] = isOfV3(one) ? [v3, decodeV3Statement(one)] : [v2, decodeV2Statement(one)];
       if (said !== undefined) list.push(said);
       else if (list === v2) v1.push(...[decodeV1Statement(one) ?? []].flat());
     }
@@ -92,26 +92,26 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     const news = given.filter((one) => !this.#v1.has(one.id) && !this.#isOverruled(one) && !this.#isRewrite(one));
     if (lasting.length === before.length && news.length === 0) return false;
     const { creator, result } = this.roster;
-    const rollOf = (statements: readonly SignedV1Statement[]): V1Roster => {
-      const roll = new V1Roster(creator);
-      roll.learn(statements);
-      return roll;
+    const rosterOf = (statements: readonly SignedV1Statement[]): V1Roster => {
+      const roster = new V1Roster(creator);
+      roster.learn(statements);
+      return roster;
     };
-    const all = rollOf([...lasting, ...news]);
+    const all = rosterOf([...lasting, ...news]);
     // In v1, newer grants can also displace older ones.
-    const roll = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rollOf(lasting);
-    this.#v1 = roll;
-    return roll.statements.length !== before.length || before.some(({ id }) => !roll.has(id));
+    const roster = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rosterOf(lasting);
+    this.#v1 = roster;
+    return roster.statements.length !== before.length || before.some(({ id }) => !roster.has(id));
   }
 
   /** Whether a grant or a removal of v1 is cut by a later version, or goes against the roles. */
   #isOverruled({ id, by, statement }: SignedV1Statement): boolean {
     if (statement.type !== 'add' && statement.type !== 'remove') return false;
-    const { grants: places, tree, authority, pinned } = this.roster.result;
+    const { grants, tree, authority, pinned } = this.roster.result;
     if (pinned.has(id)) return false;
     // A statement of v1 names no grant, so it may stand under any of its author's.
-    const cuts = places
-      .filter(({ device, add }) => device === by && this.#v1.evaluatedGrants.some((place) => place.add === add))
+    const cuts = grants
+      .filter(({ device, add }) => device === by && this.#v1.evaluatedGrants.some((grant) => grant.add === add))
       .map(({ ends }) => ends.filter((end) => !end.statement.keeps.some((kept) => kept.startsWith(id))));
     const isLater = ({ signed }: SignedStatement): boolean => !this.#v1.has(shortHash(signed));
     if (cuts.every(({ length }) => length > 0) && cuts.flat().some(isLater)) return true;
@@ -121,7 +121,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
       (grant) =>
         authority.isOfficer(grant.claimant) && !tree.grantsOf(by).some(({ person }) => authority.mayEnd(person, grant)),
     );
-    const cut = targets.flatMap(({ statements: said }) => said.filter((one) => !statement.keeps.includes(one.id)));
+    const cut = targets.flatMap(({ statements }) => statements.filter((one) => !statement.keeps.includes(one.id)));
     return isProtected || cut.some((one) => pinned.has(one.id) && this.#v1.has(one.id));
   }
 

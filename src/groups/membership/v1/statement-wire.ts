@@ -56,12 +56,12 @@ export function decodeV1Statement(signed: Uint8Array): SignedV1Statement | undef
   const plain = strictStatement.safeParse(body).data;
   const read = plain ?? (GRANT_TYPES.has(type) || type === 'name' ? statement : unknown).safeParse(body).data;
   if (read === undefined) return undefined;
-  const isLater = plain === undefined;
+  const isExtended = plain === undefined;
   return {
     id: shortHash(signed),
     by: authorOf(signed),
     statement: read,
     signed,
-    ...(isLater && { isExtended: isLater }),
+    ...(isExtended && { isExtended }),
   };
 }

@@ -12,15 +12,15 @@ export interface TranslatedV1 {
   readonly secrets: readonly string[];
 }
 
-export function translateV1(roll: V1Roster): TranslatedV1 {
-  const { evaluatedGrants: places, statements } = roll;
+export function translateV1(roster: V1Roster): TranslatedV1 {
+  const { evaluatedGrants: grants, statements } = roster;
   const byId = new Map(statements.map((one) => [one.id, one]));
-  const entries = places.flatMap((place) => {
-    const [up] = place.above;
-    const add = byId.get(place.add);
-    return up === undefined || add === undefined ? [] : [...entryOf(place, up, add, roll)];
+  const entries = grants.flatMap((grant) => {
+    const [up] = grant.above;
+    const add = byId.get(grant.add);
+    return up === undefined || add === undefined ? [] : [...entryOf(grant, up, add, roster)];
   });
-  return { statements: [...entries, ...removalsIn(places, statements)], secrets: roll.secrets };
+  return { statements: [...entries, ...removalsIn(grants, statements)], secrets: roster.secrets };
 }
 
 /** How somebody came in. The way from the creator stands for the count, which old statements lack. */
@@ -28,13 +28,13 @@ function* entryOf(
   { add: id, device, person, above }: V1Grant,
   up: V1Grant,
   add: SignedV1Statement,
-  roll: V1Roster,
+  roster: V1Roster,
 ): Iterable<SignedStatement> {
   const isOwn = person === up.person;
   const count = above.length;
-  const name = roll.nameOf(person);
+  const name = roster.nameOf(person);
   yield { ...add, statement: { type: 'add', place: up.add, count, device, isOwn, name } };
-  const agreement = roll.lastOf(device, 'profile');
+  const agreement = roster.lastOf(device, 'profile');
   if (!isOwn || agreement === undefined) return;
   // A device that was let in twice has agreed once.
   const { signed } = agreement;
@@ -48,7 +48,7 @@ function* entryOf(
 
 /** One for each device that somebody removed, perhaps several times. */
 export function removalsIn(
-  places: readonly V1Grant[],
+  grants: readonly V1Grant[],
   statements: readonly SignedV1Statement[],
 ): readonly SignedStatement[] {
   const found = new Map<
@@ -63,7 +63,7 @@ export function removalsIn(
     found.set(`${one.by} ${device}`, { by: one.by, last, ends: [...(before?.ends ?? []), ...adds] });
   }
   return [...found.values()].flatMap(({ by, last, ends }) => {
-    const from = places.find((place) => place.device === by);
+    const from = grants.find((grant) => grant.device === by);
     if (from === undefined) return [];
     const { device, keeps, upTo } = last.statement;
     const count = from.above.length + 1;

@@ -25,11 +25,11 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
   get grants(): readonly Grant[] {
     const own = new Set(this.statements.filter(({ statement: s }) => s.type === 'add' && s.isOwn).map(({ id }) => id));
     const grants = new Map<V1Grant | undefined, Grant>();
-    for (const place of this.evaluatedGrants) {
-      const { add: id, device, above, keeps } = place;
+    for (const grant of this.evaluatedGrants) {
+      const { add: id, device, above, keeps } = grant;
       const under = grants.get(above[0]);
-      const person = under !== undefined && own.has(id) && place.person === above[0]!.person ? under.person : id;
-      grants.set(place, { id, device, person, under, isOwn: own.has(id), isOpen: keeps === undefined });
+      const person = under !== undefined && own.has(id) && grant.person === above[0]!.person ? under.person : id;
+      grants.set(grant, { id, device, person, under, isOwn: own.has(id), isOpen: keeps === undefined });
     }
     return [...grants.values()];
   }
@@ -93,8 +93,8 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return [];
   }
 
-  signed(wantsLater: boolean): ReadonlyMap<string, Uint8Array> {
-    const some = this.statements.filter(({ isExtended: isLater = false }) => isLater === wantsLater);
+  signed(wantsExtended: boolean): ReadonlyMap<string, Uint8Array> {
+    const some = this.statements.filter(({ isExtended = false }) => isExtended === wantsExtended);
     return new Map(some.map(({ id, signed }) => [id, signed]));
   }
 
@@ -139,17 +139,17 @@ function introduction(
   type: 'profile' | 'name',
   our: PeerId,
   { person, name }: OwnProfile,
-  roll: V1Roster,
+  roster: V1Roster,
   nowMs: number,
 ): V1Statement | undefined {
-  const before = roll.members.get(our);
+  const before = roster.members.get(our);
   if (before?.isIn !== true) return undefined;
   const plain = v1NameOf(name, person.slice(0, 8));
-  const said = roll.lastOf(our, type)?.statement;
+  const said = roster.lastOf(our, type)?.statement;
   // After what our devices have said, also if a clock was ahead then.
-  const at = Math.max(nowMs, roll.newestAt(before.person, type) + 1);
-  if (type === 'name') return roll.nameOf(person) === name || said?.name === name ? undefined : { type, name, at };
-  const isKnown = before.person === person && roll.plainNameOf(person) === plain;
+  const at = Math.max(nowMs, roster.newestAt(before.person, type) + 1);
+  if (type === 'name') return roster.nameOf(person) === name || said?.name === name ? undefined : { type, name, at };
+  const isKnown = before.person === person && roster.plainNameOf(person) === plain;
   const isSaid = said?.type === 'profile' && said.person === person && said.name === plain;
   return isKnown || isSaid ? undefined : { type, person, name: plain, at };
 }

@@ -203,9 +203,9 @@ export class V1Roster {
 
   /** Whether `by` may remove that device, which is in. */
   canRemove(by: PeerId, device: PeerId): boolean {
-    const before = (place: V1Grant): readonly V1Grant[] => this.#grants.slice(0, this.#grants.indexOf(place));
+    const before = (grant: V1Grant): readonly V1Grant[] => this.#grants.slice(0, this.#grants.indexOf(grant));
     return this.#openGrants(device).every(
-      (place) => by === device || place.above.some((up) => isFor(up, place, { by, id: '' }, before(place))),
+      (grant) => by === device || grant.above.some((up) => isFor(up, grant, { by, id: '' }, before(grant))),
     );
   }
 
@@ -216,7 +216,7 @@ export class V1Roster {
   }
 
   #openGrants(device: PeerId): readonly V1Grant[] {
-    return this.#grants.filter((place) => place.device === device && place.keeps === undefined);
+    return this.#grants.filter((grant) => grant.device === device && grant.keeps === undefined);
   }
 
   #all<S extends V1Statement>(type: S['type']): SignedV1Statement<S>[] {
@@ -226,14 +226,14 @@ export class V1Roster {
   #read(given: readonly SignedV1Statement[]): void {
     const all = new Map(given.map((one) => [one.id, one]));
     const sorted = [...all.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
-    const { places, counted } = grantsIn(this.creator, sorted);
-    this.#grants = places;
-    this.#members = membersIn(places);
+    const { grants, counted } = grantsIn(this.creator, sorted);
+    this.#grants = grants;
+    this.#members = membersIn(grants);
     const spoken = sorted.filter(
       ({ by, id, statement: { type } }) =>
         type !== 'add' &&
         type !== 'remove' &&
-        places.some(({ device, keeps }) => device === by && keeps?.has(id) !== false),
+        grants.some(({ device, keeps }) => device === by && keeps?.has(id) !== false),
     );
     for (const { id } of [
       ...newestOf(allOf<Profile>(spoken, 'profile')).values(),
@@ -254,35 +254,35 @@ export class V1Roster {
 function grantsIn(
   creator: PeerId,
   sorted: readonly SignedV1Statement[],
-): { readonly places: readonly V1Grant[]; readonly counted: Set<string> } {
+): { readonly grants: readonly V1Grant[]; readonly counted: Set<string> } {
   const adds = byAuthor(allOf<Add>(sorted, 'add'));
   const profiles = newestOf(allOf<Profile>(sorted, 'profile'));
   const removals = allOf<V1Removal>(sorted, 'remove');
-  const places: V1Grant[] = [];
+  const grants: V1Grant[] = [];
   const counted = new Set<string>();
   const line: V1Grant[] = [{ add: CREATION, device: creator, person: creator, above: [], upTo: Infinity }];
-  for (let place = line.shift(); place !== undefined && places.length < MAX_GRANTS; place = line.shift()) {
-    const ends = endsOf(place, removals, places);
-    if (counted.has(place.add) || (ends.length === 0 && !hasRoom(places, place.above[0]?.person))) continue;
+  for (let grant = line.shift(); grant !== undefined && grants.length < MAX_GRANTS; grant = line.shift()) {
+    const ends = endsOf(grant, removals, grants);
+    if (counted.has(grant.add) || (ends.length === 0 && !hasRoom(grants, grant.above[0]?.person))) continue;
     if (ends.length > 0) {
-      place.keeps = new Set(
+      grant.keeps = new Set(
         ends[0]!.statement.keeps.filter((id) => ends.every(({ statement }) => statement.keeps.includes(id))),
       );
-      place.upTo = Math.min(...ends.map(({ statement }) => statement.upTo));
+      grant.upTo = Math.min(...ends.map(({ statement }) => statement.upTo));
     }
-    places.push(place);
-    for (const id of [place.add, ...ends.map((end) => end.id)]) counted.add(id);
-    const { keeps, person, above } = place;
+    grants.push(grant);
+    for (const id of [grant.add, ...ends.map((end) => end.id)]) counted.add(id);
+    const { keeps, person, above } = grant;
     for (const {
       id,
       statement: { device, isOwn },
-    } of (adds.get(place.device) ?? []).filter((add) => keeps?.has(add.id) !== false).slice(0, MAX_GRANTS_EACH)) {
+    } of (adds.get(grant.device) ?? []).filter((add) => keeps?.has(add.id) !== false).slice(0, MAX_GRANTS_EACH)) {
       const isOwnDevice = isOwn && profiles.get(device)?.statement.person === person;
       const below: V1Grant = {
         add: id,
         device,
         person: isOwnDevice ? person : device,
-        above: [place, ...above],
+        above: [grant, ...above],
         upTo: Infinity,
       };
       // A person's devices come first, since all of them can remove those whom one of them let in.
@@ -290,12 +290,12 @@ function grantsIn(
       else line.push(below);
     }
   }
-  return { places, counted };
+  return { grants, counted };
 }
 
 /** Whether one more may come in. @param by the person who lets it in */
-function hasRoom(places: readonly V1Grant[], by: PeerId | undefined): boolean {
-  const open = places.filter(({ keeps }) => keeps === undefined);
+function hasRoom(grants: readonly V1Grant[], by: PeerId | undefined): boolean {
+  const open = grants.filter(({ keeps }) => keeps === undefined);
   return (
     open.length < MAX_DEVICES &&
     open.filter(({ above: [up] }) => by !== undefined && up?.person === by).length < MAX_ADMITTED
@@ -322,9 +322,9 @@ function byAuthor<S extends V1Statement>(
  * @param places those that were found before it
  */
 function endsOf(
-  place: V1Grant,
+  grant: V1Grant,
   removals: readonly SignedV1Statement<V1Removal>[],
-  places: readonly V1Grant[],
+  grants: readonly V1Grant[],
 ): readonly SignedV1Statement<V1Removal>[] {
   const ends = new Map<PeerId, SignedV1Statement<V1Removal>>();
   for (const removal of removals) {
@@ -332,8 +332,8 @@ function endsOf(
       by,
       statement: { device, adds },
     } = removal;
-    if (device !== place.device || !adds.includes(place.add) || ends.has(by)) continue;
-    if (by === device || place.above.some((up) => isFor(up, place, removal, places))) ends.set(by, removal);
+    if (device !== grant.device || !adds.includes(grant.add) || ends.has(by)) continue;
+    if (by === device || grant.above.some((up) => isFor(up, grant, removal, grants))) ends.set(by, removal);
   }
   return [...ends.values()];
 }
@@ -344,21 +344,21 @@ function endsOf(
  */
 function isFor(
   up: V1Grant,
-  place: V1Grant,
+  grant: V1Grant,
   { by, id }: Pick<SignedV1Statement, 'by' | 'id'>,
-  places: readonly V1Grant[],
+  grants: readonly V1Grant[],
 ): boolean {
-  return places.some(
+  return grants.some(
     (one) =>
       one.device === by &&
       one.keeps?.has(id) !== false &&
-      (one === up || (one.person === up.person && up.person !== place.person)),
+      (one === up || (one.person === up.person && up.person !== grant.person)),
   );
 }
 
-function membersIn(places: readonly V1Grant[]): ReadonlyMap<PeerId, Member> {
+function membersIn(grants: readonly V1Grant[]): ReadonlyMap<PeerId, Member> {
   const members = new Map<PeerId, Member>();
-  for (const { device, person, keeps, upTo } of places) {
+  for (const { device, person, keeps, upTo } of grants) {
     const before = members.get(device);
     if (before === undefined || (!before.isIn && (keeps === undefined || upTo > before.upTo)))
       members.set(device, { device, person, isIn: keeps === undefined, upTo });

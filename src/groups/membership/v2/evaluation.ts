@@ -35,42 +35,42 @@ const FIRST = { add: CREATION, isKey: false, since: 0, under: undefined, home: u
  * those above have said.
  */
 export function evaluateV2(creator: PeerId, given: Iterable<SignedStatement>): MembershipState {
-  const said = new StatementIndex(creator, given);
-  const places: EvaluatedGrant[] = [];
+  const index = new StatementIndex(creator, given);
+  const grants: EvaluatedGrant[] = [];
   const counted = new Map<string, SignedStatement>();
   const idle = new Map<string, SignedStatement>();
   const rest: EvaluatedGrant[] = [];
   const people: EvaluatedGrant[] = [{ ...FIRST, device: creator, ends: [] }];
   for (const first of people) {
-    const devices = devicesOf(first, said);
-    const counts = resolveConflicts(claimsOf(devices, said, counted));
-    for (const place of devices) {
-      place.ends.push(...said.removalsOf(place.add).filter(({ id }) => counts.has(id)));
+    const devices = devicesOf(first, index);
+    const counts = resolveConflicts(claimsOf(devices, index, counted));
+    for (const grant of devices) {
+      grant.ends.push(...index.removalsOf(grant.add).filter(({ id }) => counts.has(id)));
       const isIn =
-        (place === first || (counts.has(place.add) && places.includes(first))) &&
-        places.length < MAX_GRANTS &&
-        (place.ends.length > 0 || hasRoom(places, place.under));
-      if (isIn) places.push(place);
-      for (const one of said.at(place.add, place.device)) {
+        (grant === first || (counts.has(grant.add) && grants.includes(first))) &&
+        grants.length < MAX_GRANTS &&
+        (grant.ends.length > 0 || hasRoom(grants, grant.under));
+      if (isIn) grants.push(grant);
+      for (const one of index.at(grant.add, grant.device)) {
         const isCounted = isIn && counts.has(one.id);
         (isCounted ? counted : idle).set(one.id, one);
-        if (one.statement.type === 'add' && !said.isOwn(one)) (isCounted ? people : rest).push(...grantBy(one, place));
+        if (one.statement.type === 'add' && !index.isOwn(one)) (isCounted ? people : rest).push(...grantBy(one, grant));
       }
     }
   }
-  for (const place of rest) {
+  for (const grant of rest) {
     if (idle.size >= MAX_IDLE) break;
-    for (const one of said.at(place.add, place.device)) {
+    for (const one of index.at(grant.add, grant.device)) {
       idle.set(one.id, one);
-      rest.push(...grantBy(one, place));
+      rest.push(...grantBy(one, grant));
     }
   }
-  return { grants: places, counted, stored: new Map([...counted, ...[...idle].slice(0, MAX_IDLE)]) };
+  return { grants, counted, stored: new Map([...counted, ...[...idle].slice(0, MAX_IDLE)]) };
 }
 
 /** Whether that device may let one more in. */
-export function hasRoom(places: readonly EvaluatedGrant[], by: EvaluatedGrant | undefined): boolean {
-  const open = places.filter(({ ends }) => ends.length === 0);
+export function hasRoom(grants: readonly EvaluatedGrant[], by: EvaluatedGrant | undefined): boolean {
+  const open = grants.filter(({ ends }) => ends.length === 0);
   const letIn = open.filter(({ under }) => by !== undefined && under !== undefined && personAt(under) === personAt(by));
   return open.length < MAX_DEVICES && letIn.length < MAX_ADMITTED;
 }
@@ -95,11 +95,11 @@ function grantBy(
   ];
 }
 
-function devicesOf(first: EvaluatedGrant, said: StatementIndex): readonly EvaluatedGrant[] {
+function devicesOf(first: EvaluatedGrant, index: StatementIndex): readonly EvaluatedGrant[] {
   const devices = [first];
-  for (const place of devices)
-    for (const one of said.at(place.add, place.device))
-      if (said.isOwn(one)) devices.push(...grantBy(one, place, first));
+  for (const grant of devices)
+    for (const one of index.at(grant.add, grant.device))
+      if (index.isOwn(one)) devices.push(...grantBy(one, grant, first));
   return devices.slice(0, MAX_GRANTS);
 }
 
@@ -109,25 +109,25 @@ function devicesOf(first: EvaluatedGrant, said: StatementIndex): readonly Evalua
  */
 function claimsOf(
   devices: readonly EvaluatedGrant[],
-  said: StatementIndex,
+  index: StatementIndex,
   counted: ReadonlyMap<string, SignedStatement>,
 ): readonly Claim[] {
   const own = devices
-    .map((place) => ({ place, all: said.at(place.add, place.device) }))
-    .sort((a, b) => a.place.since - b.place.since || (a.place.add < b.place.add ? -1 : 1));
-  const above = new Set(devices.flatMap(({ add }) => said.removalsOf(add).filter(({ id }) => counted.has(id))));
+    .map((grant) => ({ grant, all: index.at(grant.add, grant.device) }))
+    .sort((a, b) => a.grant.since - b.grant.since || (a.grant.add < b.grant.add ? -1 : 1));
+  const above = new Set(devices.flatMap(({ add }) => index.removalsOf(add).filter(({ id }) => counted.has(id))));
   const isConfirmed = (place: string): boolean =>
     [...above].some(({ statement }) => statement.type === 'remove' && statement.ends.includes(place));
   const excludedBy = (removal: SignedStatement): ReadonlySet<string> => {
     const { id, statement } = removal;
     if (statement.type !== 'remove') return NONE;
     const { place: from, device, ends, keeps } = statement;
-    const ended = own.flatMap(({ place, all }) => (ends.includes(place.add) ? all : []));
-    const author = own.find(({ place }) => place.add === from);
+    const ended = own.flatMap(({ grant, all }) => (ends.includes(grant.add) ? all : []));
+    const author = own.find(({ grant }) => grant.add === from);
     const others = (author?.all ?? []).filter(
       (one) => one.id !== id && one.statement.type === 'remove' && one.statement.device === device,
     );
-    const isGoodbye = author?.place.isKey === true && author.place.device === device;
+    const isGoodbye = author?.grant.isKey === true && author.grant.device === device;
     const isDoubtful = isGoodbye && others.length > 0 && !isConfirmed(from);
     const before = isDoubtful ? [] : others.filter((one) => byAge(one, removal) < 0);
     const kept = new Set([id, ...(isDoubtful ? others.map((one) => one.id) : keeps)]);
@@ -135,10 +135,10 @@ function claimsOf(
   };
   return [
     ...[...above].map((one) => ({ id: one.id, excludes: excludedBy(one) })),
-    ...own.flatMap(({ place, all }) =>
+    ...own.flatMap(({ grant, all }) =>
       removalsFirst(all).map((one) => ({
         id: one.id,
-        ...(place.home !== undefined && { needs: place.add }),
+        ...(grant.home !== undefined && { needs: grant.add }),
         excludes: excludedBy(one),
       })),
     ),
@@ -146,9 +146,9 @@ function claimsOf(
 }
 
 /** The newest removal of a device is the one that counts, so it also comes first where devices remove each other. */
-function removalsFirst(said: readonly SignedStatement[]): readonly SignedStatement[] {
+function removalsFirst(statements: readonly SignedStatement[]): readonly SignedStatement[] {
   const isRemoval = ({ statement }: SignedStatement): boolean => statement.type === 'remove';
-  return [...said.filter(isRemoval).reverse(), ...said.filter((one) => !isRemoval(one))];
+  return [...statements.filter(isRemoval).reverse(), ...statements.filter((one) => !isRemoval(one))];
 }
 
 const NONE: ReadonlySet<string> = new Set();

@@ -52,14 +52,14 @@ export class StatementIndex {
   }
 
   #at(place: string, device: PeerId): readonly SignedStatement[] {
-    const said = this.#byPlace.get(place) ?? [];
+    const statements = this.#byPlace.get(place) ?? [];
     const kept = this.removalsOf(place).flatMap(({ by, statement }) => (by === device ? [] : statement.keeps));
-    const ofPlace = new Map(said.map((one) => [one.id, one]));
+    const ofPlace = new Map(statements.map((one) => [one.id, one]));
     const first = [...new Set(kept)].flatMap((id) => ofPlace.get(id) ?? []);
     const isLasting = ({ statement: { type } }: SignedStatement): boolean =>
       type === 'add' || type === 'remove' || type === 'agree';
     const left = new Map(Object.entries(QUOTAS));
-    return [...new Set([...first, ...said.filter(isLasting), ...[...said].reverse()])]
+    return [...new Set([...first, ...statements.filter(isLasting), ...[...statements].reverse()])]
       .filter(({ statement: { type } }) => {
         left.set(type, left.get(type)! - 1);
         return left.get(type)! >= 0;

@@ -41,8 +41,8 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 
-  signed(isLater: boolean): ReadonlyMap<string, Uint8Array> {
-    return new Map((isLater ? this.#v1.statements : this.roster.own).map(({ id, signed }) => [id, signed]));
+  signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
+    return new Map((isExtended ? this.#v1.statements : this.roster.own).map(({ id, signed }) => [id, signed]));
   }
 
   has(id: string): boolean {
@@ -50,13 +50,13 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   merge(signed: readonly Uint8Array[]): boolean {
-    const said: SignedStatement[] = [];
+    const statements: SignedStatement[] = [];
     const earlier = signed.filter((one) => {
-      const today = decodeV2Statement(one);
-      if (today !== undefined) said.push(today);
-      return today === undefined;
+      const decoded = decodeV2Statement(one);
+      if (decoded !== undefined) statements.push(decoded);
+      return decoded === undefined;
     });
-    const isNews = this.roster.merge(said);
+    const isNews = this.roster.merge(statements);
     const isEarlierNews = this.#mergeV1(earlier.flatMap((one) => decodeV1Statement(one) ?? []));
     if (isEarlierNews) this.roster.merge([], translateV1(this.#v1));
     const isChanged = isNews || isEarlierNews;
@@ -123,10 +123,10 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     yield this.roster.upgrade(this.our);
   }
 
-  *introduce(profile: OwnProfile, _nowMs: number, letterKey: () => Uint8Array): Iterable<Statement> {
+  *introduce(profile: OwnProfile, _nowMs: number, boxKey: () => Uint8Array): Iterable<Statement> {
     const our = this.our;
     if (!this.isIn(our) || this.suspended.includes(our)) return;
-    yield* this.ownStatements(profile, letterKey);
+    yield* this.ownStatements(profile, boxKey);
     for (const device of this.roster.toConfirm(our)) yield this.#removal(device, this.members.get(device)?.upTo ?? 0);
     // The last removal is for leaving.
     for (const device of this.roster.orphans(our)) if (this.removalsLeft > 1) yield this.#removal(device, 0);

@@ -29,8 +29,8 @@ export class V2Roster extends BaseRoster {
   }
 
   protected keyRules(): KeyRules {
-    let said: StatementIndex | undefined;
-    return { removalsOf: (grant) => (said ??= new StatementIndex(this.creator, this.statements)).removalsOf(grant) };
+    let index: StatementIndex | undefined;
+    return { removalsOf: (grant) => (index ??= new StatementIndex(this.creator, this.statements)).removalsOf(grant) };
   }
 
   /** Those that were said with these rules. */
@@ -49,7 +49,7 @@ export class V2Roster extends BaseRoster {
   /** Whether that device signed it with the rules before, and a removal with these ones does not keep it. */
   isTooLate({ by, id }: Pick<SignedStatement, 'by' | 'id'>): boolean {
     const earlier = new Set(this.#v1.statements);
-    const ends = this.state.grants.flatMap((place) => (place.device === by ? place.ends : []));
+    const ends = this.state.grants.flatMap((grant) => (grant.device === by ? grant.ends : []));
     return ends.some((end) => !earlier.has(end) && !end.statement.keeps.includes(id));
   }
 
@@ -102,7 +102,7 @@ export class V2Roster extends BaseRoster {
    * @param unseen ids of statements by the device that nobody has seen yet, and that count all the same
    */
   removal(by: PeerId, device: PeerId, upTo: number, unseen: readonly string[] = []): Removal {
-    const ends = this.state.grants.filter((place) => place.device === device).map(({ add }) => add);
+    const ends = this.state.grants.filter((grant) => grant.device === device).map(({ add }) => add);
     // Its keys that nobody has used end with it. If a stolen device has removed ours, that must not count.
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
@@ -135,11 +135,11 @@ export class V2Roster extends BaseRoster {
   repeated(by: PeerId): readonly Removal[] {
     const our = this.signingGrantOf(by);
     if (our === undefined) return [];
-    return [...this.access.undone].flatMap(([place, { statement }]) => {
-      const isAbove = place.device !== by && lineOf(place).some((one) => personAt(one) === personAt(our));
+    return [...this.access.undone].flatMap(([grant, { statement }]) => {
+      const isAbove = grant.device !== by && lineOf(grant).some((one) => personAt(one) === personAt(our));
       const { device, keeps, upTo } = statement;
       const ended = this.state.grants.filter((one) => one.device === device && one.ends.length > 0);
-      const ends = [place, ...ended].map(({ add }) => add);
+      const ends = [grant, ...ended].map(({ add }) => add);
       const removal = { type: 'remove' as const, ...this.origin(by), device, ends, keeps, upTo };
       // One that would not count would be signed again at every tick, until the quota is used up.
       return isAbove && this.#after(by, removal).state.counted.has('trial') ? [removal] : [];
@@ -155,9 +155,9 @@ export class V2Roster extends BaseRoster {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     // The current ones come first, since a statement has no room for more.
     const replaces = [...new Set([...this.#v1.secrets, ...ids])].slice(0, MAX_REPLACED);
-    const place = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
-    const out = this.access.outFor(place);
-    return { type: 'secret', ...this.origin(by, place?.add), hash, replaces, ...(out !== undefined && { out }) };
+    const grant = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
+    const out = this.access.outFor(grant);
+    return { type: 'secret', ...this.origin(by, grant?.add), hash, replaces, ...(out !== undefined && { out }) };
   }
 
   /** Whether a new secret of that device would count. */
@@ -189,23 +189,23 @@ export class V2Roster extends BaseRoster {
     if (our === undefined) return [];
     const room = Math.max(0, this.#left(our, 'remove') - RESERVED_REMOVALS);
     const ours = personAt(our);
-    const isBefore = ({ statement }: SignedStatement, place: EvaluatedGrant): boolean => {
+    const isBefore = ({ statement }: SignedStatement, grant: EvaluatedGrant): boolean => {
       const author = this.state.grants.find(({ add }) => add === statement.place);
-      return author !== undefined && (personAt(author) !== personAt(place) || author.since < place.since);
+      return author !== undefined && (personAt(author) !== personAt(grant) || author.since < grant.since);
     };
     const devices = this.state.grants
       .filter(({ ends }) => ends.length > 0)
-      .filter((place) => {
-        const inviter = lineOf(personAt(place).under).find((one) => !isLinkKey(one));
-        return personAt(place) === ours ? our.since < place.since : inviter !== undefined && personAt(inviter) === ours;
+      .filter((grant) => {
+        const inviter = lineOf(personAt(grant).under).find((one) => !isLinkKey(one));
+        return personAt(grant) === ours ? our.since < grant.since : inviter !== undefined && personAt(inviter) === ours;
       })
-      .filter((place) => !place.ends.some((end) => isBefore(end, place)))
+      .filter((grant) => !grant.ends.some((end) => isBefore(end, grant)))
       .map(({ device }) => device);
     return [...new Set(devices)].filter((device) => !this.isIn(device)).slice(0, room);
   }
 
   #left({ add }: EvaluatedGrant, type: 'add' | 'remove'): number {
-    const said = this.statements.filter(({ statement }) => statement.place === add && statement.type === type);
-    return Math.max(0, MAX_PER_GRANT - said.length);
+    const statements = this.statements.filter(({ statement }) => statement.place === add && statement.type === type);
+    return Math.max(0, MAX_PER_GRANT - statements.length);
   }
 }

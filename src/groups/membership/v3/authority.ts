@@ -34,13 +34,13 @@ export class Authority {
     return grant !== undefined && (grant === this.terms.owner || this.terms.admins.has(grant));
   }
 
-  allows(said: SignedStatement): boolean {
-    const { statement } = said;
-    const place = this.#tree.placeOf(said);
-    const { person } = place;
-    if (statement.type === 'add') return this.#allowsAdd(said as SignedStatement<Add>, place);
+  allows(signed: SignedStatement): boolean {
+    const { statement } = signed;
+    const grant = this.#tree.placeOf(signed);
+    const { person } = grant;
+    if (statement.type === 'add') return this.#allowsAdd(signed as SignedStatement<Add>, grant);
     if (statement.type === 'remove') return this.#allowsRemoval(statement, person);
-    if (place.isKey) return false;
+    if (grant.isKey) return false;
     switch (statement.type) {
       case 'restrict':
         return this.isOfficer(person) && !this.isOfficer(this.#tree.grants.get(statement.grant));
@@ -49,7 +49,7 @@ export class Authority {
       case 'charter':
         return person === this.terms.owner && statement.reign === this.terms.reign;
       case 'succession':
-        return !place.isUnanswered;
+        return !grant.isUnanswered;
       default:
         return true;
     }
@@ -68,10 +68,10 @@ export class Authority {
     return this.isOfficer(person) || grant.line.some((above) => above.person === person);
   }
 
-  #allowsAdd({ id, statement: { isOwn, isKey = false } }: SignedStatement<Add>, place: GrantNode): boolean {
-    if (place.isUnanswered || (isOwn && isKey)) return false;
-    if (place.isKey) return !isOwn && !isKey && this.mayInvite(place.parent!.person, id);
-    return isOwn || this.mayInvite(place.person, id);
+  #allowsAdd({ id, statement: { isOwn, isKey = false } }: SignedStatement<Add>, grant: GrantNode): boolean {
+    if (grant.isUnanswered || (isOwn && isKey)) return false;
+    if (grant.isKey) return !isOwn && !isKey && this.mayInvite(grant.parent!.person, id);
+    return isOwn || this.mayInvite(grant.person, id);
   }
 
   #allowsRemoval({ ends }: Removal, person: GrantNode): boolean {

@@ -18,30 +18,31 @@ type Draft =
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
 
 /** Completes a charter or a succession that brings these terms. */
-export function withTerms(census: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
-  const { tree, counted, authority } = census;
+export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
+  const { tree, counted, authority } = state;
   const next = authority.under(terms);
-  const acts = [...census.stored.values()].filter(({ statement }) => ACTS.has(statement.type));
+  const acts = [...state.stored.values()].filter(({ statement }) => ACTS.has(statement.type));
   const author = tree.grants.get(draft.place)!;
   const keeps = new Set<string>();
   const keepLine = (grant: GrantNode): void => {
-    for (const { add, statements: said } of grant.line)
-      for (const one of [add, said.findLast(({ statement }) => statement.type === 'agree')]) if (one) keeps.add(one.id);
+    for (const { add, statements } of grant.line)
+      for (const one of [add, statements.findLast(({ statement }) => statement.type === 'agree')])
+        if (one) keeps.add(one.id);
   };
-  const keep = (said: SignedStatement): void => {
-    keepLine(tree.placeOf(said));
-    keeps.add(said.id);
+  const keep = (signed: SignedStatement): void => {
+    keepLine(tree.placeOf(signed));
+    keeps.add(signed.id);
   };
   for (const officer of [terms.owner, ...terms.admins]) keepLine(officer);
   for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
   if (draft.type === 'succession') {
     keepLine(author);
     // A device that was away follows one handover after the other.
-    for (const one of counted.values()) if (one.statement.type === 'succession' && census.pinned.has(one.id)) keep(one);
+    for (const one of counted.values()) if (one.statement.type === 'succession' && state.pinned.has(one.id)) keep(one);
   }
   const voids = new Set([
-    ...[...census.voids].filter((id) => tree.statements.has(id)),
-    ...census.proposals.map(({ id }) => id),
+    ...[...state.voids].filter((id) => tree.statements.has(id)),
+    ...state.proposals.map(({ id }) => id),
     ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);
@@ -49,9 +50,9 @@ export function withTerms(census: V3State, draft: Draft, terms: RoleTerms): Char
   for (;;) {
     const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
     const said = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };
-    const trialTree = new GrantTree(author.line.at(-1)!.device, [...census.stored.values(), said]);
+    const trialTree = new GrantTree(author.line.at(-1)!.device, [...state.stored.values(), said]);
     const trial = new V3State(trialTree, draft.type === 'succession' ? DRAFT : terms.reign);
-    const lost = acts.filter(({ id }) => census.pinned.has(id) && !trial.counted.has(id) && !keeps.has(id));
+    const lost = acts.filter(({ id }) => state.pinned.has(id) && !trial.counted.has(id) && !keeps.has(id));
     if (lost.length === 0) return statement;
     lost.forEach(keep);
   }

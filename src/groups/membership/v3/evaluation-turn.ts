@@ -25,15 +25,15 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   unknown: -16,
 };
 
-export function isRemoval(said: SignedStatement): said is SignedStatement<Removal> {
-  return said.statement.type === 'remove';
+export function isRemoval(signed: SignedStatement): signed is SignedStatement<Removal> {
+  return signed.statement.type === 'remove';
 }
 
 /** The row of {@link QUOTAS} for a statement. */
-export function kindOf(tree: GrantTree, said: SignedStatement): Kind {
-  const { statement } = said;
+export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
+  const { statement } = signed;
   if (statement.type === 'add') return statement.isOwn ? 'claim' : 'add';
-  const isGoodbye = statement.type === 'remove' && tree.targetsOf(statement).includes(tree.placeOf(said));
+  const isGoodbye = statement.type === 'remove' && tree.targetsOf(statement).includes(tree.placeOf(signed));
   return isGoodbye ? 'goodbye' : statement.type;
 }
 

@@ -24,12 +24,12 @@ const MAX_IDLE = 1_024;
 const MAX_IDLE_BYTES: number = 2 ** 20;
 
 /** The statements that a succession pins, if it is valid. */
-export function pinsOf(tree: GrantTree, said: SignedStatement | undefined): readonly SignedStatement[] | undefined {
-  if (said?.statement.type !== 'succession') return undefined;
-  const pinned = tree.pinnedBy([...said.statement.keeps, said.id]);
-  const owner = tree.grants.get(said.statement.owner);
+export function pinsOf(tree: GrantTree, signed: SignedStatement | undefined): readonly SignedStatement[] | undefined {
+  if (signed?.statement.type !== 'succession') return undefined;
+  const pinned = tree.pinnedBy([...signed.statement.keeps, signed.id]);
+  const owner = tree.grants.get(signed.statement.owner);
   const isPinned = owner !== undefined && (owner.add === undefined || pinned.includes(owner.add));
-  return isPinned && isPerson(owner) && pinned.includes(said) ? pinned : undefined;
+  return isPinned && isPerson(owner) && pinned.includes(signed) ? pinned : undefined;
 }
 
 function isPerson(grant: GrantNode): boolean {
@@ -187,29 +187,29 @@ export class V3State implements MembershipState {
     return candidates;
   }
 
-  #count(said: SignedStatement): void {
-    const { statement } = said;
-    this.counted.set(said.id, said);
+  #count(signed: SignedStatement): void {
+    const { statement } = signed;
+    this.counted.set(signed.id, signed);
     if (statement.type === 'add') this.#adds += 1;
-    if (statement.type === 'restrict') append(this.#restrictions, statement.grant, said);
-    if (statement.type === 'release') for (const id of statement.ends) append(this.#releases, id, said);
+    if (statement.type === 'restrict') append(this.#restrictions, statement.grant, signed);
+    if (statement.type === 'release') for (const id of statement.ends) append(this.#releases, id, signed);
     if (statement.type === 'remove')
-      for (const { id } of this.tree.targetsOf(statement)) append(this.#removals, id, said);
+      for (const { id } of this.tree.targetsOf(statement)) append(this.#removals, id, signed);
   }
 
   /** Unanswered grants come last, since a device shows under its first open grant and anybody can claim it. */
   #listGrants(): readonly EvaluatedGrant[] {
     const all = [...this.tree.people.values()].flat().filter((grant) => this.exists(grant));
-    const isLast = ({ isUnanswered, statements: said }: GrantNode): boolean =>
-      isUnanswered && !said.some(({ id }) => this.pinned.has(id));
-    const places = new Map<GrantNode | undefined, EvaluatedGrant>();
+    const isLast = ({ isUnanswered, statements }: GrantNode): boolean =>
+      isUnanswered && !statements.some(({ id }) => this.pinned.has(id));
+    const grants = new Map<GrantNode | undefined, EvaluatedGrant>();
     for (const grant of [...all.filter((one) => !isLast(one)), ...all.filter(isLast)]) {
       const { id: add, device, isKey, parent, person } = grant;
-      const home = places.get(person);
+      const home = grants.get(person);
       const [since, ends] = [home === undefined ? 0 : grant.add!.statement.count, this.#removals.get(add) ?? []];
-      places.set(grant, { add, device, isKey, since, under: places.get(parent), home, ends });
+      grants.set(grant, { add, device, isKey, since, under: grants.get(parent), home, ends });
     }
-    return [...places.values()];
+    return [...grants.values()];
   }
 
   #listProposals(): readonly SignedStatement<Succession>[] {
@@ -233,8 +233,8 @@ export class V3State implements MembershipState {
     const stored = new Map<string, SignedStatement>();
     let [idle, bytes] = [0, 0];
     // A reader gets each statement after the `add` of its place.
-    for (const { add, statements: said } of this.tree.grants.values())
-      for (const one of add === undefined || stored.has(add.id) ? said : []) {
+    for (const { add, statements } of this.tree.grants.values())
+      for (const one of add === undefined || stored.has(add.id) ? statements : []) {
         if (!this.counted.has(one.id)) {
           if (this.#discarded.has(one.id) || idle >= MAX_IDLE || bytes + one.signed.length > MAX_IDLE_BYTES) continue;
           [idle, bytes] = [idle + 1, bytes + one.signed.length];

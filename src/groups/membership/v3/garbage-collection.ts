@@ -17,11 +17,11 @@ const MANY_GRANTS = 1_024;
 export const FORGET_BATCH = 32;
 
 /** @returns the `keeps` of a new `forget` at this grant, if one is due */
-export function keepsToForget(census: V3State, grant: GrantNode): readonly string[] | undefined {
-  const { tree, counted, pinned } = census;
+export function keepsToForget(state: V3State, grant: GrantNode): readonly string[] | undefined {
+  const { tree, counted, pinned } = state;
   const own = grant.statements.filter((one) => counted.has(one.id) && isForgettable(tree, one));
   if (own.length < FORGET_BATCH) return undefined;
-  const existing = [...tree.grants.values()].filter((one) => census.exists(one));
+  const existing = [...tree.grants.values()].filter((one) => state.exists(one));
   const children = groupBy(existing, ({ parent }) => parent);
   const below = ({ id }: SignedStatement): readonly GrantNode[] => {
     const found = [tree.grants.get(id)!];
@@ -30,16 +30,13 @@ export function keepsToForget(census: V3State, grant: GrantNode): readonly strin
   };
   const adds = own.filter(({ statement }) => statement.type === 'add');
   // Members refuse the open keys of a link once a user of it is removed, so they have to remember its users.
-  const openLinks = new Set(adds.filter(({ id }) => census.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
+  const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
-    .filter((add) => below(add).every((one) => !census.isOpen(one)));
-  const authors = gone.filter((add) => below(add).some((one) => census.admits(one, 1)));
+    .filter((add) => below(add).every((one) => !state.isOpen(one)));
+  const authors = gone.filter((add) => below(add).some((one) => state.admits(one, 1)));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
-  const dropped = new Set([
-    ...gone.filter((add) => !remembered.has(add)),
-    ...own.filter((one) => isSpent(census, one)),
-  ]);
+  const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
   // A reader could take back a `forget`, and so readmit a guest whom the restriction keeps.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
@@ -58,13 +55,13 @@ function linksOf({ statement }: SignedStatement): readonly string[] {
 }
 
 /** Whether a statement about another grant has no effect any more. */
-function isSpent(census: V3State, { id, statement }: SignedStatement): boolean {
-  const { tree } = census;
+function isSpent(state: V3State, { id, statement }: SignedStatement): boolean {
+  const { tree } = state;
   if (statement.type === 'remove') return statement.isRevocation !== true;
   if (statement.type === 'release') return statement.ends.every((one) => !tree.statements.has(one));
   if (statement.type !== 'restrict') return false;
   const reader = tree.grants.get(statement.grant);
   if (reader === undefined) return true;
-  const isEmpty = (grant: GrantNode): boolean => census.coveredOf(grant).every(([after, upTo]) => upTo <= after);
-  return !census.pinned.has(id) && tree.claimedBy(reader).every(isEmpty);
+  const isEmpty = (grant: GrantNode): boolean => state.coveredOf(grant).every(([after, upTo]) => upTo <= after);
+  return !state.pinned.has(id) && tree.claimedBy(reader).every(isEmpty);
 }

@@ -64,7 +64,7 @@ export class GrantTree {
         if (one.statement.type === 'add')
           grants.push(new GrantNode(one.statement.device, named.get(one.id) ?? [], one as SignedStatement<Add>, grant));
     this.grants = new Map(grants.map((grant) => [grant.id, grant]));
-    this.statements = new Map(grants.flatMap(({ statements: said }) => said.map((one) => [one.id, one])));
+    this.statements = new Map(grants.flatMap(({ statements }) => statements.map((one) => [one.id, one])));
     this.#ofDevice = groupBy(grants, ({ device }) => device);
     const keys = grants.filter(({ isKey }) => isKey);
     this.#keys = groupBy(keys, ({ parent }) => parent);
@@ -97,8 +97,9 @@ export class GrantTree {
   pinnedBy(ids: Iterable<string>): readonly SignedStatement[] {
     const listed = new Set(ids);
     const pinned = new Map<string, SignedStatement>();
-    for (const { id, statements: said } of this.grants.values())
-      if (id === CREATION || pinned.has(id)) for (const one of said) if (listed.has(one.id)) pinned.set(one.id, one);
+    for (const { id, statements } of this.grants.values())
+      if (id === CREATION || pinned.has(id))
+        for (const one of statements) if (listed.has(one.id)) pinned.set(one.id, one);
     return [...pinned.values()];
   }
 }

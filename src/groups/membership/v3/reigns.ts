@@ -8,8 +8,8 @@ import type { GrantTree } from './grant-tree.ts';
 /** The reign that a device has recorded, or was admitted into. `undefined` if no grant names the device. */
 export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
   const grants = tree.grantsOf(device);
-  const profile = grants.flatMap(({ statements: said }) =>
-    said.filter(({ statement }) => statement.type === 'profile'),
+  const profile = grants.flatMap(({ statements }) =>
+    statements.filter(({ statement }) => statement.type === 'profile'),
   );
   const adds = grants.flatMap(({ add }) => add ?? []);
   const { statement } = profile.sort(byAge).at(-1) ?? adds.sort(byAge)[0] ?? {};
@@ -19,11 +19,11 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
 
 /** Takes the census in that reign, and then in each one to which the device moves without its user's word. */
 export function evaluateFrom(tree: GrantTree, reign: string, device: PeerId): V3State {
-  for (let census = new V3State(tree, reign), seen = new Set([reign]); ;) {
-    const next = handoverIn(census) ?? siblingsChoiceIn(census, device);
-    if (next === undefined || seen.has(next.id)) return census;
+  for (let state = new V3State(tree, reign), seen = new Set([reign]); ;) {
+    const next = handoverIn(state) ?? siblingsChoiceIn(state, device);
+    if (next === undefined || seen.has(next.id)) return state;
     seen.add(next.id);
-    census = new V3State(tree, next.id);
+    state = new V3State(tree, next.id);
   }
 }
 
@@ -39,15 +39,15 @@ function handoverIn({ counted, tree, voids, authority: { terms } }: V3State): Si
   return handovers.sort(byAge)[0];
 }
 
-function siblingsChoiceIn(census: V3State, device: PeerId): SignedStatement<Succession> | undefined {
-  const { tree, counted, authority } = census;
+function siblingsChoiceIn(state: V3State, device: PeerId): SignedStatement<Succession> | undefined {
+  const { tree, counted, authority } = state;
   const { reign } = authority.terms;
-  const onward = census.proposals.filter(({ statement }) => reign === CREATION || statement.keeps.includes(reign));
+  const onward = state.proposals.filter(({ statement }) => reign === CREATION || statement.keeps.includes(reign));
   if (onward.length === 0) return undefined;
-  const ours = tree.grantsOf(device).filter((grant) => census.isOpen(grant));
+  const ours = tree.grantsOf(device).filter((grant) => state.isOpen(grant));
   const chosen = ours
     .flatMap(({ person }) => tree.people.get(person)!)
-    .flatMap(({ statements: said }) => said.filter(({ id }) => counted.has(id)))
+    .flatMap(({ statements }) => statements.filter(({ id }) => counted.has(id)))
     .flatMap(({ statement }) => (statement.type === 'profile' ? [statement.reign] : []));
   return onward.sort(byAge).find(({ id }) => chosen.includes(id));
 }

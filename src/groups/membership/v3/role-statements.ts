@@ -84,16 +84,16 @@ export class RoleStatements {
 
   /** The admins who are still in the group. */
   get #admins(): readonly string[] {
-    const census = this.#state;
-    const isIn = (admin: GrantNode): boolean => census.tree.claimedBy(admin).some((one) => census.isOpen(one));
+    const state = this.#state;
+    const isIn = (admin: GrantNode): boolean => state.tree.claimedBy(admin).some((one) => state.isOpen(one));
     return [...this.#terms.admins].filter(isIn).map(({ id }) => id);
   }
 
   *#restrict(id: string, lastOf: LastOf): Iterable<Statement> {
-    const census = this.#state;
-    const { tree, counted } = census;
+    const state = this.#state;
+    const { tree, counted } = state;
     const person = tree.grants.get(id)!;
-    if (census.openRestrictionsOf(person).length > 0) return;
+    if (state.openRestrictionsOf(person).length > 0) return;
     const inviterOf = ({ parent }: GrantNode): GrantNode | undefined =>
       (parent?.isKey ? parent.parent : parent)?.person;
     const invited = [...tree.grants.values()].filter((one) => counted.has(one.id) && inviterOf(one) === person);

@@ -55,18 +55,18 @@ export class V3Roles implements Roles {
   }
 
   isVoid(device: PeerId, number: number): boolean {
-    const census = this.#state;
-    if (!census.hasRestrictions) return false;
-    return !census.tree.grantsOf(device).some((grant) => census.admits(grant, number));
+    const state = this.#state;
+    if (!state.hasRestrictions) return false;
+    return !state.tree.grantsOf(device).some((grant) => state.admits(grant, number));
   }
 
   voidRanges(): ReturnType<Roles['voidRanges']> {
-    const census = this.#state;
-    const grants = census.hasRestrictions ? [...census.tree.grants.values()] : [];
-    const devices = new Set(grants.flatMap((grant) => (census.coveredOf(grant).length > 0 ? grant.device : [])));
+    const state = this.#state;
+    const grants = state.hasRestrictions ? [...state.tree.grants.values()] : [];
+    const devices = new Set(grants.flatMap((grant) => (state.coveredOf(grant).length > 0 ? grant.device : [])));
     const rangesOf = (device: PeerId): readonly (readonly [number, number])[] => {
-      const covered = census.tree.grantsOf(device).flatMap((grant) => census.coveredOf(grant).flat());
-      const ends = census.grants.flatMap((place) => (place.device === device ? place.ends : []));
+      const covered = state.tree.grantsOf(device).flatMap((grant) => state.coveredOf(grant).flat());
+      const ends = state.grants.flatMap((grant) => (grant.device === device ? grant.ends : []));
       const lasts = ends.map(({ statement }) => lastMessageIn(statement, device));
       const edges = [...new Set([0, ...covered, ...lasts, Infinity])].sort((a, b) => a - b);
       return edges.slice(1).flatMap((upTo, i) => (this.isVoid(device, edges[i]! + 1) ? [[edges[i]!, upTo]] : []));
@@ -84,8 +84,8 @@ export class V3Roles implements Roles {
   }
 
   *release(devices: readonly PeerId[], lastOf: LastOf): Iterable<object> {
-    const [census, people] = [this.#state, this.peopleOf(devices)];
-    const ends = people.flatMap((person) => census.openRestrictionsOf(person)).map(({ id }) => id);
+    const [state, people] = [this.#state, this.peopleOf(devices)];
+    const ends = people.flatMap((person) => state.openRestrictionsOf(person)).map(({ id }) => id);
     if (ends.length > 0)
       yield bodyFor({ type: 'release', ...this.roster.origin(this.our), ends, last: this.positionsOf(people, lastOf) });
   }

@@ -36,8 +36,8 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     return this.roster.isSpare(device);
   }
 
-  signed(isLater: boolean): ReadonlyMap<string, Uint8Array> {
-    return new Map(isLater ? [] : this.roster.statements.map(({ id, signed }) => [id, signed]));
+  signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
+    return new Map(isExtended ? [] : this.roster.statements.map(({ id, signed }) => [id, signed]));
   }
 
   /**
@@ -45,9 +45,9 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
    * count there, our profile makes it a proposal. Otherwise the reader would never learn why we tell it nothing.
    */
   override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
-    const { termsProof: termsPapers, forgetProof: forgetPapers, reign = CREATION } = this.roster;
+    const { termsProof, forgetProof, reign = CREATION } = this.roster;
     const profile = reign === CREATION || peer === this.our ? [] : this.roster.profileProofOf(this.our);
-    const ahead = [...termsPapers, ...profile, ...(this.members.has(peer) ? [] : forgetPapers)];
+    const ahead = [...termsProof, ...profile, ...(this.members.has(peer) ? [] : forgetProof)];
     return new Map([...ahead.map(({ id, signed }) => [id, signed] as const), ...super.proofFor(peer)]);
   }
 
@@ -87,18 +87,18 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     yield bodyFor(this.roster.newSecret(this.our, newSecret()));
   }
 
-  *introduce(profile: OwnProfile, _nowMs: number, letterKey: () => Uint8Array): Iterable<object> {
-    const { our, roster: all } = this;
+  *introduce(profile: OwnProfile, _nowMs: number, boxKey: () => Uint8Array): Iterable<object> {
+    const { our, roster } = this;
     if (!this.isIn(our) || this.suspended.includes(our)) return;
-    const isOutdated = all.profileBy(our)?.reign !== (all.reign ?? CREATION);
-    for (const statement of this.ownStatements(profile, letterKey, isOutdated)) yield bodyFor(statement);
-    yield* this.#each(() => all.nextConfirmation(our));
-    const orphans = all.orphans(our).filter((device) => this.mayRemove(device));
+    const isOutdated = roster.profileBy(our)?.reign !== (roster.reign ?? CREATION);
+    for (const statement of this.ownStatements(profile, boxKey, isOutdated)) yield bodyFor(statement);
+    yield* this.#each(() => roster.nextConfirmation(our));
+    const orphans = roster.orphans(our).filter((device) => this.mayRemove(device));
     const last = new Map(orphans.map((device) => [device, 0]));
     yield* this.#each(() =>
-      this.removalsLeft > 1 ? (all.nextRemoval(our, last, []) ?? all.nextRepetition(our)) : undefined,
+      this.removalsLeft > 1 ? (roster.nextRemoval(our, last, []) ?? roster.nextRepetition(our)) : undefined,
     );
-    const forget = all.forget(our);
+    const forget = roster.forget(our);
     if (forget !== undefined) yield bodyFor(forget);
   }
 

@@ -47,31 +47,31 @@ export class V3Roster extends BaseRoster<V3State> {
     const tree = new GrantTree(this.creator, [...lasting, ...statements]);
     // The creator's reign is no decision that a saved profile would have to yield to.
     const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
-    const census = evaluateFrom(tree, wanted ?? CREATION, this.#our);
-    const { reign } = census.authority.terms;
-    const isAwaited = wanted !== CREATION && !census.pinned.has(wanted ?? '');
+    const state = evaluateFrom(tree, wanted ?? CREATION, this.#our);
+    const { reign } = state.authority.terms;
+    const isAwaited = wanted !== CREATION && !state.pinned.has(wanted ?? '');
     this.reign = isAwaited ? wanted : reign;
     const hasMoved = reign !== this.state.authority.terms.reign;
-    return this.adopt(census) || hasMoved;
+    return this.adopt(state) || hasMoved;
   }
 
   protected keyRules(): KeyRules {
-    const { state: census } = this;
+    const { state } = this;
     const awaited = this.#awaitedForgets;
     const isWithheld = ({ add }: EvaluatedGrant): boolean => {
-      const { isOwn = true, place = '', count = 0 } = census.tree.grants.get(add)!.add?.statement ?? {};
+      const { isOwn = true, place = '', count = 0 } = state.tree.grants.get(add)!.add?.statement ?? {};
       return !isOwn && count < (awaited.get(place) ?? 0);
     };
     const isRefused = (one: SignedStatement): boolean =>
-      one.statement.type === 'add' && !census.counted.has(one.id) && census.isOpen(census.tree.placeOf(one));
+      one.statement.type === 'add' && !state.counted.has(one.id) && state.isOpen(state.tree.placeOf(one));
     const refused = this.statements.filter(isRefused).map(({ id }) => id);
-    const hasAuthority = (one: SignedStatement): boolean => !census.voids.has(one.id) && census.authority.allows(one);
+    const hasAuthority = (one: SignedStatement): boolean => !state.voids.has(one.id) && state.authority.allows(one);
     // A removal may count for the followers of another owner, who would undo each rotation of ours.
     const isInOurReign = ({ by }: SignedStatement): boolean =>
-      this.profileBy(by)?.reign === census.authority.terms.reign;
+      this.profileBy(by)?.reign === state.authority.terms.reign;
     return {
-      removalsOf: (grant) => census.removalsOf(grant).filter(hasAuthority),
-      isOverruled: (grant) => !census.removalsOf(grant).every(hasAuthority) && this.current.every(isInOurReign),
+      removalsOf: (grant) => state.removalsOf(grant).filter(hasAuthority),
+      isOverruled: (grant) => !state.removalsOf(grant).every(hasAuthority) && this.current.every(isInOurReign),
       isWithheld,
       refused,
     };
@@ -92,12 +92,12 @@ export class V3Roster extends BaseRoster<V3State> {
 
   /** The open grants of a device: the highest role first, and bare claims last. */
   grantsOf(device: PeerId): readonly GrantNode[] {
-    const { state: census } = this;
+    const { state } = this;
     const rankOf = (grant: GrantNode): number =>
-      RANKS.indexOf(census.roleOf(grant)) + (grant.isUnanswered ? RANKS.length : 0);
-    return census.grants
-      .filter((place) => place.device === device && place.ends.length === 0)
-      .map(({ add }) => census.tree.grants.get(add)!)
+      RANKS.indexOf(state.roleOf(grant)) + (grant.isUnanswered ? RANKS.length : 0);
+    return state.grants
+      .filter((grant) => grant.device === device && grant.ends.length === 0)
+      .map(({ add }) => state.tree.grants.get(add)!)
       .sort((a, b) => rankOf(a) - rankOf(b));
   }
 
@@ -111,8 +111,8 @@ export class V3Roster extends BaseRoster<V3State> {
     const { tree } = this.state;
     const siblings = tree.people.get(tree.grants.get(place)!.person)!;
     const counts = [...tree.grantsOf(by), ...siblings]
-      .flatMap(({ statements: said }) =>
-        said.filter((one) => one.by === by || one.statement.count < MAX_SIBLING_COUNT).slice(-1),
+      .flatMap(({ statements }) =>
+        statements.filter((one) => one.by === by || one.statement.count < MAX_SIBLING_COUNT).slice(-1),
       )
       .map(({ statement }) => statement.count);
     const { isOwn = false, count = 0 } = tree.grants.get(place)?.add?.statement ?? {};
@@ -128,8 +128,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   mayAdd(by: PeerId, isOwn: boolean = false): boolean {
-    const { grants: places } = this.state;
-    const hasRoom = places.length < MAX_GRANTS / 2 && places.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
+    const { grants } = this.state;
+    const hasRoom = grants.length < MAX_GRANTS / 2 && grants.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
     // Backups hold claims that nobody has seen, and they need room, too.
     const [grant] = this.grantsOf(by);
     const claims = grant === undefined ? 0 : this.state.tree.claimedBy(grant.claimant).length;
@@ -167,12 +167,12 @@ export class V3Roster extends BaseRoster<V3State> {
    * @param unseen grants for backups that go on working
    */
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
-    const { state: census } = this;
+    const { state } = this;
     const open = [...devices.keys()].flatMap((device) => this.grantsOf(device));
     // The author gives up the grant that has authority over others last.
     const grant = open.find(({ device }) => device !== by) ?? open.at(-1);
     if (grant === undefined) return undefined;
-    const all = census.tree.claimedBy(grant.claimant).filter((one) => census.isOpen(one));
+    const all = state.tree.claimedBy(grant.claimant).filter((one) => state.isOpen(one));
     const isOwnPerson = all.some(({ device }) => device === by);
     const isLast = !isOwnPerson || open.every((one) => all.includes(one));
     const isWhole = unseen.length === 0 && isLast && all.every(({ device }) => devices.has(device));
@@ -189,10 +189,10 @@ export class V3Roster extends BaseRoster<V3State> {
     devices: ReadonlyMap<PeerId, number>,
     unseen: readonly string[],
   ): Removal {
-    const { tree, counted, grants: places } = this.state;
+    const { tree, counted, grants } = this.state;
     const targets = (isWhole ? tree.claimedBy(grant) : [grant]).filter((one) => this.state.exists(one));
     const endsOf = ({ id }: GrantNode): readonly Removal[] =>
-      places.find(({ add }) => add === id)!.ends.map(({ statement }) => statement);
+      grants.find(({ add }) => add === id)!.ends.map(({ statement }) => statement);
     const lastAt = (one: GrantNode): number =>
       this.state.isOpen(one)
         ? (devices.get(one.device) ?? 0)
@@ -202,13 +202,13 @@ export class V3Roster extends BaseRoster<V3State> {
       return key?.isKey === true && this.state.isOpen(key) && !key.statements.some((one) => counted.has(one.id));
     };
     const withKeys = tree.targetsOf({ ends: [grant.id], ...(isWhole && { last: new Map() }) });
-    const seen = withKeys.flatMap(({ statements: said }) =>
-      said.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
+    const seen = withKeys.flatMap(({ statements }) =>
+      statements.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
     );
     // A confirmation keeps what the goodbye keeps and has not arrived: backups, and statements that a letter overtook.
     const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
-    const others = places.filter(({ add, device }) => device === from.device && add !== from.id);
+    const others = grants.filter(({ add, device }) => device === from.device && add !== from.id);
     const isGoodbye = targets.includes(from);
     return {
       type: 'remove',
@@ -229,11 +229,11 @@ export class V3Roster extends BaseRoster<V3State> {
 
   /** The next removal by which this device makes a goodbye final, which its author could otherwise replace. */
   nextConfirmation(by: PeerId): Removal | undefined {
-    const { tree, grants: places, authority } = this.state;
+    const { tree, grants, authority } = this.state;
     const [our] = this.grantsOf(by);
     const isSenior = (one: GrantNode, grant: GrantNode): boolean =>
       grant !== grant.person && (one === one.person || one.add!.statement.count < grant.add!.statement.count);
-    for (const { add, ends } of places) {
+    for (const { add, ends } of grants) {
       const grant = tree.grants.get(add)!;
       const isFinal = (end: SignedStatement): boolean =>
         tree.placeOf(end).person !== grant.person || isSenior(tree.placeOf(end), grant);

@@ -150,13 +150,13 @@ test('a take-back deletes the file of a merged message that still waits to be sa
   const path = await his.file(photo).path();
   await his.send(photo);
   // As if no member had brought Bob up to date yet.
-  const { sendPending: sayWaiting } = JoinStages.prototype;
+  const { sendPending: sendPendingCopies } = JoinStages.prototype;
   JoinStages.prototype.sendPending = () => Promise.resolve();
   try {
     await bob.accept(await hers.invite(), { as: 'trip' });
     await his.takeBack(his.history[0]!.id);
   } finally {
-    JoinStages.prototype.sendPending = sayWaiting;
+    JoinStages.prototype.sendPending = sendPendingCopies;
   }
   expect([existsSync(path), his.history]).toEqual([false, []]);
 }, 60_000);
