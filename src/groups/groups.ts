@@ -195,11 +195,11 @@ export class Groups {
       await earlier;
       if (!this.running.isEnding(handle)) {
         handle.use(options);
-        const face = facadeOf<Group>(handle, PUBLIC_MEMBERS);
-        if (schemaCode === undefined) return face as Group<T>;
-        const faces = this.#facades.get(handle) ?? new schemaCode.SchemaFacades();
-        this.#facades.set(handle, faces);
-        return faces.for(handle, face, options.schema) as Group<T>;
+        const facade = facadeOf<Group>(handle, PUBLIC_MEMBERS);
+        if (schemaCode === undefined) return facade as Group<T>;
+        const facades = this.#facades.get(handle) ?? new schemaCode.SchemaFacades();
+        this.#facades.set(handle, facades);
+        return facades.for(handle, facade, options.schema) as Group<T>;
       }
       handle = await this.#open(handle.name, create, options);
     }

@@ -66,21 +66,25 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that a new secret changes the key',
-    file: 'keys/seal.ts',
+    file: 'keys/group-crypto.ts',
     code: 'this.#learn(secrets) : undefined',
     changed: 'this.#learn([]) : undefined',
   },
   {
     without: 'that only members get messages',
     file: 'sync/neighbours.ts',
-    code: 'name === ROLL || members.mayRead(peer)',
+    code: 'name === MEMBERSHIP_REPLICA || members.mayRead(peer)',
     changed: 'true',
-    also: { file: 'membership/v1/first-members.ts', code: 'return this.isRemoved(peer);', changed: 'return false;' },
+    also: {
+      file: 'membership/v1/v1-membership-log.ts',
+      code: 'return this.isRemoved(peer);',
+      changed: 'return false;',
+    },
   },
   {
     without: 'that a removal says which message was the last',
-    file: 'membership/v1/roll.ts',
-    code: 'place.upTo = Math.min(...ends.map(({ statement }) => statement.upTo));',
+    file: 'membership/v1/v1-roster.ts',
+    code: 'grant.upTo = Math.min(...ends.map(({ statement }) => statement.upTo));',
   },
   {
     without: 'that messages from after a removal disappear',

@@ -66,7 +66,7 @@ export class KeyAccess {
     const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
     this.undone = new Map([
-      ...open.flatMap((place) => overtaken(place, state)),
+      ...open.flatMap((grant) => overtaken(grant, state)),
       ...doubtful.flatMap((grant) => {
         const removal = rules.removalsOf(grant.add).find((one) => isByOtherPerson(grant, one));
         return removal === undefined ? [] : [[grant, removal] as const];
@@ -81,7 +81,7 @@ export class KeyAccess {
     const isAnnounced = (grant: EvaluatedGrant): boolean =>
       lineOf(grant).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
     const devicesOf = (some: readonly EvaluatedGrant[]): Set<PeerId> => new Set(some.map(({ device }) => device));
-    this.#readers = devicesOf(open.filter((place) => !this.#isUndone(place) && !isAnnounced(place)));
+    this.#readers = devicesOf(open.filter((grant) => !this.#isUndone(grant) && !isAnnounced(grant)));
     this.suspended = [...devicesOf(open.filter((grant) => this.#isUndone(grant) && !this.#readers.has(grant.device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
     const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
@@ -100,7 +100,7 @@ export class KeyAccess {
    */
   outFor(by: EvaluatedGrant | undefined): Uint8Array | undefined {
     const cleared = new Set([...lineOf(by), ...this.#overruled]);
-    const grants = [...this.#ended, ...[...this.#announced].filter((place) => !cleared.has(place))];
+    const grants = [...this.#ended, ...[...this.#announced].filter((grant) => !cleared.has(grant))];
     const out = [...grants.map(tagOf), ...this.#voided];
     const bytes = new Uint8Array(out.length * TAG_BYTES);
     for (const [i, tag] of out.entries()) writeHex(tag, bytes, i * TAG_BYTES, TAG_BYTES);

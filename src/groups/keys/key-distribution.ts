@@ -245,8 +245,8 @@ function partsOf(statements: readonly Uint8Array[], secrets: readonly Uint8Array
   return lists.every(fits) ? lists.map((list) => encodePayload(list)) : undefined;
 }
 
-function fits(letter: readonly Uint8Array[]): boolean {
-  const bytes = letter.reduce((sum, { length }) => sum + HEAD_BYTES + length, HEAD_BYTES + BOX_OVERHEAD_BYTES);
+function fits(content: readonly Uint8Array[]): boolean {
+  const bytes = content.reduce((sum, { length }) => sum + HEAD_BYTES + length, HEAD_BYTES + BOX_OVERHEAD_BYTES);
   return bytes <= MAX_MAILBOX_ITEM_BYTES;
 }
 

@@ -59,10 +59,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   get grants(): readonly Grant[] {
     if (this.#grants !== undefined) return this.#grants;
     const grants = new Map<EvaluatedGrant | undefined, Grant>();
-    for (const place of this.state.grants) {
-      const { add: id, device, under, ends } = place;
-      const grant = { id, device, person: personAt(place).add, under: grants.get(under) };
-      grants.set(place, { ...grant, isOwn: this.#isClaimed(place), isOpen: ends.length === 0 });
+    for (const evaluated of this.state.grants) {
+      const { add: id, device, under, ends } = evaluated;
+      const grant = { id, device, person: personAt(evaluated).add, under: grants.get(under) };
+      grants.set(evaluated, { ...grant, isOwn: this.#isClaimed(evaluated), isOpen: ends.length === 0 });
     }
     return (this.#grants = [...grants.values()]);
   }
@@ -267,11 +267,11 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 /** A device with several places has the best of them. A key is no member. */
 function membersIn(grants: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
   const members = new Map<PeerId, Member>();
-  for (const place of grants) {
-    const { device, isKey, ends } = place;
+  for (const grant of grants) {
+    const { device, isKey, ends } = grant;
     if (isKey) continue;
     const upTo = Math.min(...ends.map(({ statement }) => lastOf(statement, device)));
-    const member = { device, person: personAt(place).device, isIn: ends.length === 0, upTo };
+    const member = { device, person: personAt(grant).device, isIn: ends.length === 0, upTo };
     const before: Member = members.get(device) ?? member;
     const [best, other] = !before.isIn && upTo > before.upTo ? [member, before] : [before, member];
     const former = other.isIn || other.person === best.person ? before.former : other;

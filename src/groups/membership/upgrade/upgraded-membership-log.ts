@@ -54,8 +54,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   override merge(signed: readonly Uint8Array[]): boolean {
     const [v1, v2, v3]: [SignedV1Statement[], SignedStatement[], SignedStatement[]] = [[], [], []];
     for (const one of signed) {
-      const [list, said] = isOfV3(one) ? [v3, decodeV3Statement(one)] : [v2, decodeV2Statement(one)];
-      if (said !== undefined) list.push(said);
+      const [list, decoded] = isOfV3(one) ? [v3, decodeV3Statement(one)] : [v2, decodeV2Statement(one)];
+      if (decoded !== undefined) list.push(decoded);
       else if (list === v2) v1.push(...[decodeV1Statement(one) ?? []].flat());
     }
     const isNews = this.#evaluate(v2, v3);

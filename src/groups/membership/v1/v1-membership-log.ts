@@ -145,11 +145,11 @@ function introduction(
   const before = roster.members.get(our);
   if (before?.isIn !== true) return undefined;
   const plain = v1NameOf(name, person.slice(0, 8));
-  const said = roster.lastOf(our, type)?.statement;
-  // After what our devices have said, also if a clock was ahead then.
+  const last = roster.lastOf(our, type)?.statement;
+  // After what our devices have last, also if a clock was ahead then.
   const at = Math.max(nowMs, roster.newestAt(before.person, type) + 1);
-  if (type === 'name') return roster.nameOf(person) === name || said?.name === name ? undefined : { type, name, at };
+  if (type === 'name') return roster.nameOf(person) === name || last?.name === name ? undefined : { type, name, at };
   const isKnown = before.person === person && roster.plainNameOf(person) === plain;
-  const isSaid = said?.type === 'profile' && said.person === person && said.name === plain;
-  return isKnown || isSaid ? undefined : { type, person, name: plain, at };
+  const isSigned = last?.type === 'profile' && last.person === person && last.name === plain;
+  return isKnown || isSigned ? undefined : { type, person, name: plain, at };
 }

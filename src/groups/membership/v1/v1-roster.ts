@@ -157,9 +157,9 @@ export class V1Roster {
    * let the first one in.
    */
   plainNameOf(person: PeerId): string {
-    const said = this.#signedBy<Profile>(person, 'profile');
+    const profiles = this.#signedBy<Profile>(person, 'profile');
     const given = this.#all<Add>('add').filter(({ statement }) => statement.device === person);
-    return newestName(said.length > 0 ? said : given) ?? person.slice(0, 8);
+    return newestName(profiles.length > 0 ? profiles : given) ?? person.slice(0, 8);
   }
 
   #signedBy<S extends V1Statement>(person: PeerId, type: S['type']): SignedV1Statement<S>[] {

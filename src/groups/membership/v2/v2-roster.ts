@@ -69,14 +69,14 @@ export class V2Roster extends BaseRoster {
 
   /** Whether that device can let one more in. */
   mayAdd(by: PeerId): boolean {
-    const place = this.signingGrantOf(by);
-    return place !== undefined && this.#left(place, 'add') > 0 && hasRoom(this.state.grants, place);
+    const grant = this.signingGrantOf(by);
+    return grant !== undefined && this.#left(grant, 'add') > 0 && hasRoom(this.state.grants, grant);
   }
 
   /** How many more removals that device can sign. */
   removalsLeft(by: PeerId): number {
-    const place = this.signingGrantOf(by);
-    return place === undefined ? 0 : this.#left(place, 'remove');
+    const grant = this.signingGrantOf(by);
+    return grant === undefined ? 0 : this.#left(grant, 'remove');
   }
 
   /** Whether that device would be out if `by` removed it. */
@@ -177,7 +177,7 @@ export class V2Roster extends BaseRoster {
       return secrets.length < QUOTAS.secret;
     };
     const own = this.state.grants.filter((one) => one.device === device && one.ends.length === 0 && one.home);
-    return [this.signingGrantOf(device), ...own].find((place) => place !== undefined && hasRoomAt(place));
+    return [this.signingGrantOf(device), ...own].find((grant) => grant !== undefined && hasRoomAt(grant));
   }
 
   /**

@@ -49,8 +49,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   // An earlier pin may also have protected a statement from a cut. A trial finds those, and each round keeps more.
   for (;;) {
     const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
-    const said = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };
-    const trialTree = new GrantTree(author.line.at(-1)!.device, [...state.stored.values(), said]);
+    const unsigned = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };
+    const trialTree = new GrantTree(author.line.at(-1)!.device, [...state.stored.values(), unsigned]);
     const trial = new V3State(trialTree, draft.type === 'succession' ? DRAFT : terms.reign);
     const lost = acts.filter(({ id }) => state.pinned.has(id) && !trial.counted.has(id) && !keeps.has(id));
     if (lost.length === 0) return statement;

@@ -29,8 +29,8 @@ const CACHES_HANDLES = change(
   'const handle = await ((this.cached ??= {})[id] ??= this.#port.running.openForFriends(name));\n    this.#wereOpen',
 );
 const NO_ROTATION = [
-  change('groups/membership/v3/v3-membership-log.ts', 'if (this.isIn(this.our)) yield* this.renew(newSecret);'),
-  change('groups/membership/base-membership-log.ts', 'return this.all.access.isStale;', 'return false;'),
+  change('groups/membership/v3/v3-membership-log.ts', 'if (this.isIn(this.our)) yield* this.rotateKey(newSecret);'),
+  change('groups/membership/base-membership-log.ts', 'return this.roster.access.isStale;', 'return false;'),
 ];
 const NO_ERASURE = change(
   'groups/messages/erasure/eraser.ts',
@@ -41,10 +41,10 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'key-before-removal': {
     fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
     changes: [
-      change('groups/keys/key-distribution.ts', '...newestOf(members.removalPapers), '),
+      change('groups/keys/key-distribution.ts', '...newestOf(members.removalProofs), '),
       change(
         'groups/membership/base-membership-log.ts',
-        'this.isIn(device) && this.all.access.mayRead(device)',
+        'this.isIn(device) && this.roster.access.mayRead(device)',
         'this.isIn(device)',
       ),
     ],
@@ -55,7 +55,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
     changes: [
       NO_NOTE_OF_LEAVE,
-      change('groups/membership/base-membership-log.ts', 'return this.all.access.isStale;', 'return false;'),
+      change('groups/membership/base-membership-log.ts', 'return this.roster.access.isStale;', 'return false;'),
     ],
     checker: 'new-key',
     ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],
@@ -72,7 +72,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change('groups/membership/people.ts', 'claimed.get(device) ?? own', 'own'),
       change(
-        'groups/membership/grants.ts',
+        'groups/membership/departures.ts',
         '!isUnanswered(grant) || !answered.has(grant.device)',
         '!isUnanswered(grant)',
       ),
@@ -123,7 +123,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change(
         'groups/devices/my-groups.ts',
-        " || !this.#mine.members.members.has(other.creator)) return 'no';",
+        " || !this.#devices.members.members.has(other.creator)) return 'no';",
         ") return 'no';",
       ),
       change('groups/devices/my-groups.ts', 'isSame && this.#isPrivate(shell) &&', 'isSame &&'),
