@@ -6,6 +6,8 @@
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import { expectObject } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
+import type { MessageDelivery, MessageSource, ObservedMessage } from './apps/hearings.ts';
+import type { Simulation } from './apps/town.ts';
 import { among, part, whole } from './checks.ts';
 import { GRAPH_NAMES } from './people/graphs.ts';
 import type { Outcome, ScenarioOptions } from './scenarios/common.ts';
@@ -42,8 +44,17 @@ export type { SybilsFigures } from './scenarios/sybils.ts';
 export { GRAPH_NAMES, readEdgeList } from './people/graphs.ts';
 export type { FriendGraph, GraphName } from './people/graphs.ts';
 export { simulateApp } from './apps/simulate-app.ts';
-export type { SimulateAppOptions, Town } from './apps/town.ts';
-export type { Ears, HeardMessage, Hearing } from './apps/hearings.ts';
+export type { SimulateAppOptions, Simulation } from './apps/town.ts';
+export type { MessageDelivery, MessageSource, ObservedMessage } from './apps/hearings.ts';
+
+/** @deprecated Use {@link Simulation}, the same type. */
+export type Town<App extends MessageSource> = Simulation<App>;
+/** @deprecated Use {@link MessageSource}, the same type. */
+export type Ears = MessageSource;
+/** @deprecated Use {@link ObservedMessage}, the same type. */
+export type HeardMessage = ObservedMessage;
+/** @deprecated Use {@link MessageDelivery}, the same type. */
+export type Hearing = MessageDelivery;
 
 /** In the order of `hearsay sim --help`. */
 export interface ScenarioFigures {

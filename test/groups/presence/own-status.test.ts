@@ -2,9 +2,9 @@
 import { expect, test } from '@jest/globals';
 import type { Group } from '../../../src/index.ts';
 import { simulateApp } from '../../../src/tools/sim/index.ts';
-import type { Town } from '../../../src/tools/sim/index.ts';
+import type { Simulation } from '../../../src/tools/sim/index.ts';
 
-function threeInAGroup(): Promise<Town<Group>> {
+function threeInAGroup(): Promise<Simulation<Group>> {
   let link = '';
   return simulateApp<Group>({
     people: 3,
@@ -17,7 +17,7 @@ function threeInAGroup(): Promise<Town<Group>> {
 }
 
 /** How each member sees the first one after a minute of heartbeats. */
-async function firstAfterAMinute(town: Town<Group>): Promise<unknown> {
+async function firstAfterAMinute(town: Simulation<Group>): Promise<unknown> {
   await town.pass(60_000);
   const seen = town.apps.map(({ people }) => people.find(({ name }) => name === 'Person 0')!);
   return seen.map(({ online, status }) => online && status);

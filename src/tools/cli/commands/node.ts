@@ -7,10 +7,10 @@ import { openIdentity } from '../../../transport/identity.ts';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask, startOf } from '../client.ts';
-import { wordFor } from '../relation.ts';
 import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
 import { print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
+import { relationText } from './pals.ts';
 import { statusLines } from './status.ts';
 
 export function addNode(program: Command, terminal: Terminal): void {
@@ -26,7 +26,7 @@ export function addNode(program: Command, terminal: Terminal): void {
   });
   add('peers', 'list the peers that a running node is connected to').action(async ({ dir, json }: CommonOptions) => {
     for (const peer of (await ask(dir, { do: 'peers' })) as readonly PeerRow[])
-      print(terminal, json, peer, [`${peer.id}  ${wordFor(peer.relation)}`]);
+      print(terminal, json, peer, [`${peer.id}  ${relationText(peer.relation)}`]);
   });
 }
 

@@ -4,8 +4,7 @@ import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask } from '../client.ts';
 import { isMeantAsLink } from '../../../node/control/socket-path.ts';
-import type { PalRow } from '../../../node/control/request-handler.ts';
-import { wordFor } from '../relation.ts';
+import type { PalRelation, PalRow } from '../../../node/control/request-handler.ts';
 import { note, print, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 import { addNearby } from './nearby.ts';
@@ -50,10 +49,15 @@ export function addPals(program: Command, terminal: Terminal): void {
 function palLine({ id, relation, connected, lists, name, devices }: PalRow): string {
   return [
     id,
-    wordFor(relation).padEnd('mutual'.length),
+    relationText(relation).padEnd('mutual'.length),
     connected ? 'connected' : 'away',
     ...(lists.length > 0 ? [`[${lists.join(', ')}]`] : []),
     ...(name === undefined ? [] : [printable(name)]),
     ...(devices === undefined ? [] : [`(${devices.length} devices)`]),
   ].join('  ');
+}
+
+/** Names a peer's relation for people. JSON output has the API's names instead. */
+export function relationText(relation: PalRelation): string {
+  return relation === 'leeche' ? 'added you' : relation;
 }

@@ -4,10 +4,10 @@ import type { Observable } from 'rxjs';
 import type { AgentEvent } from '../../../base/agent.ts';
 
 /** Where a person's messages arrive: an app under `withGossip`, or a group. */
-export type Ears =
+export type MessageSource =
   | {
-      readonly published$: Observable<HeardMessage>;
-      readonly received$: Observable<HeardMessage>;
+      readonly published$: Observable<ObservedMessage>;
+      readonly received$: Observable<ObservedMessage>;
       readonly events$: Observable<AgentEvent>;
     }
   | {
@@ -18,13 +18,13 @@ export type Ears =
       }>;
     };
 
-export interface HeardMessage {
+export interface ObservedMessage {
   readonly id: string;
   readonly data: unknown;
   readonly hops: number;
 }
 
-export interface Hearing {
+export interface MessageDelivery {
   /** From 0. */
   readonly person: number;
   /** Since its author sent it, in ms. */
@@ -38,7 +38,7 @@ interface Told {
   readonly atMs: number;
   /** Left at the author's friends. */
   readonly hops: number | undefined;
-  readonly hearings: Hearing[];
+  readonly hearings: MessageDelivery[];
 }
 
 export class Hearings {
@@ -49,7 +49,7 @@ export class Hearings {
     this.#now = now;
   }
 
-  listen(person: number, ears: Ears): void {
+  listen(person: number, ears: MessageSource): void {
     if ('messages$' in ears) {
       ears.messages$.subscribe(({ id, data, from }) =>
         from.me ? this.#sent(id, data) : this.#heard(person, id, data),
@@ -61,7 +61,7 @@ export class Hearings {
   }
 
   /** In order of time. */
-  of(message: unknown): readonly Hearing[] {
+  of(message: unknown): readonly MessageDelivery[] {
     const isMeant =
       typeof message === 'function'
         ? (message as (data: unknown) => boolean)

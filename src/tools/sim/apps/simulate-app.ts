@@ -7,8 +7,8 @@ import { among, whole } from '../checks.ts';
 import { GRAPH_NAMES } from '../people/graphs.ts';
 import type { FriendGraph } from '../people/graphs.ts';
 import { palsOf } from '../scenarios/friends.ts';
-import type { Ears } from './hearings.ts';
-import type { SimulateAppOptions, Town } from './town.ts';
+import type { MessageSource } from './hearings.ts';
+import type { SimulateAppOptions, Simulation } from './town.ts';
 
 const DEFAULT_PEOPLE = 100;
 const DEFAULT_FRIENDS = 8;
@@ -25,7 +25,7 @@ const MAX_PEOPLE = 10_000;
  * await town.pass(60_000);
  * console.log(town.heard('hello').length);
  */
-export async function simulateApp<App extends Ears>(options: SimulateAppOptions<App>): Promise<Town<App>> {
+export async function simulateApp<App extends MessageSource>(options: SimulateAppOptions<App>): Promise<Simulation<App>> {
   expectObject('options', options);
   const { run, seed = 1 } = options;
   expect(typeof run === 'function', 'run', 'to be a function that starts your app on a node', run);
@@ -57,7 +57,7 @@ function friendsOf(
     people = DEFAULT_PEOPLE,
     friends,
     graph = 'small-world',
-  }: Pick<SimulateAppOptions<Ears>, 'people' | 'friends' | 'graph'>,
+  }: Pick<SimulateAppOptions<MessageSource>, 'people' | 'friends' | 'graph'>,
   random: Random,
 ): FriendGraph {
   if (typeof graph === 'object') {

@@ -12,8 +12,8 @@ import { part } from '../checks.ts';
 import type { FriendGraph } from '../people/graphs.ts';
 import { randomLatency } from '../people/latencies.ts';
 import { Hearings } from './hearings.ts';
-import type { Ears, Hearing } from './hearings.ts';
-import type { SimulateAppOptions, Town } from './town.ts';
+import type { MessageSource, MessageDelivery } from './hearings.ts';
+import type { SimulateAppOptions, Simulation } from './town.ts';
 import { VirtualTime } from './virtual-time.ts';
 import { WiredLinks, Wires } from './wires.ts';
 
@@ -26,7 +26,7 @@ interface Person {
   readonly links: WiredLinks;
 }
 
-export class SimulatedTown<App extends Ears> implements Town<App> {
+export class SimulatedTown<App extends MessageSource> implements Simulation<App> {
   readonly apps: App[] = [];
   readonly #people: Person[] = [];
   readonly #random: Random;
@@ -40,7 +40,7 @@ export class SimulatedTown<App extends Ears> implements Town<App> {
     this.#wires = new Wires(this.#time, randomLatency(random.fork('latency')));
   }
 
-  get traffic(): Town<App>['traffic'] {
+  get traffic(): Simulation<App>['traffic'] {
     return { ...this.#wires.traffic };
   }
 
@@ -105,7 +105,7 @@ export class SimulatedTown<App extends Ears> implements Town<App> {
     for (const { links } of returning) links.comeBack();
   }
 
-  heard(message: unknown): readonly Hearing[] {
+  heard(message: unknown): readonly MessageDelivery[] {
     return this.#hearings.of(message);
   }
 

@@ -1,9 +1,9 @@
 /** The types of `simulateApp`. */
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { FriendGraph, GraphName } from '../people/graphs.ts';
-import type { Ears, Hearing } from './hearings.ts';
+import type { MessageSource, MessageDelivery } from './hearings.ts';
 
-export interface SimulateAppOptions<App extends Ears> {
+export interface SimulateAppOptions<App extends MessageSource> {
   /**
    * Starts your app on one person's node, and returns what `node.run`, `node.group` or `node.accept` gave you.
    * Each person starts when the one before is ready. Time passes while you wait.
@@ -24,7 +24,7 @@ export interface SimulateAppOptions<App extends Ears> {
 }
 
 /** People who run your app, each on a real node. Time stands still unless you let it pass. */
-export interface Town<App extends Ears> extends AsyncDisposable {
+export interface Simulation<App extends MessageSource> extends AsyncDisposable {
   /** What your `run` returned for each person. */
   readonly apps: readonly App[];
   /**
@@ -49,7 +49,7 @@ export interface Town<App extends Ears> extends AsyncDisposable {
    * Who got a message from others, in the order of time. Its author is not among them.
    * @param message the data of the message, or a function that says whether these are the data
    */
-  heard(message: unknown): readonly Hearing[];
+  heard(message: unknown): readonly MessageDelivery[];
   /** What all nodes have sent so far, as it is before encryption. */
   readonly traffic: { readonly messages: number; readonly bytes: number };
   /** Stops all nodes. `await using` does, too. */

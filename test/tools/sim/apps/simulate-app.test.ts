@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { defineMarks, save, wait, withGossip } from '../../../../src/index.ts';
 import type { Agent, Group } from '../../../../src/index.ts';
 import { simulateApp } from '../../../../src/tools/sim/index.ts';
-import type { Hearing } from '../../../../src/tools/sim/index.ts';
+import type { MessageDelivery } from '../../../../src/tools/sim/index.ts';
 // Compiled now, and not within the time of the first test.
 import '../../../../src/tools/sim/apps/simulated-town.ts';
 
@@ -14,7 +14,7 @@ const notes: Agent = {
 };
 /** Everybody knows only the two beside them. */
 const chain = [[1], [0, 2], [1, 3], [2, 4], [3]];
-const peopleOf = (hearings: readonly Hearing[]): number[] => hearings.map(({ person }) => person);
+const peopleOf = (hearings: readonly MessageDelivery[]): number[] => hearings.map(({ person }) => person);
 
 describe('an app under withGossip', () => {
   test('a message travels from friend to friend, as far as its hops allow', async () => {
@@ -104,7 +104,7 @@ describe('an app under withGossip', () => {
   });
 
   test('two simulations can run at the same time', async () => {
-    const run = async (): Promise<readonly Hearing[]> => {
+    const run = async (): Promise<readonly MessageDelivery[]> => {
       await using town = await simulateApp({
         graph: chain,
         run: (node) => node.run('notes', withGossip(notes, { marks, hops: 4 })),

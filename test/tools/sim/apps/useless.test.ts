@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../../../src/index.ts';
 import type { Agent, GossipApp, MarkSchemas, PeerId } from '../../../../src/index.ts';
 import { simulateApp } from '../../../../src/tools/sim/index.ts';
-import type { Town } from '../../../../src/tools/sim/index.ts';
+import type { Simulation } from '../../../../src/tools/sim/index.ts';
 import '../../../../src/tools/sim/apps/simulated-town.ts';
 
 const MINUTE_MS = 60_000;
@@ -25,7 +25,7 @@ const appWithout = (refused: string): Agent => {
 };
 
 interface Street {
-  readonly town: Town<App>;
+  readonly town: Simulation<App>;
   readonly ids: readonly PeerId[];
   /** By person. */
   readonly neighbors: readonly ReadonlySet<PeerId>[];
@@ -59,7 +59,7 @@ async function street(refused: readonly string[]): Promise<Street> {
 }
 
 const people = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
-const hearers = (town: Town<App>, note: string): number[] =>
+const hearers = (town: Simulation<App>, note: string): number[] =>
   town
     .heard(note)
     .map(({ person }) => person)
