@@ -75,7 +75,7 @@ export class Names {
   }
 
   /** Calls a friend something. Nobody else has labels: one would make them a friend. */
-  async call(peer: PeerId, name: string): Promise<void> {
+  async setNickname(peer: PeerId, name: string): Promise<void> {
     const { pals } = this.#node;
     const friend = pals.people().find(({ devices }) => devices.includes(peer));
     if (friend === undefined)

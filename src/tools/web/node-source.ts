@@ -40,7 +40,7 @@ export interface NodeSourceOptions {
   readonly app: ShownApp;
   /** What our user is called, if not as the node says. */
   readonly name?: string;
-  readonly names: Pick<Names, 'of' | 'call' | 'renamed'>;
+  readonly names: Pick<Names, 'of' | 'setNickname' | 'renamed'>;
   readonly frame?: Pick<Frame, 'beyond' | 'canPractise'>;
   /** Where a browser finds a page that makes it a friend, if this node serves one. */
   friendPage(): Promise<string | undefined>;
@@ -171,7 +171,7 @@ export class NodeSource implements Source {
       case 'lose':
         return node.me.remove(command.device as PeerId, { now: command.now });
       case 'name':
-        await names.call(command.peer as PeerId, command.name);
+        await names.setNickname(command.peer as PeerId, command.name);
         return this.lookSoon();
       case 'config':
         return app.poke('gossip-config', command.change);

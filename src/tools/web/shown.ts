@@ -112,6 +112,6 @@ export class Shown implements Source {
 }
 
 async function begin(app: string, name: string): Promise<Practice> {
-  const { practise } = await import('./demo/practice.ts');
-  return practise(app, name);
+  const { startDemo } = await import('./demo/practice.ts');
+  return startDemo(app, name);
 }

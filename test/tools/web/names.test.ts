@@ -17,8 +17,8 @@ test('what our user calls a friend stays, also if they save the same name twice'
   const names = new Names(node);
   const bob = peerId('b'.repeat(64));
   await node.pals.meet(bob);
-  await names.call(bob, 'Bobby');
-  await names.call(bob, 'Bobby');
+  await names.setNickname(bob, 'Bobby');
+  await names.setNickname(bob, 'Bobby');
   expect(names.of(bob, node.pals.lists())).toBe('Bobby');
 });
 

@@ -7,7 +7,7 @@ import { Friends, people } from '../../groups/support/friends.ts';
 
 async function sourceOf(node: HearsayNode): Promise<NodeSource> {
   const app = await node.run('chat', withGossip({}, { marks: defineMarks({}) }));
-  const names = { of: () => '', call: () => Promise.resolve(), renamed: () => Promise.resolve() };
+  const names = { of: () => '', setNickname: () => Promise.resolve(), renamed: () => Promise.resolve() };
   return new NodeSource({ node, app, names, friendPage: () => Promise.resolve(undefined) });
 }
 

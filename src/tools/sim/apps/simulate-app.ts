@@ -25,7 +25,9 @@ const MAX_PEOPLE = 10_000;
  * await town.pass(60_000);
  * console.log(town.heard('hello').length);
  */
-export async function simulateApp<App extends MessageSource>(options: SimulateAppOptions<App>): Promise<Simulation<App>> {
+export async function simulateApp<App extends MessageSource>(
+  options: SimulateAppOptions<App>,
+): Promise<Simulation<App>> {
   expectObject('options', options);
   const { run, seed = 1 } = options;
   expect(typeof run === 'function', 'run', 'to be a function that starts your app on a node', run);
@@ -41,8 +43,8 @@ export async function simulateApp<App extends MessageSource>(options: SimulateAp
     });
   });
   // Only now, so that the scenarios load no node.
-  const { SimulatedTown } = await import('./simulated-town.ts');
-  const town = new SimulatedTown<App>(random);
+  const { AppSimulation } = await import('./simulated-town.ts');
+  const town = new AppSimulation<App>(random);
   try {
     await town.open(friends, run);
     return town;

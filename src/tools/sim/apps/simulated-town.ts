@@ -26,7 +26,7 @@ interface Person {
   readonly links: WiredLinks;
 }
 
-export class SimulatedTown<App extends MessageSource> implements Simulation<App> {
+export class AppSimulation<App extends MessageSource> implements Simulation<App> {
   readonly apps: App[] = [];
   readonly #people: Person[] = [];
   readonly #random: Random;

@@ -42,7 +42,7 @@ export interface Practice {
   close(): Promise<void>;
 }
 
-export async function practise(app: string, name: string): Promise<Practice> {
+export async function startDemo(app: string, name: string): Promise<Practice> {
   const street = new Street(app, name);
   try {
     return { source: await street.open(), close: () => street.close() };
@@ -84,7 +84,7 @@ class Street {
     };
     const names = {
       of: (peer: string) => this.#names.get(peer) ?? peer,
-      call: async (peer: string, name: string) => void this.#names.set(peer, name),
+      setNickname: async (peer: string, name: string) => void this.#names.set(peer, name),
       renamed: async () => undefined,
     };
     const source = new NodeSource({
