@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { main } from '../../examples/thousand-friends/main.ts';
 // Compiled now, and not within the time of the test.
-import '../../src/tools/sim/apps/simulated-town.ts';
+import '../../src/tools/sim/apps/app-simulation.ts';
 
 test('thousand-friends: those who are here get the message, and the others when they are back', async () => {
   const printed: string[] = [];

@@ -13,7 +13,7 @@ import type { Bridge, BridgeEnd } from '../../node/topics/bridge.ts';
 import type { TopicBacklog } from '../../node/topics/shared-topic.ts';
 import type { Published, Topic } from '../../node/topics/topic.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
-import type { Libp2pWithGossipsub } from './port.ts';
+import type { Libp2pWithGossipsub } from './libp2p-types.ts';
 import { messagesOf } from './subscriptions.ts';
 
 /** Options of {@link bridgeGossipsub}. */
@@ -31,7 +31,7 @@ export interface GossipsubBridgeOptions {
 }
 
 /** Messages that we know again, the newest at each end (our choice: 2 MB). */
-const MAX_KNOWN = 10_000;
+const MAX_SEEN = 10_000;
 /** go-libp2p takes 1 MiB, with all that surrounds the message. */
 const MAX_MESSAGE_BYTES = 1_000_000;
 
@@ -46,14 +46,14 @@ export function bridgeGossipsub(
   libp2p: Libp2pWithGossipsub,
   options: GossipsubBridgeOptions = {},
 ): Bridge {
-  const here = new KnownEnd(endOf('topic', topic));
+  const here = new DeduplicatingEnd(endOf('topic', topic));
   const isGossipsub = typeof libp2p?.services?.pubsub?.publish === 'function';
   expect(isGossipsub, 'libp2p', 'to be a libp2p node with gossipsub as `services.pubsub`', typeof libp2p);
   expectOptions(options, ['name', 'filter', 'waitMs']);
   const { name = topic.name, filter = () => true, waitMs = 0 } = options;
   expect(typeof name === 'string', 'name', 'to be a string', name);
   expect(Number.isFinite(waitMs) && waitMs >= 0, 'waitMs', 'to be a number of milliseconds, 0 or more', waitMs);
-  const there = new KnownEnd(gossipsubEnd(libp2p, name));
+  const there = new DeduplicatingEnd(gossipsubEnd(libp2p, name));
   return new TopicBridge([
     [here, there, { filter }, waitMs],
     [there, here, { filter }, waitMs],
@@ -61,20 +61,20 @@ export function bridgeGossipsub(
 }
 
 /** Remembers which bytes passed at an end. */
-class KnownEnd implements BridgeEnd {
+class DeduplicatingEnd implements BridgeEnd {
   readonly name: string;
   readonly maxMessageBytes: number;
   readonly allMessages$: BridgeEnd['allMessages$'];
   readonly ended$: BridgeEnd['ended$'];
   readonly #end: BridgeEnd;
-  readonly #known = new Set<RumorId>();
+  readonly #seen = new Set<RumorId>();
 
   constructor(end: BridgeEnd) {
     this.name = end.name;
     this.maxMessageBytes = end.maxMessageBytes;
     this.ended$ = end.ended$;
     this.#end = end;
-    this.allMessages$ = end.allMessages$.pipe(tap(({ bytes }) => this.#note(bytes)));
+    this.allMessages$ = end.allMessages$.pipe(tap(({ bytes }) => this.#remember(bytes)));
   }
 
   backlog(): TopicBacklog | undefined {
@@ -82,25 +82,25 @@ class KnownEnd implements BridgeEnd {
   }
 
   knows(bytes: Uint8Array): boolean {
-    return this.#known.has(idOf(bytes));
+    return this.#seen.has(idOf(bytes));
   }
 
   /** Notes the bytes first, so that a copy does not cross meanwhile. Unless they arrive, a later copy may try again. */
   async publishCopy(message: Parameters<BridgeEnd['publishCopy']>[0]): Promise<Published> {
-    this.#note(message.bytes);
+    this.#remember(message.bytes);
     let isThere = false;
     try {
       const published = await this.#end.publishCopy(message);
       isThere = published.accepted || published.reason === 'known';
       return published;
     } finally {
-      if (!isThere) this.#known.delete(idOf(message.bytes));
+      if (!isThere) this.#seen.delete(idOf(message.bytes));
     }
   }
 
-  #note(bytes: Uint8Array): void {
-    this.#known.add(idOf(bytes));
-    keepNewest(this.#known, MAX_KNOWN);
+  #remember(bytes: Uint8Array): void {
+    this.#seen.add(idOf(bytes));
+    keepNewest(this.#seen, MAX_SEEN);
   }
 }
 

@@ -11,4 +11,4 @@ export type {
   Libp2pStream,
   Libp2pStreamOptions,
   Libp2pWithGossipsub,
-} from './port.ts';
+} from './libp2p-types.ts';

@@ -9,9 +9,9 @@ import { parseAddress } from '../../transport/address/address.ts';
 import { DataConnection } from '../../transport/rtc/data-connection.ts';
 import { listenFailed, unreachable } from '../../transport/transport.ts';
 import type { Connection, Listening, Transport } from '../../transport/transport.ts';
-import { frame, MessageReader } from './message-reader.ts';
-import { followAddress, hasAddress, ownAddress } from './own-address.ts';
-import type { Libp2pConnection, Libp2pNode, Libp2pStream, Libp2pStreamOptions } from './port.ts';
+import { frame, MessageReader } from './framing.ts';
+import { watchAddress, waitForAddress, ownAddress } from './own-address.ts';
+import type { Libp2pConnection, Libp2pNode, Libp2pStream, Libp2pStreamOptions } from './libp2p-types.ts';
 
 const PROTOCOL = '/hearsay/1';
 /**
@@ -54,10 +54,10 @@ async function listen(
     throw new HearsayError('HEARSAY_PORT_IN_USE', { field: 'listen address', message, value: address });
   }
   await libp2p.handle(PROTOCOL, (stream, { remoteAddr }) => onConnection(connect(stream, remoteAddr)), OPTIONS);
-  await hasAddress(libp2p);
+  await waitForAddress(libp2p);
   let current = ownAddress(libp2p);
   let onMoved = (_address: string): void => undefined;
-  const unfollow = followAddress(libp2p, () => {
+  const unfollow = watchAddress(libp2p, () => {
     const now = ownAddress(libp2p);
     if (now !== current) onMoved((current = now));
   });

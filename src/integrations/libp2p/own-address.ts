@@ -1,10 +1,10 @@
 /** Where others find a libp2p node, as the address of a hearsay node. */
 import { isAddress, parseAddress, privateNetworkOf } from '../../transport/address/address.ts';
 import type { PrivateNetwork } from '../../transport/address/address.ts';
-import type { Libp2pNode } from './port.ts';
+import type { Libp2pNode } from './libp2p-types.ts';
 
 /** After these events a libp2p node may have other addresses. */
-const MOVES = ['self:peer:update', 'transport:listening', 'transport:close'] as const;
+const ADDRESS_EVENTS = ['self:peer:update', 'transport:listening', 'transport:close'] as const;
 /** A relay takes a moment to let a node in. Without any address it is found by its id, if both sides use a DHT. */
 const WAIT_MS = 5_000;
 
@@ -25,7 +25,7 @@ export function ownAddress(libp2p: Libp2pNode): string {
 }
 
 /** Resolves once the node has an address, or after {@link WAIT_MS}. */
-export function hasAddress(libp2p: Libp2pNode): Promise<void> {
+export function waitForAddress(libp2p: Libp2pNode): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       clearTimeout(timer);
@@ -36,13 +36,13 @@ export function hasAddress(libp2p: Libp2pNode): Promise<void> {
       if (libp2p.getMultiaddrs().length > 0) done();
     };
     const timer = setTimeout(done, WAIT_MS);
-    const unfollow = followAddress(libp2p, check);
+    const unfollow = watchAddress(libp2p, check);
     check();
   });
 }
 
 /** Calls the listener whenever the address may have changed, until the result is called. */
-export function followAddress(libp2p: Libp2pNode, listener: () => void): () => void {
-  for (const move of MOVES) libp2p.addEventListener(move, listener);
-  return () => MOVES.forEach((move) => libp2p.removeEventListener(move, listener));
+export function watchAddress(libp2p: Libp2pNode, listener: () => void): () => void {
+  for (const move of ADDRESS_EVENTS) libp2p.addEventListener(move, listener);
+  return () => ADDRESS_EVENTS.forEach((move) => libp2p.removeEventListener(move, listener));
 }

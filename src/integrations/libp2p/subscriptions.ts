@@ -1,15 +1,15 @@
 /** The gossipsub subscriptions of bridges. Several bridges share one, and it is renewed when libp2p restarts. */
 import { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
-import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './port.ts';
+import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './libp2p-types.ts';
 
-interface Shared {
+interface SharedSubscription {
   bridges: number;
   /** True if a bridge subscribed. False if the user did, whose subscription stays when the last bridge closes. */
   isOurs: boolean;
 }
 
-const subscriptions = new WeakMap<Gossipsub, Map<string, Shared>>();
+const subscriptions = new WeakMap<Gossipsub, Map<string, SharedSubscription>>();
 
 /**
  * Subscribes to a topic at once. Subscribe to the result exactly once; unsubscribing releases the topic.
@@ -18,7 +18,7 @@ const subscriptions = new WeakMap<Gossipsub, Map<string, Shared>>();
  */
 export function messagesOf(libp2p: Libp2pWithGossipsub, name: string): Observable<Uint8Array> {
   const { pubsub } = libp2p.services;
-  const byName = subscriptions.get(pubsub) ?? new Map<string, Shared>();
+  const byName = subscriptions.get(pubsub) ?? new Map<string, SharedSubscription>();
   const shared = byName.get(name) ?? { bridges: 0, isOurs: false };
   const join = (): void => {
     if (pubsub.getTopics().includes(name)) return;

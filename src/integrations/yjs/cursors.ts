@@ -14,10 +14,10 @@ import type { Companion } from '../../groups/api/handle-port.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { kindOf } from './kind.ts';
+import { kindOf } from './message-kind.ts';
 
 /** Cursors are sent at most this often, in ms. */
-const MOVE_MS = 50;
+const THROTTLE_MS = 50;
 /** Answers to newcomers wait so long for each cursor, in ms. So all together give 20 a second, and never more. */
 const ANSWER_MS = 50;
 /** A payload of 64 KiB without its signature, its seal and its kind. */
@@ -25,7 +25,7 @@ const MAX_BYTES = 65_320;
 /** Our clocks are times. Version 0.1.0 begins at 0 each time that somebody opens a document. */
 const FIRST_CLOCK = 1e12;
 /** Asks the others for their cursors. */
-const ASK = null;
+const QUERY = null;
 /** The last clock of each document that somebody here had open. */
 const lastClocks = new WeakMap<object, number>();
 
@@ -65,8 +65,8 @@ export class Cursors {
     const changed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (origin === this || !Object.values(changes).flat().includes(awareness.clientID)) return;
       // Lexical does this when a tab closes, which has no time for more.
-      if (awareness.getLocalState() === null) this.#tell();
-      else this.#move();
+      if (awareness.getLocalState() === null) this.#sendState();
+      else this.#scheduleSend();
     };
     // Yjs renews every state every 15 s. Only members with version 0.1.0 need that, and those who saw us hide.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
@@ -74,9 +74,9 @@ export class Cursors {
     };
     awareness.on('change', changed);
     awareness.on('update', renewed);
-    const heard = group.ephemeral$.subscribe((passing) => this.#heard(passing));
-    const seen = group.people$.subscribe((people) => this.#saw(people));
-    const there = group.online$.subscribe((online) => this.#sawOnline(online));
+    const heard = group.ephemeral$.subscribe((passing) => this.#onEphemeral(passing));
+    const seen = group.people$.subscribe((people) => this.#onPeople(people));
+    const there = group.online$.subscribe((online) => this.#onOnline(online));
     const tab = globalThis as unknown as Partial<EventTarget>;
     const closes = (): void => void this.#hide();
     tab.addEventListener?.('beforeunload', closes);
@@ -91,7 +91,7 @@ export class Cursors {
       () => tab.removeEventListener?.('beforeunload', closes),
       () => group.companions.get(this.#kind) === companion && group.companions.delete(this.#kind),
     );
-    void this.#pass(ASK);
+    void this.#sendEphemeral(QUERY);
   }
 
   /** Takes our cursor from the others, and theirs from us. The awareness can be shared again. */
@@ -108,22 +108,22 @@ export class Cursors {
   async #hide(): Promise<void> {
     if (!this.#isShown) return;
     this.#isShown = false;
-    await this.#pass(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID], new Map()));
+    await this.#sendEphemeral(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID], new Map()));
   }
 
   /** Tells the others soon. All moves until then are one. */
-  #move(delayMs: number = MOVE_MS): void {
+  #scheduleSend(delayMs: number = THROTTLE_MS): void {
     const atMs = performance.now() + delayMs;
     if (this.#timer !== undefined && this.#timerMs <= atMs) return;
     clearTimeout(this.#timer);
     this.#timerMs = atMs;
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      this.#tell();
+      this.#sendState();
     }, delayMs);
   }
 
-  #tell(): void {
+  #sendState(): void {
     // A device shows one cursor: that of the document which it opened last.
     if ((this.#group.companions.get(this.#kind) ?? this.#companion) !== this.#companion) return;
     const isEmpty = Object.keys(this.#awareness.getLocalState() ?? {}).length === 0;
@@ -131,7 +131,7 @@ export class Cursors {
     const update = this.#encoded(isEmpty);
     if (update === undefined) return;
     this.#isShown = !isEmpty;
-    void this.#pass(update);
+    void this.#sendEphemeral(update);
   }
 
   /** @returns `undefined` for what cannot be sent. Then the app knows. */
@@ -156,29 +156,29 @@ export class Cursors {
     this.#isWarned = true;
   }
 
-  async #pass(data: Uint8Array | typeof ASK): Promise<void> {
+  async #sendEphemeral(data: Uint8Array | typeof QUERY): Promise<void> {
     try {
       await this.#group.command((core) => core.sendEphemeral(this.#kind, data));
     } catch (error) {
       const code = error instanceof HearsayError ? error.code : undefined;
-      if (this.#stops.length === 0 || data === ASK) return;
+      if (this.#stops.length === 0 || data === QUERY) return;
       // This node has a smaller limit.
       if (code === 'HEARSAY_TOO_LARGE') this.#maxBytes = data.length - 1;
-      if (code === 'HEARSAY_TOO_LARGE' || code === 'HEARSAY_OVERLOADED') this.#move();
+      if (code === 'HEARSAY_TOO_LARGE' || code === 'HEARSAY_OVERLOADED') this.#scheduleSend();
     }
   }
 
-  #heard({ author, kind, data }: EphemeralMessage): void {
+  #onEphemeral({ author, kind, data }: EphemeralMessage): void {
     if (kind !== this.#kind) return;
     const isNew = !this.#clients.has(author);
-    if (data === ASK) this.#clients.set(author, this.#clients.get(author));
+    if (data === QUERY) this.#clients.set(author, this.#clients.get(author));
     else if (!isBytes(data) || this.#people.get(author)?.muted === true) return;
-    else if (!this.#show(author, data) || !isNew) return;
-    this.#move(ANSWER_MS * this.#clients.size);
+    else if (!this.#applyRemote(author, data) || !isNew) return;
+    this.#scheduleSend(ANSWER_MS * this.#clients.size);
   }
 
   /** @returns whether the device shows a cursor */
-  #show(device: PeerId, update: Uint8Array): boolean {
+  #applyRemote(device: PeerId, update: Uint8Array): boolean {
     try {
       if (!this.#isAboutItself(device, update)) return false;
       applyAwarenessUpdate(this.#awareness, update, this);
@@ -200,7 +200,7 @@ export class Cursors {
 
   /** Yjs believes whatever anybody says about any client. Here a device speaks for one: its own. */
   #isAboutItself(device: PeerId, update: Uint8Array): boolean {
-    const [count, client] = firstNumbers(update);
+    const [count, client] = leadingVarints(update);
     if (count !== 1 || client === undefined || client === this.#awareness.clientID) return false;
     if (client === this.#clients.get(device)) return true;
     // The farewell of a document that the device has opened again meanwhile.
@@ -219,20 +219,20 @@ export class Cursors {
     this.#awareness.meta.delete(client);
   }
 
-  #saw(people: readonly Person[]): void {
+  #onPeople(people: readonly Person[]): void {
     const before = this.#people;
     this.#people = new Map(people.flatMap((person) => person.devices.map((device) => [device, person])));
     for (const [device, { muted }] of this.#people) if (muted) this.#drop(device);
     const isHeardAgain = [...this.#people].some(([device, { muted }]) => !muted && before.get(device)?.muted === true);
-    if (isHeardAgain) void this.#pass(ASK);
+    if (isHeardAgain) void this.#sendEphemeral(QUERY);
   }
 
-  #sawOnline(online: ReadonlySet<PeerId>): void {
+  #onOnline(online: ReadonlySet<PeerId>): void {
     const before = this.#online;
     this.#online = online;
     for (const device of before) if (!online.has(device)) this.#drop(device);
     // Somebody is back, or we are.
-    if ([...online].some((device) => !before.has(device))) this.#move(ANSWER_MS * this.#clients.size);
+    if ([...online].some((device) => !before.has(device))) this.#scheduleSend(ANSWER_MS * this.#clients.size);
   }
 }
 
@@ -240,7 +240,7 @@ export class Cursors {
  * The numbers at the start of an awareness update: how many clients it is about, and the first of them. In groups of
  * seven bits, the lowest first.
  */
-function firstNumbers(update: Uint8Array): readonly number[] {
+function leadingVarints(update: Uint8Array): readonly number[] {
   const numbers: number[] = [];
   let [number, factor] = [0, 1];
   for (const byte of update.subarray(0, 12)) {

@@ -7,7 +7,7 @@ import { shortHash } from '../../groups/keys/group-crypto.ts';
 
 export interface DocumentPort {
   /** The whole document, as it is now. */
-  whole(): Uint8Array;
+  snapshot(): Uint8Array;
   merged(changes: readonly Uint8Array[]): Uint8Array;
   /** The disk has changes that the document may lack. */
   found(changes: readonly Uint8Array[]): void;
@@ -20,11 +20,11 @@ const MIN_ITEMS = 200;
 /** Changes before it does so in any case: a restart with so many takes 50 ms (our choice). */
 const MAX_ITEMS = 2_000;
 /** About what an item takes besides its content, in bytes. */
-const AROUND_BYTES = 100;
+const ITEM_OVERHEAD_BYTES = 100;
 /** A document that found no room is tried again after this time, or when it has become smaller, in ms (our choice). */
-const FULL_MS = 10_000;
+const FULL_RETRY_MS = 10_000;
 /** How version 0.1.0 named the pieces of a document: `doc/<name>/000000001`. Names may have slashes themselves. */
-const OLD_PIECE = /^\d{9}$/;
+const LEGACY_PIECE = /^\d{9}$/;
 
 export class DocumentOnDisk {
   readonly #group: DocumentGroup;
@@ -34,13 +34,13 @@ export class DocumentOnDisk {
   readonly #prefix: string;
   readonly #keys = new Set<string>();
   /** The hash of the last item. */
-  #end: string | undefined;
+  #head: string | undefined;
   /** Of the last whole one, and of the changes after it. */
-  #wholeBytes = 0;
+  #snapshotBytes = 0;
   #changedBytes = 0;
   #changes: Uint8Array[] = [];
   /** Something is not on disk, or lies there in an old form. Only the whole document makes up for that. */
-  #needsWhole = false;
+  #needsSnapshot = false;
   /** The store may be another one now. */
   #isStale = false;
   #next: Promise<void> | undefined;
@@ -58,7 +58,7 @@ export class DocumentOnDisk {
   /** @returns everything on disk, in order. Nothing if we have read or written it all */
   read(): readonly Uint8Array[] {
     const pieces = Object.entries(this.#group.saved(`${this.#name}/`)).filter(([key]) =>
-      OLD_PIECE.test(key.slice(this.#name.length + 1)),
+      LEGACY_PIECE.test(key.slice(this.#name.length + 1)),
     );
     const items = new Map<string, ChainItem>();
     for (const [key, bytes] of Object.entries(this.#group.saved(this.#prefix))) {
@@ -68,25 +68,25 @@ export class DocumentOnDisk {
     const keys = [...pieces.map(([key]) => key), ...[...items.keys()].map((hash) => this.#prefix + hash)];
     if (keys.length === this.#keys.size && keys.every((key) => this.#keys.has(key))) return [];
     const chain = readChain(items);
-    this.#needsWhole = this.#keys.size > 0 || pieces.length > 0 || chain.ends.length > 1 || chain.missing.length > 0;
+    this.#needsSnapshot = this.#keys.size > 0 || pieces.length > 0 || chain.ends.length > 1 || chain.missing.length > 0;
     this.#keys.clear();
     for (const key of keys) this.#keys.add(key);
-    this.#end = chain.ends[0];
+    this.#head = chain.ends[0];
     for (const item of chain.items) this.#count(item);
-    if (this.#needsWhole) this.save();
+    if (this.#needsSnapshot) this.save();
     return [...pieces.map(([, piece]) => piece as Uint8Array), ...chain.items.map(({ content }) => content)];
   }
 
   /** Saves a change, together with others of this turn. Without one: the whole document. */
   save(change?: Uint8Array): void {
-    if (change === undefined) this.#needsWhole = true;
+    if (change === undefined) this.#needsSnapshot = true;
     else this.#changes.push(change);
     this.#queue().catch(() => undefined);
   }
 
   /** Resolves when everything up to now is on disk. Rejects if that cannot be. */
   whenSaved(): Promise<void> {
-    return this.#changes.length > 0 || this.#needsWhole ? this.#queue() : this.#latest;
+    return this.#changes.length > 0 || this.#needsSnapshot ? this.#queue() : this.#latest;
   }
 
   /** The store may have changed below us: it was replaced, or read anew. */
@@ -112,35 +112,35 @@ export class DocumentOnDisk {
       this.#port.found(this.read());
     }
     const isLong =
-      this.#keys.size >= MAX_ITEMS || (this.#keys.size >= MIN_ITEMS && this.#changedBytes >= this.#wholeBytes);
-    if (!this.#needsWhole && !isLong) {
+      this.#keys.size >= MAX_ITEMS || (this.#keys.size >= MIN_ITEMS && this.#changedBytes >= this.#snapshotBytes);
+    if (!this.#needsSnapshot && !isLong) {
       const changes = this.#changes.splice(0);
       if (changes.length === 0) return;
       try {
-        return await this.#add({ before: this.#end, isWhole: false, content: this.#port.merged(changes) });
+        return await this.#add({ before: this.#head, isWhole: false, content: this.#port.merged(changes) });
       } catch {
         // Later changes build on this one, so nothing less than the whole document can follow.
       }
     }
-    this.#needsWhole = true;
-    await this.#replace();
+    this.#needsSnapshot = true;
+    await this.#writeSnapshot();
   }
 
-  async #replace(): Promise<void> {
-    const content = this.#port.whole();
+  async #writeSnapshot(): Promise<void> {
+    const content = this.#port.snapshot();
     this.#changes = [];
     if (this.#full !== undefined && content.length >= this.#full.bytes && performance.now() < this.#full.untilMs)
       throw this.#full.error;
     try {
-      await this.#add({ before: this.#end, isWhole: true, content });
+      await this.#add({ before: this.#head, isWhole: true, content });
     } catch (error) {
       if ((error as HearsayError).code === 'HEARSAY_TOO_LARGE')
-        this.#full = { bytes: content.length, untilMs: performance.now() + FULL_MS, error };
+        this.#full = { bytes: content.length, untilMs: performance.now() + FULL_RETRY_MS, error };
       this.#warn(error as Error);
       throw error;
     }
     this.#full = undefined;
-    this.#needsWhole = false;
+    this.#needsSnapshot = false;
     this.#isWarned = false;
   }
 
@@ -153,13 +153,13 @@ export class DocumentOnDisk {
     await this.#group.command((core) => core.save(values));
     for (const key of old) this.#keys.delete(key);
     this.#keys.add(this.#prefix + hash);
-    this.#end = hash;
+    this.#head = hash;
     this.#count(item);
   }
 
   #count({ isWhole, content }: ChainItem): void {
-    if (isWhole) [this.#wholeBytes, this.#changedBytes] = [content.length, 0];
-    else this.#changedBytes += content.length + AROUND_BYTES;
+    if (isWhole) [this.#snapshotBytes, this.#changedBytes] = [content.length, 0];
+    else this.#changedBytes += content.length + ITEM_OVERHEAD_BYTES;
   }
 
   /** Once, until the document is saved. */

@@ -6,9 +6,9 @@ import { documentGroupOf } from '../../groups/api/group-internals.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Group } from '../../groups/group.ts';
 import { Cursors } from './cursors.ts';
-import { SharedDocument } from './document.ts';
+import { SharedDocument } from './shared-document.ts';
 import { awarenessOf } from './provider-awareness.ts';
-import { Draft } from './provider-draft.ts';
+import { OfflineDraft } from './offline-draft.ts';
 import { ProviderEmitter } from './provider-events.ts';
 
 /** A group, whatever its messages are. */
@@ -39,14 +39,14 @@ export class HearsayProvider extends ProviderEmitter {
   #awareness: Awareness | undefined;
   #cursors: Cursors | undefined;
   /** In place of the document and the cursors, while we are disconnected. */
-  #draft: Draft | undefined;
+  #draft: OfflineDraft | undefined;
   /** As `whenSynced`, since the document last joined the group. */
   #joined: Promise<void>;
   #isConnected = true;
   #isSynced = false;
   #isDestroyed = false;
   /** The last one counts. */
-  #report = {};
+  #latestReport = {};
 
   /**
    * Connects at once. Several providers can share one name. Then their documents stay in step.
@@ -65,7 +65,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.whenSynced = this.#joined = this.#document.attach(doc, this);
     // An app that does not wait for it must not end with an unhandled rejection.
     this.whenSynced.catch(() => undefined);
-    void this.#tellState();
+    void this.#emitState();
     doc.once('destroy', () => this.destroy());
     this.#closed = this.#group.ephemeral$.subscribe({ complete: () => this.destroy() });
     if (isWatched !== false) void this.awareness;
@@ -109,7 +109,7 @@ export class HearsayProvider extends ProviderEmitter {
     if (this.#isDestroyed) return;
     this.#isConnected = true;
     if (this.#draft !== undefined) this.#join(this.#draft);
-    void this.#tellState();
+    void this.#emitState();
   }
 
   /**
@@ -119,7 +119,7 @@ export class HearsayProvider extends ProviderEmitter {
   disconnect(): void {
     this.#isConnected = false;
     this.#isSynced = false;
-    void this.#tellState();
+    void this.#emitState();
   }
 
   /** Disconnects the document, as closing the group or destroying the document does. It stays on disk. */
@@ -133,7 +133,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.disconnect();
   }
 
-  #join(draft: Draft): void {
+  #join(draft: OfflineDraft): void {
     draft.stop();
     this.#draft = undefined;
     this.#document = SharedDocument.in(this.#group, this.#name);
@@ -152,14 +152,14 @@ export class HearsayProvider extends ProviderEmitter {
    * In later turns, so that a listener that the app adds at once hears it. React takes components away and mounts them
    * again in one turn: then nothing has happened.
    */
-  async #tellState(): Promise<void> {
-    const report = (this.#report = {});
+  async #emitState(): Promise<void> {
+    const report = (this.#latestReport = {});
     await Promise.resolve();
-    if (this.#report !== report) return;
+    if (this.#latestReport !== report) return;
     if (!this.#isConnected) {
       if (!this.#isDestroyed && this.#draft === undefined) {
         this.#leave();
-        this.#draft = new Draft(this.#group, this.#name, this.doc);
+        this.#draft = new OfflineDraft(this.#group, this.#name, this.doc);
       }
       this.emit('status', [{ status: 'disconnected', connected: false }]);
       return this.emit('sync', [false]);
@@ -169,7 +169,7 @@ export class HearsayProvider extends ProviderEmitter {
       () => true,
       () => false,
     );
-    if (this.#report !== report || !isSynced) return;
+    if (this.#latestReport !== report || !isSynced) return;
     this.#isSynced = true;
     this.emit('sync', [true]);
     this.emit('synced', [{ synced: true }]);

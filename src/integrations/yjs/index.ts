@@ -5,7 +5,7 @@
 import * as Y from 'yjs';
 import { expectObject } from '../../base/argument-checks.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { SharedDocument } from './document.ts';
+import { SharedDocument } from './shared-document.ts';
 import { expectGroup, HearsayProvider } from './hearsay-provider.ts';
 import type { AnyGroup } from './hearsay-provider.ts';
 

@@ -9,7 +9,7 @@ import { addChat } from './commands/chat.ts';
 import { addConfig } from './commands/config.ts';
 import { addInvites } from './commands/invites.ts';
 import { addLink } from './commands/link.ts';
-import { addMe } from './commands/me.ts';
+import { addMe } from './commands/backup.ts';
 import { addNode } from './commands/node.ts';
 import { addPals } from './commands/pals.ts';
 import { addService } from './commands/service.ts';
@@ -29,7 +29,7 @@ const USAGE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ]);
 
 /** These options need no command. All others are those of `up`. */
-const ALONE: ReadonlySet<string> = new Set(['-h', '--help', '-V', '--version']);
+const GLOBAL_FLAGS: ReadonlySet<string> = new Set(['-h', '--help', '-V', '--version']);
 
 /** Never throws. An error becomes one line on standard error. */
 export async function main(args: readonly string[], terminal: Terminal, simulator?: Simulator): Promise<number> {
@@ -59,7 +59,7 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
  */
 function withCommand(args: readonly string[]): readonly string[] {
   const [first = '--web'] = args;
-  if (!first.startsWith('-') || ALONE.has(first)) return args;
+  if (!first.startsWith('-') || GLOBAL_FLAGS.has(first)) return args;
   return ['up', '--web', ...(process.env['HEARSAY_DIR'] === undefined ? ['--dir', HOME] : []), ...args];
 }
 
@@ -101,11 +101,11 @@ function program(terminal: Terminal, failed: () => void): Command {
 
 function explain(error: unknown): string {
   if (!(error instanceof HearsayError)) return error instanceof Error ? error.message : String(error);
-  return `${PLAIN[error.code]?.(error) ?? error.message} (${error.code})`;
+  return `${CLI_MESSAGES[error.code]?.(error) ?? error.message} (${error.code})`;
 }
 
 /** Messages that name the option which helps. */
-const PLAIN: Partial<Record<ErrorCode, (error: HearsayError) => string>> = {
+const CLI_MESSAGES: Partial<Record<ErrorCode, (error: HearsayError) => string>> = {
   HEARSAY_PORT_IN_USE: ({ field, value }) =>
     `${String(value)} is in use. Choose another ${field === 'port' ? 'port for --web' : '--port'}.`,
   HEARSAY_GROUP_EXISTS: ({ value }) =>

@@ -15,7 +15,7 @@ export class Attacker implements Actor {
   readonly #node: SimulatedNode;
   readonly #random: Random;
   /** All attackers so far. */
-  readonly #gang: readonly OverlayContact[];
+  readonly #attackers: readonly OverlayContact[];
   /** Picks the next node to join. */
   readonly #victim: () => OverlayContact;
   readonly #intervalMs: number;
@@ -31,7 +31,7 @@ export class Attacker implements Actor {
   ) {
     this.#network = network;
     this.#node = node;
-    this.#gang = gang;
+    this.#attackers = gang;
     this.#victim = victim;
     this.#intervalMs = intervalMs;
     this.#random = network.random.fork(`attacker ${node.contact.peer}`);
@@ -102,7 +102,7 @@ export class Attacker implements Actor {
   }
 
   #accomplices(): OverlayContact[] {
-    return sample(this.#gang, MAX_CONTACTS, this.#random);
+    return sample(this.#attackers, MAX_CONTACTS, this.#random);
   }
 
   #send(to: PeerId, message: OverlayMessage): void {

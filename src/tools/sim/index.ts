@@ -6,11 +6,11 @@
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import { expectObject } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
-import type { MessageDelivery, MessageSource, ObservedMessage } from './apps/hearings.ts';
-import type { Simulation } from './apps/town.ts';
-import { among, part, whole } from './checks.ts';
-import { GRAPH_NAMES } from './people/graphs.ts';
-import type { Outcome, ScenarioOptions } from './scenarios/common.ts';
+import type { MessageDelivery, MessageSource, ObservedMessage } from './apps/delivery-log.ts';
+import type { Simulation } from './apps/simulation.ts';
+import { expectOneOf, expectShare, expectInteger } from './option-checks.ts';
+import { GRAPH_NAMES } from './gossip/graphs.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenarios/common.ts';
 import { runRemoval } from './removal/removal.ts';
 import { runAbsence } from './scenarios/absence.ts';
 import { runChurn } from './scenarios/churn.ts';
@@ -41,11 +41,11 @@ export type { RemovalFigures } from './removal/removal.ts';
 export type { ReachFigures } from './scenarios/reach.ts';
 export type { StrangersFigures } from './scenarios/strangers.ts';
 export type { SybilsFigures } from './scenarios/sybils.ts';
-export { GRAPH_NAMES, readEdgeList } from './people/graphs.ts';
-export type { FriendGraph, GraphName } from './people/graphs.ts';
+export { GRAPH_NAMES, readEdgeList } from './gossip/graphs.ts';
+export type { FriendGraph, GraphName } from './gossip/graphs.ts';
 export { simulateApp } from './apps/simulate-app.ts';
-export type { SimulateAppOptions, Simulation } from './apps/town.ts';
-export type { MessageDelivery, MessageSource, ObservedMessage } from './apps/hearings.ts';
+export type { SimulateAppOptions, Simulation } from './apps/simulation.ts';
+export type { MessageDelivery, MessageSource, ObservedMessage } from './apps/delivery-log.ts';
 
 /** @deprecated Use {@link Simulation}, the same type. */
 export type Town<App extends MessageSource> = Simulation<App>;
@@ -78,22 +78,23 @@ export type Scenario = keyof ScenarioFigures;
 
 export type SimulateOptions = Partial<ScenarioOptions>;
 
-const SCENARIOS: { readonly [Name in Scenario]: (options: ScenarioOptions) => Outcome<ScenarioFigures[Name]> } = {
-  overlay: runOverlay,
-  crash: runCrash,
-  'join-storm': runJoinStorm,
-  partition: runPartition,
-  eclipse: runEclipse,
-  churn: runChurn,
-  reach: runReach,
-  pass: runPass,
-  absence: runAbsence,
-  doors: runDoors,
-  keepers: runKeepers,
-  strangers: runStrangers,
-  sybils: runSybils,
-  removal: runRemoval,
-};
+const SCENARIOS: { readonly [Name in Scenario]: (options: ScenarioOptions) => ScenarioOutcome<ScenarioFigures[Name]> } =
+  {
+    overlay: runOverlay,
+    crash: runCrash,
+    'join-storm': runJoinStorm,
+    partition: runPartition,
+    eclipse: runEclipse,
+    churn: runChurn,
+    reach: runReach,
+    pass: runPass,
+    absence: runAbsence,
+    doors: runDoors,
+    keepers: runKeepers,
+    strangers: runStrangers,
+    sybils: runSybils,
+    removal: runRemoval,
+  };
 
 /** The part of a result that all scenarios share. */
 export interface RunFacts<Name extends Scenario = Scenario> {
@@ -157,12 +158,12 @@ const MIN_SURVIVORS = 2;
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for an unknown scenario or an option out of range.
  */
 export function simulate<Name extends Scenario>(scenario: Name, given: SimulateOptions = {}): SimulationResult<Name> {
-  among('scenario', scenario, SCENARIO_NAMES);
+  expectOneOf('scenario', scenario, SCENARIO_NAMES);
   const options = checked(given);
   if (scenario === 'crash') checkSurvivors(options);
   if ((['reach', 'pass', 'absence', 'doors'] as Scenario[]).includes(scenario)) checkPeople(options);
   const startedMs = performance.now();
-  const run: (options: ScenarioOptions) => Outcome<ScenarioFigures[Name]> = SCENARIOS[scenario];
+  const run: (options: ScenarioOptions) => ScenarioOutcome<ScenarioFigures[Name]> = SCENARIOS[scenario];
   const { traceHash, figures } = run(options);
   const elapsedMs = Math.round(performance.now() - startedMs);
   const { nodes, seed } = options;
@@ -174,21 +175,21 @@ function checked(given: SimulateOptions): ScenarioOptions {
   const merged = { ...DEFAULT_SIMULATE_OPTIONS, ...given };
   const options = typeof merged.graph === 'object' ? { ...merged, nodes: merged.graph.length } : merged;
   const { nodes, seed, messages, shares, cycles, attackers, targets, churn, latencyMs, jitter, loss } = options;
-  whole('nodes', nodes, 2, MAX_NODES);
-  whole('seed', seed, 0, 2 ** 32 - 1);
-  whole('messages', messages, 1, MAX_MESSAGES);
-  whole('cycles', cycles, 1, MAX_CYCLES);
+  expectInteger('nodes', nodes, 2, MAX_NODES);
+  expectInteger('seed', seed, 0, 2 ** 32 - 1);
+  expectInteger('messages', messages, 1, MAX_MESSAGES);
+  expectInteger('cycles', cycles, 1, MAX_CYCLES);
   const fitsAttackers = attackers >= 0 && attackers <= MAX_ATTACKERS;
   expect(fitsAttackers, 'attackers', `to be a number from 0 to ${MAX_ATTACKERS}`, attackers);
-  if (targets !== undefined) whole('targets', targets, 1, MAX_NODES);
-  part('churn', churn);
-  part('jitter', jitter);
-  part('loss', loss);
+  if (targets !== undefined) expectInteger('targets', targets, 1, MAX_NODES);
+  expectShare('churn', churn);
+  expectShare('jitter', jitter);
+  expectShare('loss', loss);
   expect(latencyMs?.length === 2, 'latencyMs', 'to be a pair, the lowest and the highest', latencyMs);
-  whole('latencyMs', latencyMs[0], 1, MAX_LATENCY_MS);
-  whole('latencyMs', latencyMs[1], latencyMs[0], MAX_LATENCY_MS);
+  expectInteger('latencyMs', latencyMs[0], 1, MAX_LATENCY_MS);
+  expectInteger('latencyMs', latencyMs[1], latencyMs[0], MAX_LATENCY_MS);
   expect(Array.isArray(options.shares) && shares.length > 0, 'shares', 'to name at least one share', shares);
-  for (const share of shares) part('shares', share);
+  for (const share of shares) expectShare('shares', share);
   return options;
 }
 
@@ -215,22 +216,22 @@ function checkPeople({
   away,
   dialable,
 }: ScenarioOptions): void {
-  if (typeof graph === 'string') among('graph', graph, GRAPH_NAMES);
+  if (typeof graph === 'string') expectOneOf('graph', graph, GRAPH_NAMES);
   if (typeof graph !== 'object' && graph !== 'overlay') {
-    whole('degree', degree, 2, nodes - 1);
+    expectInteger('degree', degree, 2, nodes - 1);
     expect(degree % 2 === 0, 'degree', 'to be even', degree);
   }
-  if (hops !== undefined) whole('hops', hops, 1, MAX_HOPS);
-  among('relay', relay, RELAY_NAMES);
-  among('pass', pass, PASS_NAMES);
+  if (hops !== undefined) expectInteger('hops', hops, 1, MAX_HOPS);
+  expectOneOf('relay', relay, RELAY_NAMES);
+  expectOneOf('pass', pass, PASS_NAMES);
   for (const [field, share] of [
     ['spies', spies],
     ['blackHoles', blackHoles],
     ['away', away],
   ] as const) {
-    part(field, share);
+    expectShare(field, share);
     expect(Math.round(share * nodes) < nodes, field, 'to leave at least one other node', share);
   }
-  whole('linked', linked, 1, MAX_LINKED);
-  part('dialable', dialable);
+  expectInteger('linked', linked, 1, MAX_LINKED);
+  expectShare('dialable', dialable);
 }

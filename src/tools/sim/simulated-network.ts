@@ -9,7 +9,7 @@ import type { OverlayConfig } from '../../network/hyparview/config.ts';
 import type { OverlayContact, OverlayInput, OverlayMessage, OverlayTimer } from '../../network/hyparview/messages.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
-import { Agenda } from './agenda.ts';
+import { EventQueue } from './event-queue.ts';
 import { graphOf } from './graph-stats.ts';
 import type { Graph } from './graph-stats.ts';
 import { Latencies } from './latencies.ts';
@@ -36,7 +36,7 @@ export class SimulatedNetwork {
   readonly trace: TraceHash = new TraceHash();
   readonly #nodes: SimulatedNode[] = [];
   readonly #byPeer = new Map<PeerId, SimulatedNode>();
-  readonly #agenda = new Agenda();
+  readonly #queue = new EventQueue();
   readonly #latencies: Latencies;
   readonly #lossRandom: Random;
   readonly #cutRandom: Random;
@@ -51,7 +51,7 @@ export class SimulatedNetwork {
   }
 
   get nowMs(): number {
-    return this.#agenda.nowMs;
+    return this.#queue.nowMs;
   }
 
   /** Nodes so far, including dead ones. */
@@ -114,12 +114,12 @@ export class SimulatedNetwork {
   }
 
   at(atMs: number, run: () => void): void {
-    this.#agenda.add(atMs, run);
+    this.#queue.add(atMs, run);
   }
 
   /** Runs all events due by `untilMs`, and sets the clock to it. */
   runUntil(untilMs: number): void {
-    this.#agenda.runUntil(untilMs);
+    this.#queue.runUntil(untilMs);
   }
 
   /** The active views of the live nodes that pass the test. Node i of the graph is `nodes[i]`. */

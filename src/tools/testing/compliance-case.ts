@@ -28,19 +28,19 @@ export interface ComplianceCase {
 }
 
 /** The two ends of one connection. */
-export interface Pair {
+export interface ConnectionPair {
   readonly near: Connection;
   readonly far: Connection;
 }
 
-export interface Tools {
+export interface CaseTools {
   readonly transport: Transport;
   listen(address?: string): Promise<Listening>;
   /** Where to listen to get the same address again. */
   again(listening: Listening): string;
   dial(address: string): Promise<Connection>;
   /** Dials a listener made by `listen` and finds the other end. */
-  connect(listening: Listening, signal?: AbortSignal): Promise<Pair>;
+  connect(listening: Listening, signal?: AbortSignal): Promise<ConnectionPair>;
   /** Waits for something that must happen. `what` completes the sentence "Expected …". */
   until(condition: () => boolean, what: string): Promise<void>;
   /** Waits for an attempt to fail with `code`, and returns the error. `what` names the attempt. */
@@ -56,10 +56,10 @@ const DEFAULT_PATIENCE_MS = 60_000;
  * A connection must start to buffer within this many messages: 32 MiB, more than a kernel takes by default (Linux: 4
  * MiB to send, 6 MiB to receive).
  */
-const MOST_FILLING = 512;
+const MAX_FILL_MESSAGES = 512;
 
 /** A case that opens its own connections. */
-export function complianceCase(name: string, body: (tools: Tools) => Promise<void>): ComplianceCase {
+export function complianceCase(name: string, body: (tools: CaseTools) => Promise<void>): ComplianceCase {
   return {
     name,
     run: async (make) => {
@@ -78,7 +78,10 @@ export function complianceCase(name: string, body: (tools: Tools) => Promise<voi
 }
 
 /** A case about one open connection, without listeners yet. */
-export function connectionCase(name: string, body: (tools: Tools & Pair) => Promise<void>): ComplianceCase {
+export function connectionCase(
+  name: string,
+  body: (tools: CaseTools & ConnectionPair) => Promise<void>,
+): ComplianceCase {
   return complianceCase(name, async (tools) => body({ ...tools, ...(await tools.connect(await tools.listen())) }));
 }
 
@@ -86,10 +89,10 @@ function toolsFor(
   { transport, listenAddress, patienceMs }: TransportUnderTest,
   opened: Connection[],
   listenings: Listening[],
-): Tools {
+): CaseTools {
   const accepted = new Map<Listening, Connection[]>();
   const given = new Map<Listening, string>();
-  const { until, settled } = patience(patienceMs ?? DEFAULT_PATIENCE_MS);
+  const { until, settled } = withDeadline(patienceMs ?? DEFAULT_PATIENCE_MS);
   return {
     transport,
     until,
@@ -142,11 +145,11 @@ function codeOf(outcome: unknown): string {
 }
 
 /** Waits with a deadline. Looks again and again, because a transport does not say when its buffer empties. */
-function patience(patienceMs: number): {
-  until: Tools['until'];
+function withDeadline(patienceMs: number): {
+  until: CaseTools['until'];
   settled: <T>(promise: Promise<T>, what: string) => Promise<T>;
 } {
-  const until: Tools['until'] = async (condition, what) => {
+  const until: CaseTools['until'] = async (condition, what) => {
     const deadline = performance.now() + patienceMs;
     while (!condition()) {
       ok(performance.now() < deadline, `Expected ${what}; it did not happen.`);
@@ -204,13 +207,13 @@ export function record(connection: Connection, onMessage?: (recorder: Recorder) 
 export async function fill(
   connection: Connection,
   message: (i: number) => Uint8Array,
-  turns: Tools['turns'],
+  turns: CaseTools['turns'],
 ): Promise<number> {
   let sent = 0;
   const send = (): void => connection.send(message(sent++));
   while (connection.bufferedBytes < MAX_MESSAGE_BYTES) {
     while (connection.bufferedBytes < MAX_MESSAGE_BYTES) {
-      ok(sent < MOST_FILLING, 'bufferedBytes stays low whatever is sent.');
+      ok(sent < MAX_FILL_MESSAGES, 'bufferedBytes stays low whatever is sent.');
       send();
     }
     await turns();

@@ -13,7 +13,7 @@ import {
   numberOf,
   complianceCase,
 } from './compliance-case.ts';
-import type { ComplianceCase, Pair, Tools } from './compliance-case.ts';
+import type { ComplianceCase, ConnectionPair, CaseTools } from './compliance-case.ts';
 
 /**
  * The requirements for a transport, as cases for any test runner. They are independent, so they may run in any order,
@@ -280,7 +280,7 @@ export const transportCompliance: readonly ComplianceCase[] = [
 ];
 
 async function closesOnce(
-  { near, far, until, turns }: Tools & Pair,
+  { near, far, until, turns }: CaseTools & ConnectionPair,
   end: Connection,
   how: 'close' | 'terminate',
 ): Promise<void> {

@@ -2,4 +2,4 @@
 export { friendPage } from './server/friend-page.ts';
 export { showPage } from './server/show-page.ts';
 export type { PageOptions, ShownPage } from './server/show-page.ts';
-export type { ShownApp } from './follow-app.ts';
+export type { ShownApp } from './app-observer.ts';

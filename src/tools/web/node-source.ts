@@ -16,41 +16,48 @@ import { changeRole, leaveGroup } from '../../node/control/role-changes.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
-import type { Diary } from './diary.ts';
-import { AppFollower } from './follow-app.ts';
-import type { ShownApp } from './follow-app.ts';
-import { GroupsFollower } from './follow-groups.ts';
-import { followNode } from './follow-node.ts';
-import { leftOutText } from './group-words.ts';
-import type { Command, Invitation, Me, Reader, SavedBackup, Source } from './lines.ts';
-import type { Names } from './names.ts';
-import { peopleOf, personsOf } from './people.ts';
-import { Picture } from './picture.ts';
-import type { Frame } from './picture.ts';
-import { newTalk } from './talk.ts';
-import { isEditable } from './text-of.ts';
+import type { MessageArchive } from './message-archive.ts';
+import { AppObserver } from './app-observer.ts';
+import type { ShownApp } from './app-observer.ts';
+import { GroupListObserver } from './group-list-observer.ts';
+import { observeNode } from './node-observer.ts';
+import { leftOutText } from './group-texts.ts';
+import type {
+  PageCommand,
+  Invitation,
+  ProfileView,
+  PageListener,
+  BackupDownload,
+  PageSource,
+} from './page-protocol.ts';
+import type { DisplayNames } from './display-names.ts';
+import { personViewsOf, personIdsOf } from './person-views.ts';
+import { ViewModel } from './view-model.ts';
+import type { FixedFields } from './view-model.ts';
+import { autoGroupName } from './default-chat.ts';
+import { isEditable } from './message-text.ts';
 
 /** How often figures and groups are read again, in ms. */
-const LOOK_MS = 2_000;
+const REFRESH_MS = 2_000;
 /** Changes of friends and links come in bursts. */
-const PAUSE_MS = 50;
+const DEBOUNCE_MS = 50;
 
 export interface NodeSourceOptions {
   readonly node: HearsayNode;
   readonly app: ShownApp;
   /** What our user is called, if not as the node says. */
   readonly name?: string;
-  readonly names: Pick<Names, 'of' | 'setNickname' | 'renamed'>;
-  readonly frame?: Pick<Frame, 'beyond' | 'canPractise'>;
+  readonly names: Pick<DisplayNames, 'of' | 'setNickname' | 'renamed'>;
+  readonly frame?: Pick<FixedFields, 'beyond' | 'canPractise'>;
   /** Where a browser finds a page that makes it a friend, if this node serves one. */
   friendPage(): Promise<string | undefined>;
 }
 
-export class NodeSource implements Source {
-  readonly picture: Picture;
+export class NodeSource implements PageSource {
+  readonly model: ViewModel;
   readonly #given: NodeSourceOptions;
-  readonly #app: AppFollower;
-  readonly #groups: GroupsFollower;
+  readonly #app: AppObserver;
+  readonly #groups: GroupListObserver;
   readonly #subscription: Subscription;
   readonly #interval: ReturnType<typeof setInterval>;
   #persons: ReadonlyMap<string, string> = new Map();
@@ -59,29 +66,29 @@ export class NodeSource implements Source {
   readonly #newcomers = new Set<Newcomer>();
   /** The friend whom the user removed last. */
   #parted: Friend | undefined;
-  readonly #answers = new Subject<Extract<Command, { readonly do: 'confirm' }>>();
+  readonly #answers = new Subject<Extract<PageCommand, { readonly do: 'confirm' }>>();
 
   constructor(given: NodeSourceOptions) {
     const { node, app, frame } = given;
     this.#given = given;
-    this.picture = new Picture(
+    this.model = new ViewModel(
       { me: this.#me, app: app.name, canPractise: false, ...frame },
       (peer) => this.#persons.get(peer) ?? peer,
     );
-    this.#app = new AppFollower(node.id, app, this.picture, frame?.beyond !== undefined);
-    this.#groups = new GroupsFollower(node, this.picture);
-    this.#subscription = followNode(node, this.picture);
+    this.#app = new AppObserver(node.id, app, this.model, frame?.beyond !== undefined);
+    this.#groups = new GroupListObserver(node, this.model);
+    this.#subscription = observeNode(node, this.model);
     // Ends with the node, which answers no questions from then on.
     this.#subscription.add(
       merge(node.events$, node.pals.changes$, node.me.devices$, app.config$).subscribe({
-        next: () => this.lookSoon(),
+        next: () => this.refreshSoon(),
         error: () => this.close(),
       }),
     );
-    this.#interval = setInterval(() => void this.#look(), LOOK_MS);
+    this.#interval = setInterval(() => void this.#refresh(), REFRESH_MS);
     // The subscription ends with the node's events, and its children never see them complete.
     this.#subscription.add(() => this.close());
-    void this.#look();
+    void this.#refresh();
   }
 
   /**
@@ -89,16 +96,16 @@ export class NodeSource implements Source {
    * what its user types at once goes there.
    */
   ready(): Promise<void> {
-    return this.#look();
+    return this.#refresh();
   }
 
-  read(reader: Reader): () => void {
-    return this.picture.read(reader);
+  read(reader: PageListener): () => void {
+    return this.model.read(reader);
   }
 
-  /** See {@link AppFollower.remember}. */
-  remember(diary: Diary): void {
-    this.#app.remember(diary);
+  /** See {@link AppObserver.useArchive}. */
+  useArchive(diary: MessageArchive): void {
+    this.#app.useArchive(diary);
   }
 
   close(): void {
@@ -111,13 +118,13 @@ export class NodeSource implements Source {
   }
 
   /** Something changed. */
-  lookSoon(): void {
+  refreshSoon(): void {
     clearTimeout(this.#timer);
     if (this.#subscription.closed) return;
-    this.#timer = setTimeout(() => void this.#look(), PAUSE_MS);
+    this.#timer = setTimeout(() => void this.#refresh(), DEBOUNCE_MS);
   }
 
-  get #me(): Me {
+  get #me(): ProfileView {
     const { node, name = node.name } = this.#given;
     const { backedUpMs, devices, backups } = node.me;
     const [newcomer] = this.#newcomers;
@@ -131,18 +138,18 @@ export class NodeSource implements Source {
     };
   }
 
-  async #look(): Promise<void> {
+  async #refresh(): Promise<void> {
     const { node, app, names } = this.#given;
-    this.#persons = personsOf(node);
-    this.picture.me(this.#me);
+    this.#persons = personIdsOf(node);
+    this.model.me(this.#me);
     const lists = new Map(node.pals.people().map((friend) => [friend.id, friend.lists]));
     const nameOf = (peer: PeerId): string => names.of(peer, lists.get(peer), this.#groups.nameOf(peer));
-    this.picture.people(peopleOf(node, app.name, nameOf));
+    this.model.people(personViewsOf(node, app.name, nameOf));
     this.#app.explainRecent();
-    await this.#groups.look().catch((error: Error) => this.picture.happened(error.message, undefined, true));
+    await this.#groups.refresh().catch((error: Error) => this.model.logActivity(error.message, undefined, true));
   }
 
-  async perform(command: Command): Promise<unknown> {
+  async perform(command: PageCommand): Promise<unknown> {
     const { node, app, names } = this.#given;
     switch (command.do) {
       case 'say':
@@ -159,9 +166,9 @@ export class NodeSource implements Source {
       case 'rename':
         await node.rename(command.name);
         await names.renamed();
-        return this.lookSoon();
+        return this.refreshSoon();
       case 'revoke':
-        return node.me.revoke(command.id).finally(() => this.lookSoon());
+        return node.me.revoke(command.id).finally(() => this.refreshSoon());
       case 'backup':
         return this.#backup();
       case 'link':
@@ -172,7 +179,7 @@ export class NodeSource implements Source {
         return node.me.remove(command.device as PeerId, { now: command.now });
       case 'name':
         await names.setNickname(command.peer as PeerId, command.name);
-        return this.lookSoon();
+        return this.refreshSoon();
       case 'config':
         return app.poke('gossip-config', command.change);
       case 'explain':
@@ -187,7 +194,7 @@ export class NodeSource implements Source {
     }
   }
 
-  async #inGroup(command: Extract<Command, { readonly group: string }>): Promise<unknown> {
+  async #inGroup(command: Extract<PageCommand, { readonly group: string }>): Promise<unknown> {
     const group = await this.#group(command.group);
     switch (command.do) {
       case 'edit':
@@ -239,13 +246,13 @@ export class NodeSource implements Source {
     return this.#given.node.group(name, { create: false });
   }
 
-  async #say({ text, group, files = [] }: Extract<Command, { readonly do: 'say' }>): Promise<void> {
+  async #say({ text, group, files = [] }: Extract<PageCommand, { readonly do: 'say' }>): Promise<void> {
     if (group === undefined) return this.#given.app.poke('say', text);
     await (await this.#group(group)).send(files.length === 0 ? text : { text, files });
   }
 
   /** Its files stay. */
-  async #edit({ group: name, id, text }: Extract<Command, { readonly do: 'edit' }>): Promise<void> {
+  async #edit({ group: name, id, text }: Extract<PageCommand, { readonly do: 'edit' }>): Promise<void> {
     const group = await this.#group(name);
     const { data } = group.history.find((one) => one.id === id) ?? {};
     if (data !== undefined && !isEditable(data))
@@ -259,18 +266,18 @@ export class NodeSource implements Source {
   /** Asks on all pages, about one newcomer after the other. */
   async #confirm(newcomer: Newcomer): Promise<boolean> {
     this.#newcomers.add(newcomer);
-    this.lookSoon();
+    this.refreshSoon();
     // Somebody else may have another link of the user, and wait at the same time.
     const answer$ = this.#answers.pipe(filter(({ code }) => code === newcomer.code));
     const answer = await firstValueFrom(answer$, { defaultValue: undefined });
     this.#newcomers.delete(newcomer);
-    this.lookSoon();
+    this.refreshSoon();
     return answer?.isOurs === true;
   }
 
-  async #backup(): Promise<SavedBackup> {
+  async #backup(): Promise<BackupDownload> {
     const { words, data, leftOut = [] } = await this.#given.node.me.backup();
-    this.lookSoon();
+    this.refreshSoon();
     return { words, data: Buffer.from(data).toString('base64'), leftOut: leftOutText(leftOut) };
   }
 
@@ -279,10 +286,10 @@ export class NodeSource implements Source {
     people,
     befriend,
     anyMember,
-  }: Extract<Command, { readonly do: 'invite' }>): Promise<Invitation> {
+  }: Extract<PageCommand, { readonly do: 'invite' }>): Promise<Invitation> {
     const { node } = this.#given;
     if (group === undefined) return this.#invitation(await node.pals.invite({ people }));
-    const talk = await (group === '' ? node.group(newTalk(Date.now())) : this.#group(group));
+    const talk = await (group === '' ? node.group(autoGroupName(Date.now())) : this.#group(group));
     const link = await talk.invite({ people, befriend, anyMember });
     return { ...(await this.#invitation(link)), ...(namesOthers(link) && { namesOthers: true }) };
   }

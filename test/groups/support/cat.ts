@@ -5,14 +5,14 @@ import type { KeeperSync } from '../../../src/groups/keepers/client/keeper-sync.
 import type { PeerId } from '../../../src/base/ids.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../../../src/groups/keepers/server/wire.ts';
 import { hashOfItem } from '../../../src/groups/keepers/server/item-hash.ts';
-import { KeeperCircle, HonestKeeper } from '../../../src/tools/sim/keepers/circle.ts';
-import type { Codec } from '../../../src/tools/sim/keepers/circle.ts';
+import { KeeperNetwork, HonestKeeper } from '../../../src/tools/sim/keepers/keeper-network.ts';
+import type { KeeperCodec } from '../../../src/tools/sim/keepers/keeper-network.ts';
 import type { Member } from './circle.ts';
 
 const CAT = 'c'.repeat(64) as PeerId;
 
 export class Cat {
-  readonly #shelves = new HonestKeeper(new KeeperCircle({ hashOf: hashOfItem } as Codec), CAT);
+  readonly #shelves = new HonestKeeper(new KeeperNetwork({ hashOf: hashOfItem } as KeeperCodec), CAT);
   readonly letters: { readonly to: PeerId; readonly bytes: Uint8Array }[] = [];
   /** Members who are no friends of hers. */
   readonly strangers = new Set<Member>();

@@ -3,11 +3,11 @@ import type { PeerId } from '../../../src/base/ids.ts';
 import { isKeeperStoreState } from '../../../src/groups/keepers/server/wire.ts';
 import type { Put, KeeperStoreState } from '../../../src/groups/keepers/server/wire.ts';
 import type { Random } from '../../../src/base/random.ts';
-import type { HonestKeeper, KeeperEnd } from '../../../src/tools/sim/keepers/circle.ts';
+import type { HonestKeeper, KeeperEndpoint } from '../../../src/tools/sim/keepers/keeper-network.ts';
 
 const REASONS = ['behind', 'full', 'forbidden', 'failed', 'overloaded'];
 
-export class LyingKeeper implements KeeperEnd {
+export class LyingKeeper implements KeeperEndpoint {
   readonly #honest: HonestKeeper;
   readonly #random: Random;
   /** What it has said before, to say it again. */

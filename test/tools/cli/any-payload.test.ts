@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { createNode } from '../../../src/index.ts';
 import type { Group } from '../../../src/index.ts';
 import { jsonOf } from '../../../src/base/util/payload-text.ts';
-import { FollowedGroup } from '../../../src/tools/web/followed-group.ts';
-import { Picture } from '../../../src/tools/web/picture.ts';
+import { GroupObserver } from '../../../src/tools/web/group-observer.ts';
+import { ViewModel } from '../../../src/tools/web/view-model.ts';
 import { next } from '../../support/nodes.ts';
 import { run } from './command.ts';
 import { newDir } from './processes.ts';
@@ -39,9 +39,9 @@ const { payload } = fc.letrec((tie) => ({
   ),
 }));
 
-function show(group: Group): Picture {
-  const picture = new Picture({ me: { id: 'ann', name: 'Ann', devices: [] }, app: 'gossip', canPractise: false });
-  new FollowedGroup(group, picture).follow({ next: () => undefined, complete: () => undefined }).unsubscribe();
+function show(group: Group): ViewModel {
+  const picture = new ViewModel({ me: { id: 'ann', name: 'Ann', devices: [] }, app: 'gossip', canPractise: false });
+  new GroupObserver(group, picture).follow({ next: () => undefined, complete: () => undefined }).unsubscribe();
   return picture;
 }
 

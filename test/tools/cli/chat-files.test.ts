@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { ReceivedFiles, textOf } from '../../../src/tools/cli/chat/files.ts';
+import { ReceivedFiles, textOf } from '../../../src/tools/cli/chat/received-files.ts';
 import type { Attachment } from '../../../src/groups/files/attachment.ts';
 import type { ChatGroup } from '../../../src/node/control/chat-group.ts';
 
@@ -33,7 +33,7 @@ test('saving puts each file into the folder once, and replaces nothing there', a
   writeFileSync(source, 'pixels');
   writeFileSync(join(dir, 'view.jpg'), 'mine');
   const files = filesOf(() => Promise.resolve(source));
-  expect([files.hear('no file'), files.hear({ photo })]).toEqual([false, true]);
+  expect([files.collect('no file'), files.collect({ photo })]).toEqual([false, true]);
   expect([await save(files), await save(files)]).toEqual([
     [`Saved ${join(dir, 'view (2).jpg')}`],
     ['There is no new file.'],
@@ -49,7 +49,7 @@ test('a file that could not be saved holds up no other, and is saved the next ti
   const find: ChatGroup['find'] = ({ name }) =>
     isLate && name === 'film.mp4' ? Promise.reject(new Error('not here yet')) : Promise.resolve(source);
   const files = filesOf(find);
-  files.hear([
+  files.collect([
     { ...photo, name: 'film.mp4' },
     { ...photo, name: 'sea.jpg' },
   ]);
@@ -65,8 +65,8 @@ test('files that are here are saved before one that is missing, also under a nam
   const late = new Promise<string>((resolve) => (arrive = () => resolve(source)));
   const isHere = ({ name }: Attachment): boolean => name !== 'late.mp4';
   const files = filesOf((file) => (isHere(file) ? Promise.resolve(source) : late), isHere);
-  files.hear({ ...photo, name: 'late.mp4' });
-  files.hear({ ...photo, name: `${'🎉'.repeat(70)}.jpg` });
+  files.collect({ ...photo, name: 'late.mp4' });
+  files.collect({ ...photo, name: `${'🎉'.repeat(70)}.jpg` });
   const lines: string[] = [];
   await files.save(dir, (line) => {
     lines.push(line);
@@ -81,6 +81,6 @@ test('files that are here are saved before one that is missing, also under a nam
 
 test('saving says how many files it leaves out', async () => {
   const files = filesOf(() => Promise.reject(new Error('not here')));
-  for (let i = 0; i < 103; i += 1) files.hear(photo);
+  for (let i = 0; i < 103; i += 1) files.collect(photo);
   expect((await save(files))[0]).toBe('/save takes the latest 100 files, and leaves out 3.');
 });

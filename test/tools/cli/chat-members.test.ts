@@ -1,13 +1,13 @@
 /** `/mute`, `/remove` and `/leave` in a chat, on real groups. */
 import { expect, test } from '@jest/globals';
-import { MemberCommands } from '../../../src/tools/cli/chat/members.ts';
+import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
 import { enter } from '../../../src/node/control/chat-group.ts';
 import { Friends, people } from '../../groups/support/friends.ts';
 
 async function typing(node: HearsayNode, group: Group<string>): Promise<(line: string) => Promise<string | undefined>> {
   const commands = new MemberCommands(await enter(node, 'trip'));
-  return (line) => commands.obey(line.split(' ')[0]!, line.split(' ')[1] ?? '', group.people);
+  return (line) => commands.run(line.split(' ')[0]!, line.split(' ')[1] ?? '', group.people);
 }
 
 test('a removal asks first, and warns of members who are away before it goes ahead', async () => {

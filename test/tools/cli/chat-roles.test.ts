@@ -1,7 +1,7 @@
 /** The commands about roles in a chat, on real groups. */
 import { expect, test } from '@jest/globals';
-import { MemberCommands } from '../../../src/tools/cli/chat/members.ts';
-import { RoleCommands } from '../../../src/tools/cli/chat/roles.ts';
+import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
+import { RoleCommands } from '../../../src/tools/cli/chat/role-commands.ts';
 import { enter } from '../../../src/node/control/chat-group.ts';
 import { rankedGroup, rolesAt, startAll, stopAll } from '../../groups/roles/ranked.ts';
 import { Timed } from '../../groups/support/timed.ts';
@@ -11,10 +11,10 @@ import type { Device } from '../../groups/support/timed.ts';
 async function chatAt(world: Timed, { node, trip }: Device): Promise<(line?: string) => Promise<string>> {
   const room = await enter(node, 'trip');
   const [roles, members, said] = [new RoleCommands(room), new MemberCommands(room), [] as string[]];
-  room.news$.subscribe((news) => news.type === 'people' && said.push(...roles.hear(news)));
+  room.news$.subscribe((news) => news.type === 'people' && said.push(...roles.update(news)));
   return async (line = '') => {
     const [command = '', about = ''] = line.split(' ');
-    const answers = Promise.all([members.obey(command, about, trip.people), roles.obey(command, about)]);
+    const answers = Promise.all([members.run(command, about, trip.people), roles.run(command, about)]);
     const all = await world.until(answers).catch((error: Error) => [error.message]);
     await world.settle(6_000);
     return [...all, ...said.splice(0)].filter(Boolean).join(' | ');

@@ -13,8 +13,8 @@ test('a change is applied with the other settings, and a bad one changes nothing
     'up',
     settingsAgent(FIRST, async (next) => void applied.push(next), {
       linked: () => [],
-      shown: () => [],
-      heard: () => undefined,
+      shared: () => [],
+      received: () => undefined,
     }),
   );
   await app.poke('gossip-config', { update: 'all' });

@@ -1,6 +1,6 @@
 /** Where the page puts people. */
 import { expect, test } from '@jest/globals';
-import { plan } from '../../../src/tools/web/page/graph/layout.ts';
+import { layOut } from '../../../src/tools/web/page/graph/layout.ts';
 import type { Spot } from '../../../src/tools/web/page/graph/layout.ts';
 
 const friends = (count: number): readonly string[] => Array.from({ length: count }, (_, i) => `friend-${i}`);
@@ -11,7 +11,7 @@ test.each([
   { count: 14, width: 860, height: 440 },
   { count: 6, width: 344, height: 400 },
 ])('$count friends on $width x $height are all in the picture, and can be told apart', ({ count, width, height }) => {
-  const { spots } = plan({ me: 'me', friends: friends(count), ties: [] }, width, height, 3);
+  const { spots } = layOut({ me: 'me', friends: friends(count), ties: [] }, width, height, 3);
   const all = [...spots.values()];
   expect(all).toHaveLength(count + 1);
   for (const { x, y } of all) {
@@ -23,7 +23,7 @@ test.each([
 });
 
 test('a friend of two friends stands one hop further, once', () => {
-  const { spots } = plan(
+  const { spots } = layOut(
     {
       me: 'me',
       friends: ['bob', 'cat'],

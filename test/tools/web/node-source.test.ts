@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { defineMarks, peerId, withGossip } from '../../../src/index.ts';
 import type { HearsayNode } from '../../../src/index.ts';
-import type { Invitation, Me } from '../../../src/tools/web/lines.ts';
+import type { Invitation, ProfileView } from '../../../src/tools/web/page-protocol.ts';
 import { NodeSource } from '../../../src/tools/web/node-source.ts';
 import { Friends, people } from '../../groups/support/friends.ts';
 
@@ -41,7 +41,7 @@ test('a yes lets in the device whose code the page shows, and no other one that 
   const friends = new Friends();
   const laptop = await friends.node('Ann');
   const source = await sourceOf(laptop);
-  const asked = new Promise<Me['newcomer']>((resolve) =>
+  const asked = new Promise<ProfileView['newcomer']>((resolve) =>
     source.read((line) => line.is === 'me' && line.me.newcomer !== undefined && resolve(line.me.newcomer)),
   );
   const joining: Promise<string>[] = [];

@@ -1,20 +1,23 @@
 /** What the page knows of people. */
 import { expect, test } from '@jest/globals';
-import type { Person } from '../../../src/tools/web/lines.ts';
-import { friendOf, isUp, nameOf, take } from '../../../src/tools/web/page/state.ts';
+import type { PersonView } from '../../../src/tools/web/page-protocol.ts';
+import { friendOf, isUp, nameOf, applyUpdate } from '../../../src/tools/web/page/state.ts';
 
 test('a friend with several devices is the same one in a group, which names any of them', () => {
-  const bob = { id: 'laptop', devices: ['laptop', 'phone'], name: 'Bob', relation: 'friend' } as unknown as Person;
-  take({ is: 'people', people: [bob] });
+  const bob = { id: 'laptop', devices: ['laptop', 'phone'], name: 'Bob', relation: 'friend' } as unknown as PersonView;
+  applyUpdate({ is: 'people', people: [bob] });
   const people = [{ id: 'phone', name: 'Robert', me: false, online: true }];
-  take({ is: 'groups', groups: [{ name: 'trip', people }] });
+  applyUpdate({ is: 'groups', groups: [{ name: 'trip', people }] });
   expect([friendOf('phone'), nameOf('phone'), friendOf('tablet')]).toEqual([bob, 'Bob', undefined]);
 });
 
 test('a friend is here for the whole page, or away: as long as a group sees one without a link, they are here', () => {
-  const bob = { id: 'laptop', devices: ['laptop', 'phone'], name: 'Bob', relation: 'friend' } as unknown as Person;
+  const bob = { id: 'laptop', devices: ['laptop', 'phone'], name: 'Bob', relation: 'friend' } as unknown as PersonView;
   const isHere = [true, false].map((online) => {
-    take({ is: 'groups', groups: [{ name: 'trip', people: [{ id: 'phone', name: 'Bob', me: false, online }] }] });
+    applyUpdate({
+      is: 'groups',
+      groups: [{ name: 'trip', people: [{ id: 'phone', name: 'Bob', me: false, online }] }],
+    });
     return isUp(bob);
   });
   expect(isHere).toEqual([true, false]);

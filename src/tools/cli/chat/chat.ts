@@ -10,21 +10,21 @@ import { enter } from '../../../node/control/chat-group.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import type { ChatGroup, ChatInvite, ChatUpdate, ChatPeople } from '../../../node/control/chat-group.ts';
 import { createNode } from '../../../node/create-node.ts';
-import { allFriendsText, eventText } from '../../web/group-words.ts';
+import { allFriendsText, eventText } from '../../web/group-texts.ts';
 import { HOME } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
-import { ask, follow, isRunning } from '../client.ts';
+import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen.ts';
-import { keepName, nameIn } from '../name.ts';
+import { saveName, readName } from '../display-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print, printable, styled } from '../terminal.ts';
 import type { Style, Terminal } from '../terminal.ts';
-import { encodingWarning, expectWholeLine } from '../text-file.ts';
-import { ReceivedFiles, textOf } from './files.ts';
-import { MemberCommands } from './members.ts';
-import { ROLE_COMMANDS, RoleCommands } from './roles.ts';
+import { encodingWarning, expectWholeLine } from '../text-input.ts';
+import { ReceivedFiles, textOf } from './received-files.ts';
+import { MemberCommands } from './member-commands.ts';
+import { ROLE_COMMANDS, RoleCommands } from './role-commands.ts';
 import { Screen } from './screen.ts';
-import { whenOf } from './when.ts';
+import { formatTime } from './format-time.ts';
 
 export interface ChatOptions extends CommonOptions {
   readonly port: number;
@@ -44,7 +44,7 @@ const INVITE = /^\/invite(?: +(\d+))?( +guests?)?( +direct)?$/;
 /** On a terminal, whatever looks like a command is none of the others' business, also with a typo. */
 const COMMAND = /^\/(\w+)\b *(.*)$/;
 /** What a shell acts on, also between quotes. A friend chose the name of the group. */
-const ACTIVE = /["$`\\]/;
+const SHELL_SPECIAL = /["$`\\]/;
 /** Whoever was silent for so long sees when the next message was written, in ms (our choice). */
 const GAP_MS: number = 60 * 60 * 1_000;
 /** How long the first line of a pipe waits for a friend to come online. The same as in `hearsay up --stdin`. */
@@ -52,7 +52,7 @@ const FIRST_FRIEND_MS = 10_000;
 /** How long the end of a pipe waits until friends who are online have its lines (our choice). */
 const RECEIPTS_MS = 10_000;
 /** How long the command waits for its own node (our choice). */
-const PATIENCE_MS = 5_000;
+const NODE_TIMEOUT_MS = 5_000;
 
 /**
  * @param place the name of a group, or an invite to one
@@ -65,18 +65,24 @@ export async function chat(place: string, options: ChatOptions, terminal: Termin
     note(terminal, `Using the node that is running in ${dir} already, with its name and port.`);
     if (groupProtocol !== undefined) note(terminal, 'Its own --group-protocol applies to new groups, too.');
     const { addresses } = (await ask(dir, { do: 'status' })) as NodeStatus;
-    return new Talk(await roomOf(dir, place, as), addresses, 0, options, terminal).run();
+    return new ChatSession(await roomOf(dir, place, as), addresses, 0, options, terminal).run();
   }
   const node = await createNode({
     dir,
-    name: name ?? (await nameIn(dir)),
+    name: name ?? (await readName(dir)),
     ...(await listenOptions(hostAlias, 'ws', port)),
     ...pageForFriends(),
     ...(groupProtocol !== undefined && { groupProtocol }),
   });
   try {
-    await keepName(dir, name);
-    return await new Talk(await enter(node, place, as), node.addresses, FIRST_FRIEND_MS, options, terminal).run();
+    await saveName(dir, name);
+    return await new ChatSession(
+      await enter(node, place, as),
+      node.addresses,
+      FIRST_FRIEND_MS,
+      options,
+      terminal,
+    ).run();
   } finally {
     await node.close();
   }
@@ -109,11 +115,11 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
   };
 }
 
-class Talk {
+class ChatSession {
   readonly #room: ChatGroup;
   /** Of the node. */
   readonly #addresses: readonly string[];
-  readonly #patienceMs: number;
+  readonly #firstFriendMs: number;
   readonly #dir: string;
   readonly #json: true | undefined;
   readonly #terminal: Terminal;
@@ -125,11 +131,11 @@ class Talk {
   /** Lines that were sent and have not come back yet. */
   readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
   /** Those who have yet to confirm our lines. */
-  readonly #lacking$ = new BehaviorSubject<readonly string[]>([]);
+  readonly #unconfirmed$ = new BehaviorSubject<readonly string[]>([]);
   #screen: Screen | undefined;
   /** When the last message on the screen was written. */
   #lastMs = Infinity;
-  #isFine = true;
+  #isOk = true;
   #hasSent = false;
 
   /** @param patienceMs how long the first line of a pipe waits for a friend to come online */
@@ -145,7 +151,7 @@ class Talk {
     this.#files = new ReceivedFiles(room);
     this.#members = new MemberCommands(room);
     this.#roles = new RoleCommands(room);
-    this.#patienceMs = patienceMs;
+    this.#firstFriendMs = patienceMs;
     this.#dir = dir;
     this.#json = json;
     this.#terminal = terminal;
@@ -155,21 +161,21 @@ class Talk {
   async run(): Promise<boolean> {
     this.#welcome();
     const news = this.#room.news$.subscribe({
-      next: (one) => this.#hear(one),
+      next: (one) => this.#onUpdate(one),
       error: (error: Error) => this.#fail(error),
     });
     await this.#until(this.#people$, (people) => people.length > 0);
     const screen = new Screen(this.#terminal, promptOf(this.#room.me));
     this.#screen = screen;
-    if (!screen.isTerminal) news.add(this.#room.lacking$?.subscribe((names) => this.#lacking$.next(names)));
+    if (!screen.isTerminal) news.add(this.#room.lacking$?.subscribe((names) => this.#unconfirmed$.next(names)));
     screen.lines.on('SIGINT', () => this.#shutdown.request());
     void this.#shutdown.requested.then(() => screen.lines.close());
     const invited = this.#people$.value.length === 1 ? this.#invite() : undefined;
-    await this.#sayInput(screen);
+    await this.#sendInput(screen);
     await invited;
     await this.#until(this.#sent$, (sent) => sent.length === 0);
     if (!screen.isTerminal && this.#hasSent) await this.#awaitReceipts();
-    if (!screen.isTerminal && this.#patienceMs > 0 && this.#people$.value.length === 1)
+    if (!screen.isTerminal && this.#firstFriendMs > 0 && this.#people$.value.length === 1)
       this.#note(
         `Nobody else is in "${this.#room.name}" yet, and the invite ended with this command. What you said is saved. Run it without a pipe, and stay until a friend has come.`,
         'yellow',
@@ -178,15 +184,15 @@ class Talk {
     this.#shutdown.close();
     // An open standard input would keep the process running.
     this.#terminal.input.destroy();
-    return this.#isFine;
+    return this.#isOk;
   }
 
   /** Our node ends with the pipe, and friends who are online would get the rest only at its next start. */
   async #awaitReceipts(): Promise<void> {
-    await this.#until(this.#lacking$, (names) => names.length === 0, RECEIPTS_MS);
-    const names = this.#lacking$.value;
+    await this.#until(this.#unconfirmed$, (names) => names.length === 0, RECEIPTS_MS);
+    const names = this.#unconfirmed$.value;
     if (names.length === 0 || this.#shutdown.isRequested) return;
-    this.#isFine = false;
+    this.#isOk = false;
     this.#note(
       `Not confirmed by ${names.join(', ')}. What you said is saved, and goes out the next time you are here.`,
       'yellow',
@@ -194,7 +200,7 @@ class Talk {
   }
 
   /** Waits, but not for ever. */
-  async #until<T>(values$: Observable<T>, fits: (value: T) => boolean, patienceMs = PATIENCE_MS): Promise<void> {
+  async #until<T>(values$: Observable<T>, fits: (value: T) => boolean, patienceMs = NODE_TIMEOUT_MS): Promise<void> {
     await firstValueFrom(merge(values$.pipe(filter(fits)), timer(patienceMs), this.#shutdown.requested));
   }
 
@@ -203,33 +209,33 @@ class Talk {
     if (entered === 'new') this.#note(`"${name}" is a new group.`);
     if (entered === 'invited')
       this.#note(
-        `You are in. Next time, run${ACTIVE.test(name) ? ' the same line.' : `: ${commandFor(name, this.#dir)}`}`,
+        `You are in. Next time, run${SHELL_SPECIAL.test(name) ? ' the same line.' : `: ${commandFor(name, this.#dir)}`}`,
       );
   }
 
-  async #sayInput(screen: Screen): Promise<void> {
+  async #sendInput(screen: Screen): Promise<void> {
     let firstFriend: Promise<void> | undefined;
     for await (const text of screen.lines) {
       // A pipe may end at once, and our node with it. So its first line waits until somebody can take it.
       if (!screen.isTerminal)
         await (firstFriend ??= this.#until(
           this.#people$,
-          (people) => people.length === 1 || people.some(isHere),
-          this.#patienceMs,
+          (people) => people.length === 1 || people.some(isOtherOnline),
+          this.#firstFriendMs,
         ));
       if (this.#shutdown.isRequested) return;
       const [isInvite, people = '1', guests, direct] = INVITE.exec(text) ?? [];
       if (isInvite !== undefined)
         await this.#invite(Number(people), !screen.isTerminal, guests !== undefined, direct !== undefined);
-      else if (screen.isTerminal && COMMAND.test(text)) void this.#obey(text);
-      else if (text !== '') await this.#say(screen.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
+      else if (screen.isTerminal && COMMAND.test(text)) void this.#runCommand(text);
+      else if (text !== '') await this.#send(screen.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
       screen.prompt();
     }
   }
 
-  async #say(text: string): Promise<void> {
-    this.#members.forgetQuestion();
-    this.#roles.forgetQuestion();
+  async #send(text: string): Promise<void> {
+    this.#members.cancelConfirmation();
+    this.#roles.cancelConfirmation();
     this.#sent$.next([...this.#sent$.value, text]);
     try {
       expectWholeLine(text);
@@ -239,17 +245,17 @@ class Talk {
       if (warning !== undefined) this.#note(warning, 'yellow');
     } catch (error) {
       this.#sent$.next(this.#sent$.value.slice(0, -1));
-      this.#isFine = false;
+      this.#isOk = false;
       this.#note(`Not sent: ${(error as Error).message}`, 'yellow');
     }
   }
 
   /** Somebody may go on typing, since a file can take long. */
-  async #obey(text: string): Promise<void> {
+  async #runCommand(text: string): Promise<void> {
     const [, command = '', about = ''] = COMMAND.exec(text)!;
     try {
       // Both get each command, since any other one ends a question.
-      const answers = [this.#members.obey(command, about, this.#people$.value), this.#roles.obey(command, about)];
+      const answers = [this.#members.run(command, about, this.#people$.value), this.#roles.run(command, about)];
       const answer = (await Promise.all(answers)).find((one) => one !== undefined);
       if (answer === '') return;
       if (answer !== undefined) this.#note(answer);
@@ -294,21 +300,21 @@ class Talk {
       this.#note(page);
     } catch (error) {
       // A script that asked for an invite has to learn that it got none.
-      this.#isFine &&= !isAsked;
+      this.#isOk &&= !isAsked;
       this.#note((error as Error).message, 'yellow');
     }
   }
 
-  #hear(news: ChatUpdate): void {
-    if (news.type === 'people') return this.#notice(news);
+  #onUpdate(news: ChatUpdate): void {
+    if (news.type === 'people') return this.#onPeople(news);
     if (news.type === 'event') return this.#warn(news.event);
     const { from, data } = news;
-    if (news.type !== 'message') return this.#correct(news);
+    if (news.type !== 'message') return this.#printCorrection(news);
     const [sent, ...others] = this.#sent$.value;
     const isSent = from.me && sent === data;
     if (isSent) this.#sent$.next(others);
-    this.#tellTime(news.at);
-    const hasFiles = !from.me && this.#files.hear(data);
+    this.#printTime(news.at);
+    const hasFiles = !from.me && this.#files.collect(data);
     // On a terminal, the user has typed it there.
     if (!isSent || this.#screen?.isTerminal !== true)
       this.#print(news, `${styled(this.#terminal.output, 'bold', printable(from.name))}: ${printable(textOf(data))}`);
@@ -324,7 +330,7 @@ class Talk {
   }
 
   /** What stands on the screen stays there. */
-  #correct(news: Extract<ChatUpdate, Message>): void {
+  #printCorrection(news: Extract<ChatUpdate, Message>): void {
     const { id, name } = news.from;
     // All that a muted person said is gone at once.
     if (this.#people$.value.some((person) => person.id === id && person.muted)) return;
@@ -333,28 +339,29 @@ class Talk {
   }
 
   /** After a while, "I am at the door" needs a time. */
-  #tellTime(at: number): void {
+  #printTime(at: number): void {
     const lastMs = Math.min(this.#lastMs, Date.now());
     this.#lastMs = at;
-    if (Math.abs(at - lastMs) > GAP_MS) this.#note(whenOf(at, Date.now()));
+    if (Math.abs(at - lastMs) > GAP_MS) this.#note(formatTime(at, Date.now()));
   }
 
   /** Tells who comes and goes, and whose role has changed. */
-  #notice(news: ChatPeople): void {
+  #onPeople(news: ChatPeople): void {
     const { people } = news;
-    for (const line of this.#roles.hear(news)) if (!this.#members.isLeaving) this.#note(line);
-    const before = new Set(this.#people$.value.filter(isHere).map(({ id }) => id));
+    for (const line of this.#roles.update(news)) if (!this.#members.isLeaving) this.#note(line);
+    const before = new Set(this.#people$.value.filter(isOtherOnline).map(({ id }) => id));
     for (const person of people)
-      if (isHere(person) !== before.has(person.id)) this.#note(`${person.name} is ${isHere(person) ? 'here' : 'gone'}`);
+      if (isOtherOnline(person) !== before.has(person.id))
+        this.#note(`${person.name} is ${isOtherOnline(person) ? 'here' : 'gone'}`);
     this.#people$.next(people);
     const me = people.find((person) => person.me);
-    if (me !== undefined) this.#screen?.ask(promptOf(me.name));
+    if (me !== undefined) this.#screen?.setPrompt(promptOf(me.name));
   }
 
   /** The node has ended. */
   #fail({ message }: Error): void {
     if (this.#members.isLeaving) return;
-    this.#isFine = false;
+    this.#isOk = false;
     this.#note(message, 'yellow');
     this.#shutdown.request();
   }
@@ -382,7 +389,7 @@ function promptOf(name: string): string {
   return `${name}: `;
 }
 
-function isHere({ me, online }: Person): boolean {
+function isOtherOnline({ me, online }: Person): boolean {
   return online && !me;
 }
 

@@ -2,7 +2,7 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline';
 import type { Interface } from 'node:readline';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-file.ts';
+import { textStream } from '../text-input.ts';
 
 export class Screen {
   /** What the user types. */
@@ -33,7 +33,7 @@ export class Screen {
   }
 
   /** Puts other words before what the user types. */
-  ask(prompt: string): void {
+  setPrompt(prompt: string): void {
     if (this.lines.getPrompt() === prompt) return;
     this.lines.setPrompt(prompt);
     this.prompt();

@@ -9,7 +9,7 @@ import { DEFAULT_GOSSIP_CONFIG } from '../../../wrapper/config.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
-import { ask } from '../client.ts';
+import { ask } from '../control-client.ts';
 import { UP } from '../../../node/control/port.ts';
 import type { ConfigTarget } from '../../../node/control/protocol.ts';
 import { print, printable } from '../terminal.ts';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
 import { homeDirOption, jsonOption, parseNumber } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
-import { ask } from '../client.ts';
+import { ask } from '../control-client.ts';
 import { showCode } from '../qr-code.ts';
 import { note, print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';

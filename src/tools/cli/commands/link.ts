@@ -11,15 +11,15 @@ import { DeviceLinkPrompts } from '../../../node/control/device-link-prompts.ts'
 import type { LinkAnswer, DeviceLinkUpdate } from '../../../node/control/device-link-prompts.ts';
 import { hostOption, homeDirOption, jsonOption, portOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
-import { ask, follow, isRunning } from '../client.ts';
+import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen.ts';
-import { keepName, nameIn } from '../name.ts';
+import { saveName, readName } from '../display-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-file.ts';
-import { whatIsHere } from './me.ts';
+import { textStream } from '../text-input.ts';
+import { newDeviceText } from './backup.ts';
 
 interface LinkOptions extends CommonOptions {
   readonly port: number;
@@ -43,24 +43,24 @@ export function addLink(program: Command, terminal: Terminal): void {
     .addOption(homeDirOption())
     .addOption(jsonOption())
     .action((link: string | undefined, options: LinkOptions) =>
-      link === undefined ? takeIn(options, terminal) : join(link, options, terminal),
+      link === undefined ? admitDevice(options, terminal) : join(link, options, terminal),
     );
 }
 
 async function join(link: string, { dir }: LinkOptions, terminal: Terminal): Promise<void> {
   const show = (code: string): void => note(terminal, `Say yes on the other device if it shows ${code}, too.`);
   await using node = await createNode({ dir, listen: false, link, showCode: show });
-  await keepName(dir, node.name);
-  note(terminal, whatIsHere(node, dir));
+  await saveName(dir, node.name);
+  note(terminal, newDeviceText(node, dir));
 }
 
-async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Terminal): Promise<void> {
+async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal: Terminal): Promise<void> {
   const shutdown = new Shutdown(terminal);
   const lines = createInterface({ input: textStream(terminal.input) });
   const asks = (linking: Linkable): Promise<boolean> => {
     const answered$ = linking
       .open()
-      .pipe(concatMap((news) => hear(news as DeviceLinkUpdate, linking, lines, json, terminal)));
+      .pipe(concatMap((news) => onLinkUpdate(news as DeviceLinkUpdate, linking, lines, json, terminal)));
     return firstValueFrom(merge(answered$, from(shutdown.requested).pipe(map(() => false))));
   };
   try {
@@ -74,7 +74,7 @@ async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Ter
       return;
     }
     const listens = await listenOptions(hostAlias, 'ws', port);
-    await using node = await createNode({ dir, name: await nameIn(dir), ...listens, ...pageForFriends() });
+    await using node = await createNode({ dir, name: await readName(dir), ...listens, ...pageForFriends() });
     const linking = new DeviceLinkPrompts(node.me);
     const { addresses } = node;
     const own = { addresses, open: () => linking.open(), answer: (answer: LinkAnswer) => linking.answer(answer) };
@@ -90,7 +90,7 @@ async function takeIn({ dir, port, hostAlias, json }: LinkOptions, terminal: Ter
 }
 
 /** Emits `true` once a device is in. */
-async function* hear(
+async function* onLinkUpdate(
   news: DeviceLinkUpdate,
   linking: Linkable,
   lines: Interface,

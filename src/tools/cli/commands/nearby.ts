@@ -5,10 +5,10 @@ import type { Command } from 'commander';
 import type { Greeted, NearbyPerson } from '../../../network/nearby/nearby-types.ts';
 import { homeDirOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
-import { ask } from '../client.ts';
+import { ask } from '../control-client.ts';
 import { line, note, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-file.ts';
+import { textStream } from '../text-input.ts';
 
 const POLL_MS = 1_000;
 

@@ -6,7 +6,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { openIdentity } from '../../../transport/identity.ts';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
-import { ask, startOf } from '../client.ts';
+import { ask, startCommandFor } from '../control-client.ts';
 import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
 import { print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
@@ -38,7 +38,7 @@ export async function idOf(dir: string): Promise<string> {
   await access(join(dir, 'identity')).catch((cause: unknown) => {
     throw new HearsayError('HEARSAY_BAD_IDENTITY', {
       field: '--dir',
-      message: `There is no node in ${dir}. Create one with \`${startOf(dir)}\`.`,
+      message: `There is no node in ${dir}. Create one with \`${startCommandFor(dir)}\`.`,
       value: dir,
       cause,
     });

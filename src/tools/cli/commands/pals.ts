@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
-import { ask } from '../client.ts';
+import { ask } from '../control-client.ts';
 import { isMeantAsLink } from '../../../node/control/socket-path.ts';
 import type { PalRelation, PalRow } from '../../../node/control/request-handler.ts';
 import { note, print, printable } from '../terminal.ts';

@@ -16,7 +16,7 @@ import { reportLines } from '../../sim/report.ts';
 import { jsonOption, parseNumber, parseNumbers } from '../arguments.ts';
 import { note, print, showsColours } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textOf } from '../text-file.ts';
+import { textOf } from '../text-input.ts';
 
 /** Runs a scenario, in this thread or another. */
 export type Simulator = (scenario: Scenario, options: SimulateOptions) => SimulationResult | Promise<SimulationResult>;

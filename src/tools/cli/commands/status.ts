@@ -13,7 +13,7 @@ const LONG_SECONDS = 60 * 60;
 const GONE_SECONDS = 30 * 24 * 60 * 60;
 
 /** Puts a peer's name, if there is one, before its id or the start of that. */
-type Caller = (peer: string, id: string) => string;
+type PeerLabeller = (peer: string, id: string) => string;
 
 export function statusLines({
   id,
@@ -31,7 +31,7 @@ export function statusLines({
   metrics,
   topics,
 }: NodeStatus): readonly string[] {
-  const called: Caller = (peer, id) => (names[peer] === undefined ? id : `${printable(names[peer])} (${id})`);
+  const called: PeerLabeller = (peer, id) => (names[peer] === undefined ? id : `${printable(names[peer])} (${id})`);
   const rows: [string, string][] = [
     ['id', id],
     ['directory', dir],
@@ -59,7 +59,10 @@ export function statusLines({
   return rows.map(([name, value]) => `${name.padEnd('directory'.length)}  ${value}`);
 }
 
-function linkText({ peer, isCarried, via, address, sentBytes, receivedBytes, rttMs }: Link, called: Caller): string {
+function linkText(
+  { peer, isCarried, via, address, sentBytes, receivedBytes, rttMs }: Link,
+  called: PeerLabeller,
+): string {
   const way = isCarried ? `through ${via === undefined ? 'a friend' : called(via, via)}` : 'direct';
   const trip = rttMs === undefined ? [] : [`${rttMs.toFixed(rttMs < 10 ? 1 : 0)} ms`];
   return [
@@ -76,7 +79,7 @@ export function keptText(kept: NonNullable<NodeStatus['kept']>): string {
   return `${bytes(kept.bytes)} of sealed messages for the groups of ${kept.friends} ${kept.friends === 1 ? 'friend' : 'friends'}`;
 }
 
-function countsText(app: AppMetrics | undefined, called: Caller): string {
+function countsText(app: AppMetrics | undefined, called: PeerLabeller): string {
   if (app === undefined) return 'not running';
   const waiting = app.peers
     .filter((peer) => peer.waiting > 0)

@@ -9,7 +9,7 @@ import { homeDirOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { line, plainJson } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { expectWholeLine, textStream } from '../text-file.ts';
+import { expectWholeLine, textStream } from '../text-input.ts';
 
 interface SeenOptions extends CommonOptions {
   readonly topic: string;

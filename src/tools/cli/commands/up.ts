@@ -6,7 +6,7 @@ import type { Terminal } from '../terminal.ts';
 import type { UpOptions } from '../up/options.ts';
 
 const AUDIENCES = ['anybody', 'pals', 'targets', 'mutuals'] as const;
-const CARRIED = ['pals', 'anybody', 'nobody'] as const;
+const RELAY_AUDIENCES = ['pals', 'anybody', 'nobody'] as const;
 
 /** Names from p2pgossip, the command that this one replaces. */
 interface Aliases {
@@ -48,10 +48,10 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
         '--relay <whom>',
         'for whom to be a circuit relay if others cannot dial them: pals, anybody (a public relay) or nobody',
       )
-        .choices(CARRIED)
+        .choices(RELAY_AUDIENCES)
         .default('pals'),
     )
-    .addOption(new Option('--carry <whom>', 'the former name of --relay').choices(CARRIED).conflicts('relay'))
+    .addOption(new Option('--carry <whom>', 'the former name of --relay').choices(RELAY_AUDIENCES).conflicts('relay'))
     .option('--nearby', 'find pals in your network, and others who talk about the same topic')
     .addOption(groupProtocolOption())
     .addOption(dirOption())

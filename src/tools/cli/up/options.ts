@@ -8,11 +8,11 @@ import { rtcTransport } from '../../../transport/rtc/rtc-transport.ts';
 import type { WsTransportOptions } from '../../../transport/ws/options.ts';
 import { wsTransport } from '../../../transport/ws/ws.ts';
 import { friendPage } from '../../web/server/friend-page.ts';
-import { TALK } from '../../web/talk.ts';
+import { DEFAULT_CHAT } from '../../web/default-chat.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen.ts';
-import { nameIn } from '../name.ts';
-import { passwordOf, textOf } from '../text-file.ts';
+import { readName } from '../display-name.ts';
+import { passwordOf, textOf } from '../text-input.ts';
 import { MAX_PERIOD_S } from './settings.ts';
 
 export interface UpOptions {
@@ -68,7 +68,7 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
   expect(password !== '', '--password-file', 'to contain a password', passwordFile);
   const ws = await wsOptions(given);
   // Friends see a name in the page, so there should be one.
-  const called = given.name ?? (given.web === undefined ? undefined : await nameIn(dir));
+  const called = given.name ?? (given.web === undefined ? undefined : await readName(dir));
   return {
     dir,
     ...(called !== undefined && { name: called }),
@@ -174,7 +174,7 @@ export function configs(given: UpOptions): {
   const first =
     web === undefined && daemon !== true
       ? ({ hops: FIRST_HOPS, hear: 'anybody', tell: 'anybody' } as const)
-      : TALK.config;
+      : DEFAULT_CHAT.config;
   return { first: { ...first, ...chosen }, chosen };
 }
 

@@ -47,18 +47,18 @@ export class UpReport {
     this.#print({ type: 'page', url }, `Open ${styled(this.#terminal.output, 'bold', url)}`);
   }
 
-  said(text: string): void {
+  sent(text: string): void {
     this.#print({ type: 'said', text }, styled(this.#terminal.output, 'dim', `« ${printable(text)}`));
   }
 
-  heard(text: string, peer: string, hops: number): void {
+  received(text: string, peer: string, hops: number): void {
     const source = styled(this.#terminal.output, 'dim', `(${short(peer)}, ${hops} hops left)`);
     this.#print({ type: 'heard', text, peer, hops }, `» ${printable(text)} ${source}`);
   }
 
   undelivered(peer: string, count: number): void {
     this.warn(
-      `Not delivered: ${this.#called(peer)} has not acknowledged ${count} ${count === 1 ? 'message' : 'messages'}.`,
+      `Not delivered: ${this.#label(peer)} has not acknowledged ${count} ${count === 1 ? 'message' : 'messages'}.`,
     );
   }
 
@@ -71,12 +71,12 @@ export class UpReport {
       case 'link-up':
         return this.#note(
           { type: 'connected', peer: event.peer, via: event.via },
-          `+ ${this.#called(event.peer)} connected${event.via === 'carried' ? ' through a friend' : ''}`,
+          `+ ${this.#label(event.peer)} connected${event.via === 'carried' ? ' through a friend' : ''}`,
         );
       case 'link-down':
         return this.#note(
           { type: 'disconnected', peer: event.peer, reason: event.reason },
-          `- ${this.#called(event.peer)} disconnected (${event.reason})`,
+          `- ${this.#label(event.peer)} disconnected (${event.reason})`,
         );
       case 'addresses':
         return this.#note(
@@ -108,7 +108,7 @@ export class UpReport {
     }
   }
 
-  #called(peer: string): string {
+  #label(peer: string): string {
     const name = this.nameOf(peer);
     return name === undefined ? short(peer) : `${name} (${short(peer)})`;
   }

@@ -26,29 +26,29 @@ const MAX_ADDRESSES = 32;
 export interface PeerLists {
   linked(): readonly PeerId[];
   /** The address records that anybody may learn from us. */
-  shown(): readonly Uint8Array[];
-  heard(record: Uint8Array): void;
+  shared(): readonly Uint8Array[];
+  received(record: Uint8Array): void;
 }
 
 const PEERS_PATH = '/peers';
 /** Between two rounds of questions, in ms: p2pgossip's default period. */
-const ASK_MS = 5_000;
+const POLL_MS = 5_000;
 
 /** Takes the same poke and watch as the agent of a topic. @param apply throws if it cannot, and then changes nothing */
 export function settingsAgent(first: UpSettings, apply: (next: UpSettings) => Promise<void>, peers: PeerLists): Agent {
   let settings = first;
   const askIn = (ms: number): Effect => (settings.update === 'all' ? wait(PEERS_PATH, ms) : rest(PEERS_PATH));
   return {
-    onInit: () => askIn(ASK_MS / 5),
-    onLoad: () => askIn(ASK_MS / 5),
+    onInit: () => askIn(POLL_MS / 5),
+    onLoad: () => askIn(POLL_MS / 5),
     onWake: (_wire, { agent }) => [
-      askIn(ASK_MS),
+      askIn(POLL_MS),
       ...(settings.update === 'all' ? peers.linked() : []).map((peer) => watch(PEERS_PATH, peer, agent, PEERS_PATH)),
     ],
     onAgent(wire, sign, { src, agent }) {
       if (sign.type === 'watch-ack' && sign.refused === undefined) return undefined;
       const records: readonly unknown[] = sign.type === 'fact' && Array.isArray(sign.data) ? sign.data : [];
-      for (const record of records.slice(0, MAX_MEMBERS)) if (isBytes(record)) peers.heard(record);
+      for (const record of records.slice(0, MAX_MEMBERS)) if (isBytes(record)) peers.received(record);
       return leave(wire, src, agent);
     },
     open: { pokes: [GOSSIP_CONFIG_MARK], paths: [CONFIG_PATH, PEERS_PATH] },
@@ -65,7 +65,7 @@ export function settingsAgent(first: UpSettings, apply: (next: UpSettings) => Pr
       }
     },
     onWatch(path, { admin }) {
-      if (path === PEERS_PATH) return fact([], 'peers', peers.shown().slice(0, MAX_MEMBERS));
+      if (path === PEERS_PATH) return fact([], 'peers', peers.shared().slice(0, MAX_MEMBERS));
       return admin ? fact([], 'config', settings) : refuse('forbidden');
     },
     onPeek: () => settings,

@@ -17,14 +17,14 @@ import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { Node } from '../../../node/node.ts';
 import { gossiper, textOf } from '../../../node/topics/gossiper.ts';
 import type { TopicMarks } from '../../../node/topics/message.ts';
-import { ask } from '../client.ts';
-import { keepName } from '../name.ts';
+import { ask } from '../control-client.ts';
+import { saveName } from '../display-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { encodingWarning, expectWholeLine, textStream } from '../text-file.ts';
+import { encodingWarning, expectWholeLine, textStream } from '../text-input.ts';
 import { openInBrowser } from './browser.ts';
-import { logLines } from './log-lines.ts';
+import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
 import type { UpOptions } from './options.ts';
 import { randomMessage } from './random-message.ts';
@@ -54,9 +54,9 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
     controlPath(dir); // Throws if the path is too long, before the node creates the directory.
     const report = new UpReport(terminal, given.json, options.bootstrap ?? []);
     for (const text of await passwordWarnings(given.passwordFile, options.password)) report.warn(text);
-    const node = await createNode({ ...options, ...(given.verbose === true && { logger: logLines(terminal) }) });
+    const node = await createNode({ ...options, ...(given.verbose === true && { logger: verboseLogger(terminal) }) });
     try {
-      await keepName(dir, given.name);
+      await saveName(dir, given.name);
       return await new UpSession(node, given, dir, terminal, report, shutdown).run();
     } finally {
       await node.close();
@@ -128,7 +128,7 @@ class UpSession {
       if (shown !== undefined) this.#report.page(shown.url);
       if (isBrief) this.#report.started(node, this.#dir, dir !== undefined, true);
       if (shown !== undefined && this.#terminal.output.isTTY === true) openInBrowser(shown.newAddress().urlOnce);
-      await this.#talk(app);
+      await this.#sendUntilShutdown(app);
     } finally {
       await (await page)?.close();
     }
@@ -154,12 +154,12 @@ class UpSession {
     if (this.#given.daemon !== true)
       app.received$.subscribe((heard) => {
         const text = textOf(heard);
-        if (text !== undefined) this.#report.heard(text, heard.src, heard.hops);
+        if (text !== undefined) this.#report.received(text, heard.src, heard.hops);
       });
     return app;
   }
 
-  async #talk(app: GossipApp<TopicMarks>): Promise<void> {
+  async #sendUntilShutdown(app: GossipApp<TopicMarks>): Promise<void> {
     const {
       stdin,
       web,
@@ -178,12 +178,12 @@ class UpSession {
       this.#dialling.discover(next.update);
       clearInterval(talking);
       if (next.period > 0 && !this.#shutdown.isRequested)
-        talking = setInterval(() => void this.#say(app, randomMessage()), next.period * 1_000);
+        talking = setInterval(() => void this.#send(app, randomMessage()), next.period * 1_000);
     };
     const update = this.#given.updateAll === true ? 'all' : this.#given.update === true;
     await apply({ period, update, connect: [] });
     await this.#node.run(UP, settingsAgent({ period, update, connect: [] }, apply, this.#peerLists(app)));
-    if (stdin === true) void this.#sayInput(app).then(() => this.#shutdown.request());
+    if (stdin === true) void this.#sendInput(app).then(() => this.#shutdown.request());
     await this.#shutdown.requested;
     clearInterval(talking);
     // An open standard input would keep the process running.
@@ -197,8 +197,8 @@ class UpSession {
     app.config$.subscribe(({ tell }) => (isPublic = tell === 'anybody'));
     return {
       linked: () => node.peers,
-      heard: (record) => dialling.linkTo(record),
-      shown: () => {
+      received: (record) => dialling.linkTo(record),
+      shared: () => {
         const { peers = [] } = (isPublic ? node.metrics().apps.find(({ name }) => name === app.name) : undefined) ?? {};
         const [friends, named] = [new Set(node.pals.targets()), new Set(node.pals.targets(CONNECT_LIST))];
         const isShown = (id: PeerId): boolean =>
@@ -212,21 +212,21 @@ class UpSession {
     return (implementationOf(this.#node) as Node).dialling;
   }
 
-  async #sayInput(app: GossipApp<TopicMarks>): Promise<void> {
+  async #sendInput(app: GossipApp<TopicMarks>): Promise<void> {
     const lines = createInterface({ input: textStream(this.#terminal.input) });
     let firstListener: Promise<void> | undefined;
     for await (const text of lines) {
       await (firstListener ??= this.#waitForListener());
       if (this.#shutdown.isRequested) return;
-      if (text !== '') await this.#say(app, text);
+      if (text !== '') await this.#send(app, text);
     }
   }
 
-  async #say(app: GossipApp<TopicMarks>, text: string): Promise<void> {
+  async #send(app: GossipApp<TopicMarks>, text: string): Promise<void> {
     try {
       expectWholeLine(text);
       await app.poke('say', text);
-      this.#report.said(text);
+      this.#report.sent(text);
       const warning = encodingWarning(text);
       if (warning !== undefined) this.#report.warn(warning);
     } catch (error) {

@@ -3,12 +3,12 @@ import { expectObject } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import { among, whole } from '../checks.ts';
-import { GRAPH_NAMES } from '../people/graphs.ts';
-import type { FriendGraph } from '../people/graphs.ts';
-import { palsOf } from '../scenarios/friends.ts';
-import type { MessageSource } from './hearings.ts';
-import type { SimulateAppOptions, Simulation } from './town.ts';
+import { expectOneOf, expectInteger } from '../option-checks.ts';
+import { GRAPH_NAMES } from '../gossip/graphs.ts';
+import type { FriendGraph } from '../gossip/graphs.ts';
+import { palsOf } from '../scenarios/gossip-setup.ts';
+import type { MessageSource } from './delivery-log.ts';
+import type { SimulateAppOptions, Simulation } from './simulation.ts';
 
 const DEFAULT_PEOPLE = 100;
 const DEFAULT_FRIENDS = 8;
@@ -31,7 +31,7 @@ export async function simulateApp<App extends MessageSource>(
   expectObject('options', options);
   const { run, seed = 1 } = options;
   expect(typeof run === 'function', 'run', 'to be a function that starts your app on a node', run);
-  whole('seed', seed, 0, 2 ** 32 - 1);
+  expectInteger('seed', seed, 0, 2 ** 32 - 1);
   const random = seededRandom(seed);
   const friends = friendsOf(options, random.fork('friends'));
   await import('memory-level').catch((cause: unknown) => {
@@ -43,7 +43,7 @@ export async function simulateApp<App extends MessageSource>(
     });
   });
   // Only now, so that the scenarios load no node.
-  const { AppSimulation } = await import('./simulated-town.ts');
+  const { AppSimulation } = await import('./app-simulation.ts');
   const town = new AppSimulation<App>(random);
   try {
     await town.open(friends, run);
@@ -66,17 +66,17 @@ function friendsOf(
     expect([graph].every(Array.isArray), 'graph', 'to be a name, or a list of friends for each person', graph);
     const isClosed = graph.flat().every((friend) => graph[friend] !== undefined);
     expect(isClosed, 'graph', 'to name only people from 0 to its length less one', graph);
-    whole('graph.length', graph.length, 2, MAX_PEOPLE);
+    expectInteger('graph.length', graph.length, 2, MAX_PEOPLE);
     return graph;
   }
-  among(
+  expectOneOf(
     'graph',
     graph,
     GRAPH_NAMES.filter((name) => name !== 'overlay'),
   );
-  whole('people', people, 3, MAX_PEOPLE);
+  expectInteger('people', people, 3, MAX_PEOPLE);
   const degree = friends ?? Math.min(DEFAULT_FRIENDS, 2 * Math.floor((people - 1) / 2));
-  whole('friends', degree, 2, people - 1);
+  expectInteger('friends', degree, 2, people - 1);
   expect(degree % 2 === 0, 'friends', 'to be even', degree);
   return palsOf({ nodes: people, degree }, graph, random);
 }

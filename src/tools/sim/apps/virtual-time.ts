@@ -9,9 +9,9 @@ import { Heap } from '../heap.ts';
 /** The first of January 2026. */
 const START_MS = 1_767_225_600_000;
 /** How long {@link VirtualTime.until} waits (our choice: the longest wait before a node dials a friend again). */
-const PATIENCE_MS = 600_000;
+const UNTIL_TIMEOUT_MS = 600_000;
 
-interface Planned {
+interface ScheduledEvent {
   readonly atMs: number;
   /** Whose event this is. */
   readonly owner: number;
@@ -19,9 +19,9 @@ interface Planned {
 }
 
 export class VirtualTime {
-  readonly #agenda = new Heap<Planned>();
+  readonly #queue = new Heap<ScheduledEvent>();
   /** What was planned at this moment. */
-  #new: Planned[] = [];
+  #new: ScheduledEvent[] = [];
   #nowMs = 0;
   readonly #idle: () => Promise<void>;
 
@@ -37,7 +37,7 @@ export class VirtualTime {
 
   /** Plans an event. @returns cancels it */
   after(delayMs: number, owner: number, run: () => void): () => void {
-    const planned: Planned = { atMs: this.#nowMs + Math.max(0, Math.ceil(delayMs)), owner, run };
+    const planned: ScheduledEvent = { atMs: this.#nowMs + Math.max(0, Math.ceil(delayMs)), owner, run };
     this.#new.push(planned);
     return () => (planned.run = undefined);
   }
@@ -49,7 +49,7 @@ export class VirtualTime {
   async pass(ms: number): Promise<void> {
     const endMs = this.#nowMs + ms;
     do await this.#idle();
-    while (this.#moveOn(endMs));
+    while (this.#advance(endMs));
     this.#nowMs = Math.max(this.#nowMs, endMs);
   }
 
@@ -63,9 +63,9 @@ export class VirtualTime {
     let isOver = false;
     const over = (): void => void (isOver = true);
     promise.then(over, over);
-    const endMs = this.#nowMs + PATIENCE_MS;
+    const endMs = this.#nowMs + UNTIL_TIMEOUT_MS;
     do await this.#idle();
-    while (!isOver && this.#moveOn(endMs));
+    while (!isOver && this.#advance(endMs));
     if (isOver) return promise;
     throw new HearsayError('HEARSAY_TIMEOUT', {
       field: 'until',
@@ -74,17 +74,17 @@ export class VirtualTime {
   }
 
   /** Goes to the next moment at which something happens. @returns whether there is one by `untilMs` */
-  #moveOn(untilMs: number): boolean {
+  #advance(untilMs: number): boolean {
     // Those of one person are in order already.
-    for (const planned of this.#new.sort((a, b) => a.owner - b.owner)) this.#agenda.push(planned.atMs, planned);
+    for (const planned of this.#new.sort((a, b) => a.owner - b.owner)) this.#queue.push(planned.atMs, planned);
     this.#new = [];
     let hasRun = false;
     // A moment whose events were all cancelled needs no wait for the nodes.
-    while (!hasRun && this.#agenda.nextMs <= untilMs) {
-      const { nextMs } = this.#agenda;
+    while (!hasRun && this.#queue.nextMs <= untilMs) {
+      const { nextMs } = this.#queue;
       this.#nowMs = Math.max(this.#nowMs, nextMs);
-      while (this.#agenda.nextMs === nextMs) {
-        const run = this.#agenda.pop()?.run;
+      while (this.#queue.nextMs === nextMs) {
+        const run = this.#queue.pop()?.run;
         hasRun ||= run !== undefined;
         run?.();
       }

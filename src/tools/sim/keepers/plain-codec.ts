@@ -4,12 +4,12 @@
 import type { ChainKeys, KeeperStoreKeys } from '../../../groups/keepers/client/store-state.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { TraceHash } from '../trace-hash.ts';
-import type { Codec } from './circle.ts';
+import type { KeeperCodec } from './keeper-network.ts';
 
 /** What a real seal adds: a nonce and a tag. */
 const SEAL_BYTES = 28;
 
-export const PLAIN: Codec = {
+export const PLAIN: KeeperCodec = {
   storeAt: shelfOf,
   hashOf: (item) => hashOf(item) + hashOf(item),
   encode: (value) => bytesOf(value),

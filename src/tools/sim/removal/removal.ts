@@ -5,9 +5,9 @@
  */
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import type { Outcome, ScenarioOptions } from '../scenarios/common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from '../scenarios/common.ts';
 import { TraceHash } from '../trace-hash.ts';
-import { garbage, Keeper, meet, Resident } from './resident.ts';
+import { garbage, SimulatedKeeper, syncAll, SimulatedMember } from './simulated-member.ts';
 
 /** Of the messages after the removal. */
 export interface RemovalFigures {
@@ -37,13 +37,13 @@ const FRIENDS = 6;
 const [REMOVAL_DAY, DAYS] = [2, 8] as const;
 const DAY_MS = 86_400_000;
 
-export function runRemoval({ seed, messages, progress }: ScenarioOptions): Outcome<RemovalFigures> {
+export function runRemoval({ seed, messages, progress }: ScenarioOptions): ScenarioOutcome<RemovalFigures> {
   const trace = new TraceHash();
   const circles = Math.ceil(messages / ((FRIENDS - 1) * (DAYS - REMOVAL_DAY)));
   const run = (isHelping: boolean): Count => {
     const sum: Count = { read: 0, expected: 0, missing: 0, lost: 0, warned: 0 };
     for (let circle = 1; circle <= circles; circle += 1) {
-      const count = oneCircle(seededRandom(`${seed} ${circle}`), isHelping);
+      const count = runGroup(seededRandom(`${seed} ${circle}`), isHelping);
       for (const field of Object.keys(sum) as (keyof Count)[]) {
         sum[field] += count[field];
         trace.add(count[field]);
@@ -67,21 +67,21 @@ export function runRemoval({ seed, messages, progress }: ScenarioOptions): Outco
   };
 }
 
-function oneCircle(random: Random, isHelping: boolean): Count {
-  const keeper = new Keeper();
-  const first = new Resident(random, keeper);
-  const all = [first, ...Array.from({ length: FRIENDS - 1 }, () => new Resident(random, keeper, first.id))];
+function runGroup(random: Random, isHelping: boolean): Count {
+  const keeper = new SimulatedKeeper();
+  const first = new SimulatedMember(random, keeper);
+  const all = [first, ...Array.from({ length: FRIENDS - 1 }, () => new SimulatedMember(random, keeper, first.id))];
   const removed = all.at(-1)!;
   const others = all.slice(0, -1);
   for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
-  meet(all);
+  syncAll(all);
   const said: string[] = [];
   /** Their authors had not heard of the removal. */
   const early = new Set<string>();
   for (let day = 0; day < DAYS; day += 1) {
     const isOver = day >= REMOVAL_DAY;
     for (const one of day === REMOVAL_DAY ? all : shuffled(all, random)) {
-      keeper.circle.nowMs += DAY_MS / FRIENDS;
+      keeper.network.nowMs += DAY_MS / FRIENDS;
       if (one === removed && isOver) attack(removed, keeper, others);
       else
         one.visit((core) => {
@@ -91,13 +91,13 @@ function oneCircle(random: Random, isHelping: boolean): Count {
           if (core.isMember(removed.id)) early.add(text);
           core.append({ data: text });
         });
-      if (isHelping && isOver && random.below(FRIENDS) === 0) keeper.goBack();
+      if (isHelping && isOver && random.below(FRIENDS) === 0) keeper.rollBack();
     }
     if (day === REMOVAL_DAY - 1) keeper.backUp(all.map(({ id }) => id));
   }
   for (const one of others) one.visit(() => undefined);
   const missing = missingAt(others, said);
-  meet(all);
+  syncAll(all);
   return {
     read: said.filter((text) => removed.texts.has(text) && !early.has(text)).length,
     expected: said.length * (others.length - 1),
@@ -107,12 +107,16 @@ function oneCircle(random: Random, isHelping: boolean): Count {
   };
 }
 
-function missingAt(members: readonly Resident[], said: readonly string[]): number {
+function missingAt(members: readonly SimulatedMember[], said: readonly string[]): number {
   return members.reduce((sum, { texts }) => sum + said.filter((text) => !texts.has(text)).length, 0);
 }
 
 /** He reads what he can, removes the others, replaces all that he finds by garbage, and fills their letter boxes. */
-function attack(removed: Resident, { shelves, letters, circle }: Keeper, others: readonly Resident[]): void {
+function attack(
+  removed: SimulatedMember,
+  { stores: shelves, mailboxes: letters, network: circle }: SimulatedKeeper,
+  others: readonly SimulatedMember[],
+): void {
   removed.visit((core) => {
     core.append({ data: 'I am still here' });
     for (const { id } of others) core.remove([id]);
@@ -128,7 +132,7 @@ function attack(removed: Resident, { shelves, letters, circle }: Keeper, others:
     for (let i = 0; i < 100; i += 1) letters.post(removed.id, id, garbage(200), circle.nowMs);
 }
 
-function shuffled(all: readonly Resident[], random: Random): readonly Resident[] {
+function shuffled(all: readonly SimulatedMember[], random: Random): readonly SimulatedMember[] {
   const ranked = all.map((one) => [random.below(2 ** 31), one] as const);
   return ranked.sort(([a], [b]) => a - b).map(([, one]) => one);
 }

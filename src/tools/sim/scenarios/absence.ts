@@ -5,8 +5,8 @@
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { flood, graphOf } from '../graph-stats.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
-import { peopleOf, worldOf } from './friends.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 /** Each message counts once for every node within `hops`. */
 export interface AbsenceFigures {
@@ -28,11 +28,11 @@ const CHANGE_MS = 2_000;
 /** Messages during an absence. */
 const ABSENCE = 10;
 
-export function runAbsence(options: ScenarioOptions): Outcome<AbsenceFigures> {
+export function runAbsence(options: ScenarioOptions): ScenarioOutcome<AbsenceFigures> {
   const { hops = DEFAULT_HOPS, graph = 'small-world', nodes, messages, progress } = options;
   const random = seededRandom(options.seed);
-  const people = peopleOf(options, graph, random.fork('friends'));
-  const world = worldOf(people, { hops }, random);
+  const people = topologyOf(options, graph, random.fork('friends'));
+  const world = gossipNetworkOf(people, { hops }, random);
   const audiences = graphOf(world.audiences());
   const dice = random.fork('absences');
   const present = sample(
@@ -44,7 +44,7 @@ export function runAbsence(options: ScenarioOptions): Outcome<AbsenceFigures> {
   for (const node of away) world.leave(node);
   const changes = Math.ceil(away.length / ABSENCE);
   const said = Array.from({ length: messages }, (_, i) => {
-    const rumor = world.say(present[dice.below(present.length)]!);
+    const rumor = world.publish(present[dice.below(present.length)]!);
     world.runFor(SPREAD_MS);
     const copiesAtOnce = rumor.payloads;
     for (let change = 0; change < changes; change += 1) {

@@ -3,7 +3,7 @@ import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-stats.ts';
 import { cycleMs, grownNetwork, joinThrough } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 /** The state at the end, except for the reliability. */
 export interface ChurnFigures {
@@ -18,7 +18,7 @@ const SETTLE_CYCLES = 10;
 /** As in the Plumtree paper: 100 cycles, each with 50 of 10,000 nodes. */
 const CHURN_CYCLES = 100;
 
-export function runChurn(options: ScenarioOptions): Outcome<ChurnFigures> {
+export function runChurn(options: ScenarioOptions): ScenarioOutcome<ChurnFigures> {
   const network = grownNetwork(options, SETTLE_CYCLES);
   const random = network.random.fork('churn');
   const startMs = network.nowMs;

@@ -2,7 +2,7 @@
 import { DEFAULT_OVERLAY_CONFIG } from '../../../network/hyparview/config.ts';
 import { addHonest } from '../honest-node.ts';
 import type { NodeIndex } from '../nodes.ts';
-import type { FriendGraph, GraphName } from '../people/graphs.ts';
+import type { FriendGraph, GraphName } from '../gossip/graphs.ts';
 import { SimulatedNetwork } from '../simulated-network.ts';
 
 /** Scenarios ignore options that they do not use. */
@@ -66,7 +66,7 @@ export interface ScenarioOptions {
   readonly progress: (text: string) => void;
 }
 
-export interface Outcome<Figures> {
+export interface ScenarioOutcome<Figures> {
   readonly traceHash: string;
   readonly figures: Figures;
 }

@@ -4,7 +4,7 @@ import { flood, giantShare } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { TraceHash } from '../trace-hash.ts';
 import { cycleMs, grownNetwork } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface Crash {
   readonly share: number;
@@ -35,7 +35,7 @@ const MESSAGES_MS = 10_000;
 const MAX_HEAL_CYCLES = 50;
 const HEALED_SHARE = 0.9999;
 
-export function runCrash(options: ScenarioOptions): Outcome<CrashFigures> {
+export function runCrash(options: ScenarioOptions): ScenarioOutcome<CrashFigures> {
   const trace = new TraceHash();
   const crashes: Crash[] = [];
   for (const share of options.shares) {

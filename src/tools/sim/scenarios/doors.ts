@@ -5,9 +5,9 @@
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { NodeIndex } from '../nodes.ts';
-import { Callers } from '../people/callers.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
-import { peopleOf, worldOf } from './friends.ts';
+import { RelayNetwork } from '../gossip/relay-network.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 export interface DoorsFigures {
   /** Share of the friendships that link if nobody carries links. */
@@ -40,18 +40,18 @@ const FRAME_BYTES = 40;
 /** A ping and its answer, every 15 s. */
 const PINGS_A_DAY_BYTES = 2 * 30 * 4 * 60 * 24;
 
-export function runDoors(options: ScenarioOptions): Outcome<DoorsFigures> {
+export function runDoors(options: ScenarioOptions): ScenarioOutcome<DoorsFigures> {
   const { graph = 'small-world', nodes } = options;
   const random = seededRandom(options.seed);
-  const friends = peopleOf(options, graph, random.fork('friends')).targets;
+  const friends = topologyOf(options, graph, random.fork('friends')).targets;
   const dice = random.fork('doors');
   const all = friends.map((_, node) => node);
-  const callers = new Callers(friends, new Set(sample(all, Math.round(options.dialable * nodes), dice)));
+  const callers = new RelayNetwork(friends, new Set(sample(all, Math.round(options.dialable * nodes), dice)));
   const before = linkedShare(callers, false);
   callers.runFor(SETTLED_MS);
   const linked = linkedShare(callers);
-  const { traceHash, bytes } = carriedBytes(options, callers, friends.length);
-  const { carriers } = callers;
+  const { traceHash, bytes } = relayedBytes(options, callers, friends.length);
+  const { relays: carriers } = callers;
   const mebibytes = carriers.map((node) => (bytes.get(node) ?? 0) / 2 ** 20).sort((a, b) => a - b);
   callers.leave(sample(carriers, Math.round(options.away * carriers.length), dice));
   const afterLoss = linkedShare(callers);
@@ -69,7 +69,7 @@ export function runDoors(options: ScenarioOptions): Outcome<DoorsFigures> {
   };
 }
 
-function linkedShare(callers: Callers, countsCarried = true): number {
+function linkedShare(callers: RelayNetwork, countsCarried = true): number {
   const friendships = callers.friendships();
   return (
     friendships.filter(({ carrier }) => carrier === undefined || (countsCarried && carrier !== null)).length /
@@ -78,9 +78,9 @@ function linkedShare(callers: Callers, countsCarried = true): number {
 }
 
 /** Lets some people talk, and counts what goes through each door. @returns for a whole day */
-function carriedBytes(
+function relayedBytes(
   { seed, hops = DEFAULT_HOPS, messages, progress }: ScenarioOptions,
-  callers: Callers,
+  callers: RelayNetwork,
   size: number,
 ): { readonly traceHash: string; readonly bytes: ReadonlyMap<NodeIndex, number> } {
   const random = seededRandom(seed).fork('talk');
@@ -105,10 +105,10 @@ function carriedBytes(
     if (carrier !== undefined)
       bytes.set(carrier, bytes.get(carrier)! + ((length + FRAME_BYTES) * LINES_A_DAY * size) / messages);
   };
-  const world = worldOf({ targets: links, whos: 'mutuals' }, { hops }, random, { onFrame });
+  const world = gossipNetworkOf({ targets: links, whos: 'mutuals' }, { hops }, random, { onFrame });
   isTalking = true;
   for (let said = 1; said <= messages; said += 1) {
-    world.say(random.below(size));
+    world.publish(random.below(size));
     world.runFor(APART_MS);
     progress(`message ${said} of ${messages}`);
   }

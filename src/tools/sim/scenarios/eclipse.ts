@@ -5,7 +5,7 @@ import type { NodeIndex } from '../nodes.ts';
 import { giantNodes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { cycleMs, grownNetwork, joinThrough } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface EclipseFigures {
   /** Share of the attacked nodes that are left without an honest neighbour. */
@@ -28,7 +28,7 @@ const NEWCOMER_SHARE = 0.1;
 /** Time for a newcomer to get in. A Join, its walks and their dials take about one second. */
 const JOINED_AFTER_MS = 10_000;
 
-export function runEclipse(options: ScenarioOptions): Outcome<EclipseFigures> {
+export function runEclipse(options: ScenarioOptions): ScenarioOutcome<EclipseFigures> {
   const { nodes, progress } = options;
   const network = grownNetwork(options, SETTLE_CYCLES);
   const random = network.random.fork('eclipse');

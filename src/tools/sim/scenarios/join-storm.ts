@@ -2,7 +2,7 @@
 import { asymmetricArcs, componentSizes } from '../graph-stats.ts';
 import { addHonest } from '../honest-node.ts';
 import { joinThrough, newNetwork } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 /** The state a minute after the storm. */
 export interface JoinStormFigures {
@@ -14,7 +14,7 @@ export interface JoinStormFigures {
 const STORM_MS = 1;
 const LOOK_AFTER_MS = 60_000;
 
-export function runJoinStorm(options: ScenarioOptions): Outcome<JoinStormFigures> {
+export function runJoinStorm(options: ScenarioOptions): ScenarioOutcome<JoinStormFigures> {
   const { nodes, progress } = options;
   const network = newNetwork(options);
   addHonest(network);

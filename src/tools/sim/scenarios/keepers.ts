@@ -8,10 +8,10 @@ import type { Replica } from '../../../groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import { KeeperCircle, CircleMember, HonestKeeper } from '../keepers/circle.ts';
+import { KeeperNetwork, SimulatedClient, HonestKeeper } from '../keepers/keeper-network.ts';
 import { bytesOf, dataIn, PLAIN } from '../keepers/plain-codec.ts';
 import { TraceHash } from '../trace-hash.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 /** Shares of all pairs of a message and a member who should get it. */
 export interface KeepersFigures {
@@ -54,13 +54,13 @@ const MEMBERS = 8;
 const DAYS = 10;
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000] as const;
 
-export function runKeepers({ seed, messages, progress }: ScenarioOptions): Outcome<KeepersFigures> {
+export function runKeepers({ seed, messages, progress }: ScenarioOptions): ScenarioOutcome<KeepersFigures> {
   const trace = new TraceHash();
   const circles = Math.ceil(messages / (MEMBERS * DAYS));
   const run = (name: string, setting: Setting): Count => {
     const sum: Count = { pairs: 0, day: 0, online: 0, twoDays: 0, ever: 0, repeated: 0, sent: 0, received: 0 };
     for (let circle = 1; circle <= circles; circle += 1) {
-      const count = oneCircle(setting, seededRandom(`${seed} ${circle}`), trace);
+      const count = runGroup(setting, seededRandom(`${seed} ${circle}`), trace);
       for (const field of Object.keys(sum) as (keyof Count)[]) sum[field] += count[field];
       progress(`${name}: circle ${circle} of ${circles}`);
     }
@@ -90,19 +90,19 @@ export function runKeepers({ seed, messages, progress }: ScenarioOptions): Outco
 
 /** A member who writes. Everything that it got is in `heardMs`, by message. */
 class Friend {
-  readonly member: CircleMember;
-  readonly heardMs = new Map<string, number>();
+  readonly member: SimulatedClient;
+  readonly receivedMs = new Map<string, number>();
   repeated = 0;
-  readonly #circle: KeeperCircle;
+  readonly #network: KeeperNetwork;
   readonly #log = new MessageLog(() => Infinity);
 
-  constructor(circle: KeeperCircle, number: number) {
-    this.#circle = circle;
-    this.member = new CircleMember(circle, idOf(number), { log: this.#replica() });
+  constructor(circle: KeeperNetwork, number: number) {
+    this.#network = circle;
+    this.member = new SimulatedClient(circle, idOf(number), { log: this.#replica() });
   }
 
   /** @returns the message, for those who are online now */
-  say(): Entry {
+  append(): Entry {
     const author = this.member.id;
     // As large as a signed message of 40 bytes.
     const entry: Entry = {
@@ -114,23 +114,23 @@ class Friend {
       link: '',
       signed: new Uint8Array(168),
     };
-    this.hear(entry);
+    this.receive(entry);
     this.member.hurry('log');
     return entry;
   }
 
-  hear(entry: Entry): boolean {
+  receive(entry: Entry): boolean {
     if (!this.#log.add(entry)) return false;
     const name = nameOf(entry);
-    if (this.heardMs.has(name)) this.repeated += 1;
-    this.heardMs.set(name, this.#circle.nowMs);
+    if (this.receivedMs.has(name)) this.repeated += 1;
+    this.receivedMs.set(name, this.#network.nowMs);
     return true;
   }
 
   /** Two members who are online at the same time have the same. */
-  meet(other: Friend): void {
-    for (const entry of other.#log.missing(this.#log.summary(), Infinity)) this.hear(entry);
-    for (const entry of this.#log.missing(other.#log.summary(), Infinity)) other.hear(entry);
+  syncWith(other: Friend): void {
+    for (const entry of other.#log.missing(this.#log.summary(), Infinity)) this.receive(entry);
+    for (const entry of this.#log.missing(other.#log.summary(), Infinity)) other.receive(entry);
   }
 
   #replica(): Replica {
@@ -149,7 +149,7 @@ class Friend {
       merge: (bytes) => {
         const list = dataIn(bytes) as readonly (readonly [PeerId, number])[];
         const news = list.filter(([author, number]) =>
-          this.hear({ author, number, at: 0, order: 0, data: null, link: '', signed: new Uint8Array(168) }),
+          this.receive({ author, number, at: 0, order: 0, data: null, link: '', signed: new Uint8Array(168) }),
         );
         return news.length > 0;
       },
@@ -157,11 +157,11 @@ class Friend {
   }
 }
 
-function oneCircle({ keepers, hours, isDaily }: Setting, random: Random, trace: TraceHash): Count {
-  const circle = new KeeperCircle(PLAIN);
+function runGroup({ keepers, hours, isDaily }: Setting, random: Random, trace: TraceHash): Count {
+  const circle = new KeeperNetwork(PLAIN);
   const friends = Array.from({ length: MEMBERS }, (_, i) => new Friend(circle, i + 1));
   const ids = Array.from({ length: keepers }, (_, i) => idOf(100 + i));
-  for (const id of ids) circle.keep(new HonestKeeper(circle, id));
+  for (const id of ids) circle.addKeeper(new HonestKeeper(circle, id));
   const startMs = circle.nowMs;
   const said: { readonly name: string; readonly by: Friend; readonly atMs: number }[] = [];
   const events: { readonly atMs: number; readonly run: () => void }[] = [];
@@ -181,7 +181,7 @@ function oneCircle({ keepers, hours, isDaily }: Setting, random: Random, trace: 
       const others = (): readonly Friend[] => friends.filter((other) => other !== friend && other.member.isOnline);
       events.push({
         atMs: fromMs,
-        run: () => (others().forEach((other) => friend.meet(other)), circle.come(friend.member)),
+        run: () => (others().forEach((other) => friend.syncWith(other)), circle.come(friend.member)),
       });
       events.push({ atMs: fromMs + HOUR_MS, run: () => circle.go(friend.member) });
       online.push([fromMs, fromMs + HOUR_MS]);
@@ -190,19 +190,19 @@ function oneCircle({ keepers, hours, isDaily }: Setting, random: Random, trace: 
       events.push({
         atMs,
         run: () => {
-          const entry = friend.say();
+          const entry = friend.append();
           said.push({ name: nameOf(entry), by: friend, atMs: circle.nowMs });
-          for (const other of others()) other.hear(entry);
+          for (const other of others()) other.receive(entry);
         },
       });
     });
   }
   for (const id of ids) {
-    if (hours === 24) circle.keeperComes(id);
+    if (hours === 24) circle.setKeeperOnline(id);
     else
       plan(hours * HOUR_MS, (fromMs) => {
-        events.push({ atMs: fromMs, run: () => circle.keeperComes(id) });
-        events.push({ atMs: fromMs + hours * HOUR_MS, run: () => circle.keeperComes(id, false) });
+        events.push({ atMs: fromMs, run: () => circle.setKeeperOnline(id) });
+        events.push({ atMs: fromMs + hours * HOUR_MS, run: () => circle.setKeeperOnline(id, false) });
       });
   }
   for (const { atMs, run } of events.sort((a, b) => a.atMs - b.atMs)) {
@@ -214,7 +214,7 @@ function oneCircle({ keepers, hours, isDaily }: Setting, random: Random, trace: 
   for (const { name, by, atMs } of said) {
     for (const friend of friends) {
       if (friend === by) continue;
-      const lateMs = (friend.heardMs.get(name) ?? Infinity) - atMs;
+      const lateMs = (friend.receivedMs.get(name) ?? Infinity) - atMs;
       trace.add(Number.isFinite(lateMs) ? lateMs : 0);
       count.pairs += 1;
       if (lateMs <= DAY_MS) count.day += 1;

@@ -3,7 +3,7 @@
  */
 import { averageShortestPath, clusteringCoefficient, componentSizes, flood, fullDegreeShare } from '../graph-stats.ts';
 import { grownNetwork } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface OverlayFigures {
   /** In hops, over all pairs of nodes. Above 10,000 nodes, from 1,000 random sources. */
@@ -22,7 +22,7 @@ const SETTLE_CYCLES = 50;
 const MAX_EXACT_NODES = 10_000;
 const SAMPLED_SOURCES = 1_000;
 
-export function runOverlay(options: ScenarioOptions): Outcome<OverlayFigures> {
+export function runOverlay(options: ScenarioOptions): ScenarioOutcome<OverlayFigures> {
   const network = grownNetwork(options, SETTLE_CYCLES);
   const random = network.random.fork('measure');
   const { graph } = network.graph();

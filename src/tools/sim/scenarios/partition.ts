@@ -3,7 +3,7 @@ import type { NodeIndex } from '../nodes.ts';
 import { componentSizes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { grownNetwork, runCycles } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface PartitionFigures {
   /** Whether all nodes are connected five minutes after the repair. */
@@ -18,7 +18,7 @@ const SETTLE_CYCLES = 10;
 const LOOK_FOR_MS = 300_000;
 const LOOK_EVERY_MS = 1_000;
 
-export function runPartition(options: ScenarioOptions): Outcome<PartitionFigures> {
+export function runPartition(options: ScenarioOptions): ScenarioOutcome<PartitionFigures> {
   const network = grownNetwork(options, SETTLE_CYCLES);
   network.partition(halfOf);
   runCycles(network, options.cycles, (text) => options.progress(`apart: ${text}`));

@@ -16,14 +16,14 @@ import {
   predecessorIsOrigin,
   qualityOf,
   suspects,
-} from '../people/first-spy.ts';
-import type { Adversary } from '../people/first-spy.ts';
-import type { SimulatedRumor } from '../people/simulated-rumor.ts';
-import type { World, WorldOptions } from '../people/world.ts';
+} from '../gossip/first-spy.ts';
+import type { Adversary } from '../gossip/first-spy.ts';
+import type { SimulatedRumor } from '../gossip/simulated-rumor.ts';
+import type { GossipNetwork, GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { TraceHash } from '../trace-hash.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
-import { peopleOf, worldOf } from './friends.ts';
-import type { People } from './friends.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
+import type { Topology } from './gossip-setup.ts';
 
 export interface PassFigures {
   /**
@@ -73,9 +73,9 @@ const BATCH = 1_000;
 /** Origins of linked rumors. With this many, a figure of 0.14 is exact to 0.05. */
 const LINKED_ORIGINS = 200;
 
-export function runPass(options: ScenarioOptions): Outcome<PassFigures> {
+export function runPass(options: ScenarioOptions): ScenarioOutcome<PassFigures> {
   const random = seededRandom(options.seed);
-  const people = peopleOf(options, options.graph ?? 'overlay', random.fork('friends'));
+  const people = topologyOf(options, options.graph ?? 'overlay', random.fork('friends'));
   const trace = new TraceHash();
   const spied = withSpies(options, people, random, trace);
   return { traceHash: trace.toString(), figures: { ...spied, ...withBlackHoles(options, people, random, trace) } };
@@ -94,7 +94,7 @@ type Spied = Pick<
   | 'ownPalsShareReached'
 >;
 
-function withSpies(options: ScenarioOptions, people: People, random: Random, trace: TraceHash): Spied {
+function withSpies(options: ScenarioOptions, people: Topology, random: Random, trace: TraceHash): Spied {
   const { links } = people;
   const { chosen: spies, others } = drawn(links.length, options.spies, random.fork('spies'));
   const world = passing(options, people, random, { spies });
@@ -102,7 +102,7 @@ function withSpies(options: ScenarioOptions, people: People, random: Random, tra
   const guesses = random.fork('guesses');
   const rumors: SimulatedRumor[] = [];
   let [reached, pals] = [0, 0];
-  for (const rumor of saidBy(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
+  for (const rumor of publishAll(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
     rumors.push(rumor);
     pals += (links[rumor.origin] ?? []).length;
     reached += (links[rumor.origin] ?? []).filter((pal) => rumor.isWith(pal)).length;
@@ -114,7 +114,7 @@ function withSpies(options: ScenarioOptions, people: People, random: Random, tra
   const found = origins.filter(
     (origin) =>
       mostSuspected(
-        [...saidBy(world, Array<NodeIndex>(options.linked).fill(origin), LINKED_APART_MS, options.progress)],
+        [...publishAll(world, Array<NodeIndex>(options.linked).fill(origin), LINKED_APART_MS, options.progress)],
         adversary,
         guesses,
       ) === origin,
@@ -135,7 +135,7 @@ function withSpies(options: ScenarioOptions, people: People, random: Random, tra
 
 function withBlackHoles(
   options: ScenarioOptions,
-  people: People,
+  people: Topology,
   random: Random,
   trace: TraceHash,
 ): Omit<PassFigures, keyof Spied> {
@@ -145,7 +145,7 @@ function withBlackHoles(
   const world = passing(options, people, random, { blackHoles });
   const delays: number[] = [];
   let [said, lost, byOrigin, inBall, heard] = [0, 0, 0, 0, 0];
-  for (const rumor of saidBy(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
+  for (const rumor of publishAll(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
     const [publisher] = rumor.publishers;
     said += 1;
     if (rumor.publishers.includes(rumor.origin)) byOrigin += 1;
@@ -182,11 +182,11 @@ function drawn(
 
 function passing(
   { pass, hops = DEFAULT_HOPS }: ScenarioOptions,
-  people: People,
+  people: Topology,
   random: Random,
-  who: Pick<WorldOptions, 'spies' | 'blackHoles'>,
-): World {
-  return worldOf(people, { hops, pass: PASS[pass] }, random, { ...who, isReference: pass === 'reference' });
+  who: Pick<GossipNetworkOptions, 'spies' | 'blackHoles'>,
+): GossipNetwork {
+  return gossipNetworkOf(people, { hops, pass: PASS[pass] }, random, { ...who, isReference: pass === 'reference' });
 }
 
 const PASS: Readonly<Record<ScenarioOptions['pass'], GossipConfig['pass']>> = {
@@ -204,8 +204,8 @@ function roundsOf(people: readonly NodeIndex[], messages: number): NodeIndex[] {
 }
 
 /** Each origin publishes a rumor, one after another. Yields the rumors once nothing is on its way any more. */
-function* saidBy(
-  world: World,
+function* publishAll(
+  world: GossipNetwork,
   origins: readonly NodeIndex[],
   apartMs: number,
   progress: (text: string) => void,
@@ -213,7 +213,7 @@ function* saidBy(
   for (let from = 0; from < origins.length; from += BATCH) {
     const batch: SimulatedRumor[] = [];
     for (const origin of origins.slice(from, from + BATCH)) {
-      batch.push(world.say(origin));
+      batch.push(world.publish(origin));
       world.runFor(apartMs);
       if (batch.length % 100 === 0) progress(`${from + batch.length} of ${origins.length} messages`);
     }

@@ -4,8 +4,8 @@
  */
 import { seededRandom } from '../../../base/random.ts';
 import { flood, graphOf } from '../graph-stats.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
-import { peopleOf, worldOf } from './friends.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 /** Means over all messages. "Per node" counts the nodes within `hops` only. */
 export interface ReachFigures {
@@ -28,11 +28,11 @@ export interface ReachFigures {
 const APART_MS = 30_000;
 const DEFAULT_HOPS = 5;
 
-export function runReach(options: ScenarioOptions): Outcome<ReachFigures> {
+export function runReach(options: ScenarioOptions): ScenarioOutcome<ReachFigures> {
   const { hops = DEFAULT_HOPS, relay, graph = 'small-world', messages, progress } = options;
   const random = seededRandom(options.seed);
-  const people = peopleOf(options, graph, random.fork('friends'));
-  const world = worldOf(people, { hops }, random, { isReference: relay === 'reference' });
+  const people = topologyOf(options, graph, random.fork('friends'));
+  const world = gossipNetworkOf(people, { hops }, random, { isReference: relay === 'reference' });
   const audiences = graphOf(world.audiences());
   const sources = random.fork('sources');
   let [inBall, reached, ballNodes, payloads, floodCopies, headers] = [0, 0, 0, 0, 0, 0];
@@ -40,10 +40,10 @@ export function runReach(options: ScenarioOptions): Outcome<ReachFigures> {
     const source = sources.below(world.size);
     const ball = flood(audiences, source, hops);
     const inReach = ball.nodes.subarray(1);
-    const rumor = world.say(source);
+    const rumor = world.publish(source);
     world.runFor(APART_MS);
     inBall += inReach.filter((node) => rumor.isWith(node)).length;
-    reached += rumor.heardBy;
+    reached += rumor.receivedBy;
     ballNodes += inReach.length;
     floodCopies += ball.copies;
     payloads += rumor.payloads;

@@ -10,7 +10,7 @@ import { componentSizes } from '../graph-stats.ts';
 import { HonestNode } from '../honest-node.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { newNetwork } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface StrangersFigures {
   /** Share of the topics whose members are all connected. */
@@ -59,7 +59,7 @@ class Member implements Actor {
   }
 }
 
-export function runStrangers(options: ScenarioOptions): Outcome<StrangersFigures> {
+export function runStrangers(options: ScenarioOptions): ScenarioOutcome<StrangersFigures> {
   const { nodes, progress } = options;
   const network = newNetwork(options);
   const random = network.random.fork('strangers');

@@ -9,7 +9,7 @@ import { Heap } from '../heap.ts';
 import { Latencies } from '../latencies.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { grownNetwork } from './common.ts';
-import type { Outcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface SybilsFigures {
   /** Share of the honest nodes that a message reaches in the first minute after the attackers fell silent. */
@@ -28,7 +28,7 @@ const HEALED = 0.99;
 /** Each by somebody else. */
 const MESSAGES_A_MINUTE = 64;
 
-export function runSybils(options: ScenarioOptions): Outcome<SybilsFigures> {
+export function runSybils(options: ScenarioOptions): ScenarioOutcome<SybilsFigures> {
   const { cycles, progress } = options;
   const nodes = Math.round(options.nodes * (1 + options.attackers));
   const network = grownNetwork({ ...options, nodes }, SETTLE_CYCLES);
@@ -64,7 +64,7 @@ function pickHonest(nodes: number, count: number, random: Random): readonly bool
   return isHonest;
 }
 
-interface Ears {
+interface ReceiveStats {
   readonly silence: FreeRiderDetector<NodeIndex>;
   /** Messages of others. */
   heard: number;
@@ -77,13 +77,13 @@ class Floods {
   readonly honest: readonly NodeIndex[];
   readonly #network: SimulatedNetwork;
   readonly #latencies: Latencies;
-  readonly #ears: ReadonlyMap<NodeIndex, Ears>;
+  readonly #stats: ReadonlyMap<NodeIndex, ReceiveStats>;
 
   constructor(network: SimulatedNetwork, isHonest: readonly boolean[], latencies: Latencies) {
     this.#network = network;
     this.#latencies = latencies;
     this.honest = isHonest.flatMap((yes, node) => (yes ? node : []));
-    this.#ears = new Map(
+    this.#stats = new Map(
       this.honest.map((node) => [node, { silence: new FreeRiderDetector(), heard: 0, brought: new Map() }]),
     );
   }
@@ -99,7 +99,7 @@ class Floods {
 
   /** Each node may give up a neighbour. */
   replaceSilent(): void {
-    for (const [node, { silence, heard, brought }] of this.#ears) {
+    for (const [node, { silence, heard, brought }] of this.#stats) {
       const silent = silence.find(this.#network.nowMs, heard, () =>
         this.#network
           .neighborsOf(node)
@@ -119,9 +119,9 @@ class Floods {
       const node = heap.pop()!;
       if (heardMs.has(node)) continue;
       heardMs.set(node, nowMs);
-      if (node !== author) this.#ears.get(node)!.heard += 1;
+      if (node !== author) this.#stats.get(node)!.heard += 1;
       for (const other of around.get(node)!) {
-        const ears = this.#ears.get(other);
+        const ears = this.#stats.get(other);
         const latencyMs = this.#latencies.ofLink(node, other);
         // Nobody tells a neighbour what that neighbour has told them.
         if (ears === undefined || (heardMs.get(other) ?? Infinity) + latencyMs <= nowMs) continue;

@@ -1,31 +1,31 @@
 /** The page as a whole. */
 import type { VNode } from 'preact';
 import { Newcomer } from './panels/devices.tsx';
-import { Explain } from './panels/explain.tsx';
+import { Details } from './panels/details.tsx';
 import { Invite, inviting } from './panels/invite.tsx';
-import { Lead } from './graph/lead.tsx';
-import { Neighbourhood } from './graph/neighbourhood.tsx';
-import { Numbers } from './graph/numbers.tsx';
+import { Heading } from './graph/heading.tsx';
+import { PeopleGraph } from './graph/people-graph.tsx';
+import { StatsTable } from './graph/stats-table.tsx';
 import { show, shown } from './graph/playback.ts';
-import { Say } from './chat/say.tsx';
-import { all, attempt, beyond, isUp, look, me, people, person, spoken, status } from './state.ts';
-import { Talk } from './chat/talk.tsx';
-import { Undo } from './chat/undo.tsx';
-import { times } from './words.ts';
-import { isYouOpen, You } from './panels/you.tsx';
+import { Composer } from './chat/composer.tsx';
+import { all, attempt, demoGraph, isUp, selectPerson, me, people, person, announcement, status } from './state.ts';
+import { Timeline } from './chat/timeline.tsx';
+import { Undo } from './chat/undo-unfriend.tsx';
+import { times } from './format.ts';
+import { isProfileOpen, Profile } from './panels/profile.tsx';
 
 export function App(): VNode {
   if (status.value === 'locked') return <Locked />;
-  const isPractice = beyond.value !== undefined;
+  const isPractice = demoGraph.value !== undefined;
   // Not before the page knows where the line belongs: one that moves loses what is typed.
-  const say = all.value !== undefined && <Say />;
+  const say = all.value !== undefined && <Composer />;
   return (
     <>
       <header class="top">
         <span class="name">hearsay</span>
         <Status />
         {!isPractice && me.value !== undefined && (
-          <button onClick={() => (isYouOpen.value = true)}>
+          <button onClick={() => (isProfileOpen.value = true)}>
             <span class="hidden">You: </span>
             {me.value.name}
           </button>
@@ -36,30 +36,30 @@ export function App(): VNode {
       </header>
       <main class={isPractice ? status.value : `${status.value} real`}>
         <section class="stage" aria-label="Who hears whom">
-          <Lead />
-          <Neighbourhood />
-          {isPractice ? say : <Explain />}
+          <Heading />
+          <PeopleGraph />
+          {isPractice ? say : <Details />}
         </section>
         <div class="side">
-          {isPractice && <Explain />}
-          <Talk />
+          {isPractice && <Details />}
+          <Timeline />
           {!isPractice && say}
         </div>
-        <Numbers />
+        <StatsTable />
       </main>
       <Undo />
       <Invite />
-      <You />
+      <Profile />
       <Newcomer />
       <p class="hidden" role="log">
-        {spoken.value}
+        {announcement.value}
       </p>
     </>
   );
 }
 
 function Status(): VNode {
-  const isPractice = beyond.value !== undefined && status.value === 'live';
+  const isPractice = demoGraph.value !== undefined && status.value === 'live';
   return (
     <p role="status" class={`status ${status.value}`}>
       {isPractice ? 'These friends are pretend.' : stateOf()}
@@ -122,7 +122,7 @@ export function listenToKeys(): void {
       document.getElementById('say')?.focus();
     } else if (event.key === 'Escape') {
       if (person.value === '') show(shown.value);
-      else look('');
+      else selectPerson('');
     }
   });
 }

@@ -9,12 +9,12 @@ import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { NodeOptions } from '../../../node/options.ts';
 import { parseInvite } from '../../../pals/invite-link.ts';
 import { gossiper } from '../../../node/topics/gossiper.ts';
-import { Diary } from '../diary.ts';
-import { Names } from '../names.ts';
+import { MessageArchive } from '../message-archive.ts';
+import { DisplayNames } from '../display-names.ts';
 import { NodeSource } from '../node-source.ts';
-import { TALK } from '../talk.ts';
+import { DEFAULT_CHAT } from '../default-chat.ts';
 import { App, listenToKeys } from './app.tsx';
-import { home, me, obeyedBy, take } from './state.ts';
+import { hostName, me, setBackend, applyUpdate } from './state.ts';
 
 /** The invite behind the # works once, so it does not stay in the address. */
 const link = signal(decoded(location.hash.slice(1)));
@@ -188,13 +188,13 @@ async function open(): Promise<void> {
     if (value !== '' && !isOwn) await source.perform({ do: 'accept', link: value });
     const shown = source;
     await shown.ready();
-    home.value = inviterIn(value) ?? home.value;
-    obeyedBy({
+    hostName.value = inviterIn(value) ?? hostName.value;
+    setBackend({
       perform: (command) => shown.perform(command),
       attach: (group, file) => shown.attach(group, file, file),
       addressOf: async (group, attachment) => (await shown.file(group, attachment)).url(),
     });
-    shown.read(take);
+    shown.read(applyUpdate);
     stage.value = 'ready';
   } catch (error) {
     const { field, message } = error as HearsayError;
@@ -206,18 +206,18 @@ async function open(): Promise<void> {
 async function start(): Promise<NodeSource> {
   const node = await startNode();
   const app = await node.run(
-    TALK.app,
-    gossiper(TALK.config, () => undefined),
+    DEFAULT_CHAT.app,
+    gossiper(DEFAULT_CHAT.config, () => undefined),
   );
-  const names = new Names(node);
+  const names = new DisplayNames(node);
   const shown = new NodeSource({
     node,
     app,
     names,
     friendPage: () => Promise.resolve(`${location.origin}/`),
   });
-  await names.start(() => shown.lookSoon());
-  shown.remember(await Diary.open(node, app.name));
+  await names.start(() => shown.refreshSoon());
+  shown.useArchive(await MessageArchive.open(node, app.name));
   return shown;
 }
 

@@ -1,7 +1,7 @@
 /** The page of a node on this machine. */
 import { render } from 'preact';
 import { App, listenToKeys } from './app.tsx';
-import { connect } from './remote.ts';
+import { connect } from './remote-node.ts';
 
 render(<App />, document.body);
 listenToKeys();

@@ -5,8 +5,8 @@
 import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
-import { FRIEND_HEADERS, pageFiles } from './files.ts';
-import type { PageFile } from './files.ts';
+import { FRIEND_HEADERS, pageFiles } from './static-files.ts';
+import type { PageFile } from './static-files.ts';
 
 /** Tells our page from another one at the same address. */
 const OURS = '/friend.js';

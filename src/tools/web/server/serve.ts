@@ -7,11 +7,11 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { WebSocketServer } from 'ws';
 import { HearsayError } from '../../../base/errors.ts';
-import { command } from '../commands.ts';
-import { DESK, FileDesk, UPLOADS } from './file-desk.ts';
-import { HEADERS } from './files.ts';
-import type { PageFile } from './files.ts';
-import type { Line, Source } from '../lines.ts';
+import { command } from '../command-schema.ts';
+import { FILES_HEADER, AttachmentEndpoint, UPLOADS } from './attachment-endpoint.ts';
+import { HEADERS } from './static-files.ts';
+import type { PageFile } from './static-files.ts';
+import type { PageUpdate, PageSource } from '../page-protocol.ts';
 
 export const MAX_PAGES = 64;
 export const MAX_COMMAND_BYTES: number = 16 * 1024;
@@ -23,13 +23,13 @@ const HTTP_PORT = 80;
 type Refusal = readonly [status: number, text: string];
 
 /** Where lines for a page go. */
-interface Outlet {
+interface UpdateSink {
   send(text: string): unknown;
   unreadBytes(): number;
   cut(): unknown;
 }
 
-export interface Served {
+export interface PageServer {
   readonly port: number;
   /**
    * A path that leads to the page once, and has no key. Other users of this machine can see with which address a
@@ -47,12 +47,12 @@ export async function serve(
   port: number,
   key: string,
   files: ReadonlyMap<string, PageFile>,
-  source: Source,
-): Promise<Served> {
+  source: PageSource,
+): Promise<PageServer> {
   const hosts = new Set<string>();
   const tickets = new Set<string>();
-  const teller = new Teller(source);
-  const desk = new FileDesk(source);
+  const teller = new UpdateStreamer(source);
+  const desk = new AttachmentEndpoint(source);
 
   const server = createServer((request, response) => void answer(request, response).catch(() => response.destroy()));
 
@@ -73,13 +73,13 @@ export async function serve(
       return void response.writeHead(200, { ...HEADERS, 'Content-Type': file.type }).end(file.body);
     if (method === 'GET' && tickets.delete(url))
       return void response.writeHead(302, { ...HEADERS, Location: `/#${key}` }).end();
-    if (method === 'GET' && desk.has(url)) return desk.give(url, request, response);
+    if (method === 'GET' && desk.has(url)) return desk.download(url, request, response);
     const locked = keyRefusal(headers.authorization, `Bearer ${key}`);
     if (locked !== undefined) return end(response, ...locked);
     if (method === 'POST' && url === '/do') return obey(request, response);
-    if (method === 'POST' && url.startsWith(UPLOADS)) return reply(response, () => desk.take(url, request));
+    if (method === 'POST' && url.startsWith(UPLOADS)) return reply(response, () => desk.upload(url, request));
     if (url === '/lines' && (method === 'GET' || method === 'HEAD')) {
-      response.setHeader(DESK, desk.path);
+      response.setHeader(FILES_HEADER, desk.path);
       return teller.answer(response, method === 'HEAD');
     }
     end(response, 404, 'Nothing here.');
@@ -124,7 +124,7 @@ export async function serve(
       server.closeAllConnections();
       for (const socket of sockets.clients) socket.terminate();
     });
-  return { port: real, newTicket: () => replaced(tickets), close };
+  return { port: real, newTicket: () => rotateTicket(tickets), close };
 }
 
 async function reply(response: ServerResponse, work: () => Promise<unknown>): Promise<void> {
@@ -137,11 +137,11 @@ async function reply(response: ServerResponse, work: () => Promise<unknown>): Pr
 }
 
 /** Tells pages everything, each until its connection closes. */
-class Teller {
-  readonly #source: Source;
+class UpdateStreamer {
+  readonly #source: PageSource;
   #pages = 0;
 
-  constructor(source: Source) {
+  constructor(source: PageSource) {
     this.#source = source;
   }
 
@@ -155,16 +155,16 @@ class Teller {
     if (refused !== undefined) return end(response, ...refused);
     response.writeHead(200, { ...HEADERS, 'Content-Type': 'application/x-ndjson; charset=utf-8' });
     if (isAsking) return void response.end();
-    this.tell(response, {
+    this.stream(response, {
       send: (text) => response.write(text),
       unreadBytes: () => response.writableLength,
       cut: () => response.destroy(),
     });
   }
 
-  tell(connection: EventEmitter, { send, unreadBytes, cut }: Outlet): void {
+  stream(connection: EventEmitter, { send, unreadBytes, cut }: UpdateSink): void {
     this.#pages += 1;
-    const stop = this.#source.read((line: Line) => {
+    const stop = this.#source.read((line: PageUpdate) => {
       if (unreadBytes() > MAX_UNREAD_BYTES) cut();
       else send(`${JSON.stringify(line)}\n`);
     });
@@ -181,7 +181,7 @@ class Teller {
  */
 async function acceptSockets(
   server: Server,
-  teller: Teller,
+  teller: UpdateStreamer,
   refusal: (request: IncomingMessage) => Refusal | undefined,
 ): Promise<WebSocketServer> {
   const ws = await import('ws');
@@ -198,7 +198,7 @@ async function acceptSockets(
   sockets.on('error', () => undefined); // The server's own, which `serve` reports.
   sockets.on('connection', (socket) => {
     socket.on('error', () => undefined); // It closes, too.
-    teller.tell(socket, {
+    teller.stream(socket, {
       send: (text) => socket.send(text),
       unreadBytes: () => socket.bufferedAmount,
       cut: () => socket.terminate(),
@@ -215,7 +215,7 @@ function keyRefusal(given: string | undefined, expected: string): Refusal | unde
 }
 
 /** Puts a new ticket in the place of the last one. */
-function replaced(tickets: Set<string>): string {
+function rotateTicket(tickets: Set<string>): string {
   const ticket = `/${randomBytes(16).toString('base64url')}`;
   tickets.clear();
   tickets.add(ticket);

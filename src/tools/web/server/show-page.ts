@@ -8,16 +8,16 @@ import { PAGE } from '../../../node/control/port.ts';
 import type { PageAddress } from '../../../node/control/port.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { gossiper } from '../../../node/topics/gossiper.ts';
-import { Diary } from '../diary.ts';
-import { pageFiles } from './files.ts';
-import type { ShownApp } from '../follow-app.ts';
+import { MessageArchive } from '../message-archive.ts';
+import { pageFiles } from './static-files.ts';
+import type { ShownApp } from '../app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
-import { Names } from '../names.ts';
+import { DisplayNames } from '../display-names.ts';
 import { NodeSource } from '../node-source.ts';
 import { KEY, pageAgent } from './page-agent.ts';
 import { serve } from './serve.ts';
-import { Shown } from '../shown.ts';
-import { TALK } from '../talk.ts';
+import { DemoSwitch } from '../demo-switch.ts';
+import { DEFAULT_CHAT } from '../default-chat.ts';
 
 /** The same each time, so that an open page finds the node again after a restart. */
 const USUAL_PORT = 7780;
@@ -61,26 +61,27 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
   const own =
     options.app === undefined
       ? await node.run(
-          TALK.app,
-          gossiper(TALK.config, () => undefined),
+          DEFAULT_CHAT.app,
+          gossiper(DEFAULT_CHAT.config, () => undefined),
         )
       : undefined;
   const app = options.app ?? own!;
-  const names = new Names(node);
+  const names = new DisplayNames(node);
   // A tab can only take part in our own talk.
-  const friendPage = async (): Promise<string | undefined> => (app.name === TALK.app ? friendPageOf(node) : undefined);
+  const friendPage = async (): Promise<string | undefined> =>
+    app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
   const source = new NodeSource({ node, app, names, frame: { canPractise: true }, friendPage });
-  const shown = new Shown(node, source, app.name, practise && node.pals.mutuals().length === 0);
+  const shown = new DemoSwitch(node, source, app.name, practise && node.pals.mutuals().length === 0);
   let keeper: App | undefined;
-  let diary: Diary | undefined;
+  let diary: MessageArchive | undefined;
   let newAddress: (() => PageAddress) | undefined;
   const end = async (): Promise<void> => {
     await Promise.all([shown.close(), names.close(), own?.close(), keeper?.close(), diary?.close()]);
   };
   try {
-    await names.start(() => source.lookSoon());
-    diary = await Diary.open(node, app.name);
-    source.remember(diary);
+    await names.start(() => source.refreshSoon());
+    diary = await MessageArchive.open(node, app.name);
+    source.useArchive(diary);
     const files = await pageFiles('page');
     keeper = await node.run(
       PAGE,

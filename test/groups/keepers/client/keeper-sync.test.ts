@@ -9,8 +9,8 @@ import type { PeerId } from '../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
-import { KeeperCircle, CircleMember, HonestKeeper } from '../../../../src/tools/sim/keepers/circle.ts';
-import type { Codec, KeeperEnd } from '../../../../src/tools/sim/keepers/circle.ts';
+import { KeeperNetwork, SimulatedClient, HonestKeeper } from '../../../../src/tools/sim/keepers/keeper-network.ts';
+import type { KeeperCodec, KeeperEndpoint } from '../../../../src/tools/sim/keepers/keeper-network.ts';
 import { LyingKeeper } from '../../support/lying-keeper.ts';
 import { idOf } from '../../support/members.ts';
 
@@ -19,7 +19,7 @@ const decode = (bytes: Uint8Array): unknown => {
   return decoded.ok ? decoded.value : undefined;
 };
 
-function codec(secret: Uint8Array = newSecret()): Codec {
+function codec(secret: Uint8Array = newSecret()): KeeperCodec {
   return {
     storeAt: (keeper) => storeKeysAt(keeper, secret),
     hashOf: hashOfItem,
@@ -33,10 +33,10 @@ class Friend {
   readonly log: MessageLog = new MessageLog(() => Infinity);
   readonly doc: Y.Doc = new Y.Doc();
   readonly heard: unknown[] = [];
-  readonly member: CircleMember;
+  readonly member: SimulatedClient;
 
-  constructor(circle: KeeperCircle, number: number) {
-    this.member = new CircleMember(circle, idOf(number), { log: this.#messages(), list: documentReplica(this.doc) });
+  constructor(circle: KeeperNetwork, number: number) {
+    this.member = new SimulatedClient(circle, idOf(number), { log: this.#messages(), list: documentReplica(this.doc) });
   }
 
   get list(): Y.Array<string> {
@@ -102,15 +102,15 @@ function documentReplica(doc: Y.Doc): Replica {
 function friends(
   count: number,
   maxBytes?: number,
-): { circle: KeeperCircle; keeper: HonestKeeper; people: readonly Friend[] } {
-  const circle = new KeeperCircle(codec());
+): { circle: KeeperNetwork; keeper: HonestKeeper; people: readonly Friend[] } {
+  const circle = new KeeperNetwork(codec());
   const people = Array.from({ length: count }, (_, i) => new Friend(circle, i + 1));
   const keeper = new HonestKeeper(circle, idOf(99), maxBytes === undefined ? {} : { maxBytes });
   return { circle, keeper, people };
 }
 
 /** One after another, each alone. */
-function takeTurns(circle: KeeperCircle, people: readonly Friend[], ticks: number): void {
+function takeTurns(circle: KeeperNetwork, people: readonly Friend[], ticks: number): void {
   for (const { member } of people) {
     circle.come(member);
     circle.run(ticks);
@@ -122,7 +122,7 @@ describe('a friend who keeps', () => {
   test('brings messages both ways between two members who are never online together, each once', () => {
     const { circle, keeper, people } = friends(2);
     const [ann, bob] = people as [Friend, Friend];
-    circle.keep(keeper, true);
+    circle.addKeeper(keeper, true);
     for (let round = 1; round <= 5; round += 1) {
       for (const [name, friend] of [
         ['ann', ann],
@@ -147,7 +147,7 @@ describe('a friend who keeps', () => {
       const random = seededRandom(`liar ${seed}`);
       const { circle, keeper, people } = friends(3);
       const liar = new LyingKeeper(keeper, random.fork('lies'));
-      circle.keep(liar, true);
+      circle.addKeeper(liar, true);
       const all: string[] = [];
       for (let round = 0; round < 12; round += 1) {
         const friend = people[random.below(3)]!;
@@ -181,7 +181,7 @@ describe('a friend who keeps', () => {
       const { circle, keeper, people } = friends(3);
       const liar = new LyingKeeper(keeper, random.fork('lies'));
       liar.losesThings = false;
-      circle.keep(liar, true);
+      circle.addKeeper(liar, true);
       const [reader, ...authors] = people as [Friend, ...Friend[]];
       const all: string[] = [];
       for (let round = 0; round < 12; round += 1) {
@@ -210,7 +210,7 @@ describe('a friend who keeps', () => {
   test('with little room drops the oldest of those who take most, and the rest still arrives', () => {
     const { circle, keeper, people } = friends(2, 40_000);
     const [ann, bob] = people as [Friend, Friend];
-    circle.keep(keeper, true);
+    circle.addKeeper(keeper, true);
     circle.come(ann.member);
     for (let i = 0; i < 100; i += 1) ann.say(`${i} ${'x'.repeat(500)}`);
     circle.go(ann.member);
@@ -231,7 +231,7 @@ describe('a friend who keeps', () => {
     const { circle, keeper, people } = friends(1);
     const [ann] = people as [Friend];
     for (let i = 0; i < 20; i += 1) ann.say('x'.repeat(1_000));
-    const forgetful: KeeperEnd = {
+    const forgetful: KeeperEndpoint = {
       id: keeper.id,
       state: (shelf) => keeper.state(shelf),
       summary: (shelf, chain) => keeper.summary(shelf, chain),
@@ -245,7 +245,7 @@ describe('a friend who keeps', () => {
         return refused;
       },
     };
-    circle.keep(forgetful, true);
+    circle.addKeeper(forgetful, true);
     circle.come(ann.member);
     circle.run(720);
     expect(ann.member.traffic.sentBytes).toBeGreaterThan(40_000);
@@ -257,7 +257,7 @@ describe('a friend who keeps', () => {
   test('gets a large document once, though somebody else changes it meanwhile', () => {
     const { circle, keeper, people } = friends(2);
     const [ann, bob] = people as [Friend, Friend];
-    circle.keep(keeper, true);
+    circle.addKeeper(keeper, true);
     circle.come(ann.member, bob.member);
     ann.list.push(Array.from({ length: 1_000 }, (_, i) => `${i} ${'x'.repeat(1_000)}`));
     ann.member.keeping.tick(circle.nowMs);
@@ -274,7 +274,7 @@ describe('a friend who keeps', () => {
 
   test('needs little room for a document that changes all the time', () => {
     const { circle, keeper, people } = friends(2);
-    circle.keep(keeper, true);
+    circle.addKeeper(keeper, true);
     for (let round = 0; round < 10; round += 1) {
       for (const friend of people) {
         circle.come(friend.member);
@@ -296,7 +296,7 @@ describe('a friend who keeps', () => {
 
   test('costs a member who comes back to nothing new less than a message', () => {
     const { circle, keeper, people } = friends(2);
-    circle.keep(keeper, true);
+    circle.addKeeper(keeper, true);
     people[0]!.say('hello');
     for (let i = 0; i < 2; i += 1) takeTurns(circle, people, 2);
     const before = { ...people[1]!.member.traffic };
@@ -309,10 +309,10 @@ describe('a friend who keeps', () => {
   test('goes on where it was when the group has a new secret, and nobody copies everything', () => {
     const secrets = [newSecret(), newSecret()] as const;
     let current: Uint8Array = secrets[0];
-    const circle = new KeeperCircle({ ...codec(), storeAt: (keeper) => storeKeysAt(keeper, current) });
+    const circle = new KeeperNetwork({ ...codec(), storeAt: (keeper) => storeKeysAt(keeper, current) });
     const [ann, bob, dan] = [1, 2, 3].map((number) => new Friend(circle, number)) as [Friend, Friend, Friend];
     const keeper = new HonestKeeper(circle, idOf(99));
-    circle.keep(keeper, true);
+    circle.addKeeper(keeper, true);
     for (let i = 0; i < 100; i += 1) ann.say(`${i} ${'x'.repeat(500)}`);
     takeTurns(circle, [ann, bob], 2);
     circle.come(ann.member);
@@ -334,10 +334,10 @@ describe('a friend who keeps', () => {
   test('takes nothing more from a removed member, and the others go on where they were', () => {
     const secrets = [newSecret(), newSecret()] as const;
     let current: Uint8Array = secrets[0];
-    const circle = new KeeperCircle({ ...codec(), storeAt: (keeper) => storeKeysAt(keeper, current) });
+    const circle = new KeeperNetwork({ ...codec(), storeAt: (keeper) => storeKeysAt(keeper, current) });
     const [ann, bob, mallory] = [1, 2, 3].map((number) => new Friend(circle, number)) as [Friend, Friend, Friend];
     const keeper = new HonestKeeper(circle, idOf(99));
-    circle.keep(keeper, true);
+    circle.addKeeper(keeper, true);
     ann.say('all');
     takeTurns(circle, [ann, bob, mallory], 2);
     circle.come(ann.member);

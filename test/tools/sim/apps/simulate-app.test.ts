@@ -4,7 +4,7 @@ import type { Agent, Group } from '../../../../src/index.ts';
 import { simulateApp } from '../../../../src/tools/sim/index.ts';
 import type { MessageDelivery } from '../../../../src/tools/sim/index.ts';
 // Compiled now, and not within the time of the first test.
-import '../../../../src/tools/sim/apps/simulated-town.ts';
+import '../../../../src/tools/sim/apps/app-simulation.ts';
 
 const marks = defineMarks({ note: (data: unknown) => String(data) });
 const notes: Agent = {

@@ -4,7 +4,7 @@ import { defineMarks, withGossip } from '../../../../src/index.ts';
 import type { Agent, GossipApp, MarkSchemas, PeerId } from '../../../../src/index.ts';
 import { simulateApp } from '../../../../src/tools/sim/index.ts';
 import type { Simulation } from '../../../../src/tools/sim/index.ts';
-import '../../../../src/tools/sim/apps/simulated-town.ts';
+import '../../../../src/tools/sim/apps/app-simulation.ts';
 
 const MINUTE_MS = 60_000;
 const EVERYTHING = '';

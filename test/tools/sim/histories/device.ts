@@ -9,7 +9,7 @@ import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
 import { startNode } from '../../../../src/node/node.ts';
 import type { NodeOptions } from '../../../../src/node/options.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
-import { WiredLinks } from '../../../../src/tools/sim/apps/wires.ts';
+import { SimulatedLinks } from '../../../../src/tools/sim/apps/simulated-links.ts';
 import type { Topic } from '../../../../src/node/topics/topic.ts';
 import { identityFromSeed } from '../../../../src/transport/identity.ts';
 import type { Identity } from '../../../../src/transport/identity.ts';
@@ -52,7 +52,7 @@ interface Process {
   isAlive: boolean;
   readonly ended: Promise<never>;
   end(): void;
-  links?: WiredLinks;
+  links?: SimulatedLinks;
 }
 
 /** The process died during a call, whose outcome is therefore unknown. */
@@ -114,7 +114,7 @@ export class Device {
     this.id = this.#identity.id;
   }
 
-  get links(): WiredLinks | undefined {
+  get links(): SimulatedLinks | undefined {
     return this.#process?.links;
   }
 
@@ -167,7 +167,7 @@ export class Device {
         world.model.secrets.set(hash('sha256', secret).slice(0, SECRET_ID_LENGTH), Buffer.from(secret));
         return secret;
       },
-      makeLinks: (links) => (process.links = new WiredLinks(world.wires, this.index, links)),
+      makeLinks: (links) => (process.links = new SimulatedLinks(world.wires, this.index, links)),
     });
     try {
       const node = await this.call(starting);

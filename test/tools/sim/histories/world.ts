@@ -1,7 +1,7 @@
 /** The devices of one history, the network between them, and the clock. */
 import { HearsayError } from '../../../../src/base/errors.ts';
 import { mix32 } from '../../../../src/base/random.ts';
-import { Wires } from '../../../../src/tools/sim/apps/wires.ts';
+import { LinkNetwork } from '../../../../src/tools/sim/apps/simulated-links.ts';
 import type { AppKind } from './apps.ts';
 import { Device, Killed } from './device.ts';
 import type { Open, Traits } from './device.ts';
@@ -29,7 +29,7 @@ export class World {
   readonly seed: number;
   readonly devices: Device[] = [];
   readonly model: Model = new Model(this);
-  readonly wires: Wires;
+  readonly wires: LinkNetwork;
   /** How often each member of the API was used, and each kind of step ran. */
   readonly counts = new Map<string, number>();
   /** The members of the API, as the running objects have them. */
@@ -54,7 +54,7 @@ export class World {
     // On a grid of 20 ms, so that there are few moments to visit.
     const latency = (a: number, b: number): number =>
       20 * (1 + (mix32(seed + 64 * Math.min(a, b) + Math.max(a, b)) % 4));
-    this.wires = new Wires(machine.time, latency);
+    this.wires = new LinkNetwork(machine.time, latency);
     this.wires.isCut = (a, b) => !this.connects(this.devices[a]!, this.devices[b]!);
   }
 

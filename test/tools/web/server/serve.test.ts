@@ -2,23 +2,23 @@
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
-import type { Command, Line, Reader } from '../../../../src/tools/web/lines.ts';
+import type { PageCommand, PageUpdate, PageListener } from '../../../../src/tools/web/page-protocol.ts';
 import type { GroupFile } from '../../../../src/groups/files/file-types.ts';
 import { MAX_COMMAND_BYTES, MAX_PAGES, serve } from '../../../../src/tools/web/server/serve.ts';
-import type { Served } from '../../../../src/tools/web/server/serve.ts';
+import type { PageServer } from '../../../../src/tools/web/server/serve.ts';
 
 const KEY = 'the-key';
 const authorization = `Bearer ${KEY}`;
-const LINE: Line = { is: 'people', people: [] };
+const LINE: PageUpdate = { is: 'people', people: [] };
 const PHOTO = { file: `${'0'.repeat(64)}-6`, size: 6, name: 'view.jpg', type: 'image/jpeg', key: 'k'.repeat(43) };
-const asked: Command[] = [];
+const asked: PageCommand[] = [];
 let readers = 0;
-let served: Served;
+let served: PageServer;
 
 beforeAll(async () => {
   const files = new Map([['/', { type: 'text/html', body: Buffer.from('the page') }]]);
   served = await serve(0, KEY, files, {
-    read: (reader: Reader) => {
+    read: (reader: PageListener) => {
       readers += 1;
       reader(LINE);
       return () => void (readers -= 1);

@@ -9,7 +9,7 @@ export interface Spot {
   readonly ring: number;
 }
 
-export interface Plan {
+export interface GraphLayout {
   readonly spots: ReadonlyMap<string, Spot>;
   /** One for each hop: its outline, and where its name stands. */
   readonly waves: readonly { readonly path: string; readonly x: number; readonly y: number }[];
@@ -20,7 +20,7 @@ export interface Plan {
   readonly isTight: boolean;
 }
 
-export interface Crowd {
+export interface GraphInput {
   readonly me: string;
   readonly friends: readonly string[];
   readonly ties: readonly (readonly [string, string])[];
@@ -35,20 +35,26 @@ const FRIEND_WEIGHT = 1.2;
 /** Between two hops, where the next wave begins. */
 const BETWEEN = 0.42;
 
-export interface Tree {
+export interface HopTree {
   readonly ringOf: ReadonlyMap<string, number>;
   readonly children: ReadonlyMap<string, readonly string[]>;
 }
 
 type Point = Omit<Spot, 'ring'>;
 /** @param across from -1 to 1 */
-type Place = (ring: number, across: number) => Point;
+type Projection = (ring: number, across: number) => Point;
 
 /**
  * @param minRings hops that have room, even if nobody stands there
  * @param columns in which friends stand, if one has no room for all
  */
-export function plan(crowd: Crowd, width: number, height: number, minRings: number, columns: number = 1): Plan {
+export function layOut(
+  crowd: GraphInput,
+  width: number,
+  height: number,
+  minRings: number,
+  columns: number = 1,
+): GraphLayout {
   const tree = treeOf(crowd);
   const rings = Math.max(minRings, ...tree.ringOf.values());
   const isDown = width < NARROW;
@@ -66,7 +72,7 @@ export function plan(crowd: Crowd, width: number, height: number, minRings: numb
   };
 }
 
-function placeOn(isDown: boolean, width: number, height: number, rings: number, edge: number): Place {
+function placeOn(isDown: boolean, width: number, height: number, rings: number, edge: number): Projection {
   const [length, breadth, start, end] = isDown ? [height, width, 44, 44] : [width, height, 54, 62];
   const step = (length - start - end) / (rings - 0.12);
   return (ring, across) => {
@@ -79,8 +85,8 @@ function placeOn(isDown: boolean, width: number, height: number, rings: number, 
 
 function spotsOf(
   me: string,
-  { ringOf, children }: Tree,
-  place: Place,
+  { ringOf, children }: HopTree,
+  place: Projection,
 ): { readonly spots: ReadonlyMap<string, Spot>; readonly leaves: number } {
   const weights = new Map<string, number>();
   const weigh = (one: string): number => {
@@ -110,7 +116,7 @@ function inColumns(
   friends: readonly string[],
   spots: ReadonlyMap<string, Spot>,
   columns: number,
-  place: Place,
+  place: Projection,
   rings: number,
 ): ReadonlyMap<string, Spot> {
   const rows = Math.ceil(friends.length / columns);
@@ -122,7 +128,13 @@ function inColumns(
   return new Map([...spots, ...inRows]);
 }
 
-function wavesOf(rings: number, place: Place, isDown: boolean, width: number, height: number): Plan['waves'] {
+function wavesOf(
+  rings: number,
+  place: Projection,
+  isDown: boolean,
+  width: number,
+  height: number,
+): GraphLayout['waves'] {
   return Array.from({ length: rings }, (_, index) => {
     const points = Array.from({ length: 33 }, (_each, point) => place(index + 1 + BETWEEN, (point / 16 - 1) * 2));
     const line = points.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
@@ -138,7 +150,7 @@ function wavesOf(rings: number, place: Place, isDown: boolean, width: number, he
 }
 
 /** How many hops away everybody is, and through whom. */
-export function treeOf({ me, friends, ties }: Crowd): Tree {
+export function treeOf({ me, friends, ties }: GraphInput): HopTree {
   const near = new Map<string, string[]>([[me, [...friends]]]);
   for (const [a, b] of [...ties, ...ties.map(([a, b]) => [b, a] as const)]) near.set(a, [...(near.get(a) ?? []), b]);
   const ringOf = new Map([[me, 0]]);

@@ -3,13 +3,13 @@
  */
 import { batch, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
-import type { Hop } from '../../lines.ts';
+import type { HopView } from '../../page-protocol.ts';
 
 export const shown: Signal<string> = signal('');
 /** The user chose it, so a new one does not take its place. */
 export const isHeld: Signal<boolean> = signal(false);
 /** Hops of the shown message that are under way or done. */
-export const drawn: Signal<readonly Hop[]> = signal([]);
+export const drawn: Signal<readonly HopView[]> = signal([]);
 
 const FLIGHT_MS = 520;
 /** How long a message is shown before the next one: until it has arrived. People do not wait for each other. */
@@ -18,9 +18,9 @@ const SHOWN_MS = 800;
 const PRACTICE_MS = 3_500;
 const PRACTICE_OURS_MS = 5_000;
 /** Messages whose hops we remember: a few more than the page lists. */
-const MAX_WAYS = 300;
+const MAX_TRACKED_MESSAGES = 300;
 
-const ways = new Map<string, Hop[]>();
+const hopsByMessage = new Map<string, HopView[]>();
 /** When the shown message gets to each peer. */
 let arrivals = new Map<string, number>();
 let timers: ReturnType<typeof setTimeout>[] = [];
@@ -34,22 +34,22 @@ let isOurs = false;
 export function show(id: string, hold = false, ours = false): void {
   for (const timer of [...timers, next]) clearTimeout(timer);
   isOurs = ours;
-  [timers, arrivals, shownUntil] = [[], new Map(), Date.now() + lasting()];
+  [timers, arrivals, shownUntil] = [[], new Map(), Date.now() + displayMs()];
   batch(() => {
     [shown.value, isHeld.value, drawn.value] = [id, hold, []];
   });
-  for (const hop of ways.get(id) ?? []) fly(hop);
+  for (const hop of hopsByMessage.get(id) ?? []) animate(hop);
 }
 
-function lasting(): number {
+function displayMs(): number {
   if (!isPractice) return SHOWN_MS;
   return isOurs ? PRACTICE_OURS_MS : PRACTICE_MS;
 }
 
 /** @param practises the friends are pretend ones */
-export function reset(hops: readonly Hop[], practises: boolean): void {
+export function reset(hops: readonly HopView[], practises: boolean): void {
   isPractice = practises;
-  ways.clear();
+  hopsByMessage.clear();
   for (const hop of hops) note(hop);
 }
 
@@ -57,9 +57,9 @@ export function reset(hops: readonly Hop[], practises: boolean): void {
  * A message went on. If it is a new one, it is shown when the last one has had its time.
  * @param isOpen its conversation is on the screen
  */
-export function hopped(hop: Hop, isOpen: boolean): void {
+export function hopped(hop: HopView, isOpen: boolean): void {
   const isNew = note(hop);
-  if (hop.message === shown.value) return fly(hop);
+  if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
   // A pretend friend's answer to us stays until the user goes on.
@@ -68,8 +68,10 @@ export function hopped(hop: Hop, isOpen: boolean): void {
 }
 
 /** Those through whom a message went to a peer, from the one who said it. Empty if it did not get there. */
-export function wayTo(id: string, peer: string): readonly string[] {
-  const teller = new Map((ways.get(id) ?? []).flatMap((hop) => (hop.isCopy ? [] : [[hop.to, hop.from] as const])));
+export function pathTo(id: string, peer: string): readonly string[] {
+  const teller = new Map(
+    (hopsByMessage.get(id) ?? []).flatMap((hop) => (hop.isCopy ? [] : [[hop.to, hop.from] as const])),
+  );
   const way = [peer];
   for (let from = teller.get(peer); from !== undefined && !way.includes(from); from = teller.get(from))
     way.unshift(from);
@@ -77,25 +79,25 @@ export function wayTo(id: string, peer: string): readonly string[] {
 }
 
 /** Who said it, if we know of all its hops. */
-export function speakerOf(id: string): string {
-  const way = ways.get(id) ?? [];
+export function authorOf(id: string): string {
+  const way = hopsByMessage.get(id) ?? [];
   return (
-    way.reduce<Hop | undefined>(
+    way.reduce<HopView | undefined>(
       (first, hop) => (first !== undefined && first.hops >= hop.hops ? first : hop),
       undefined,
     )?.from ?? ''
   );
 }
 
-function note(hop: Hop): boolean {
-  const way = ways.get(hop.message);
+function note(hop: HopView): boolean {
+  const way = hopsByMessage.get(hop.message);
   if (way !== undefined) way.push(hop);
-  else ways.set(hop.message, [hop]);
-  if (ways.size > MAX_WAYS) ways.delete(ways.keys().next().value!);
+  else hopsByMessage.set(hop.message, [hop]);
+  if (hopsByMessage.size > MAX_TRACKED_MESSAGES) hopsByMessage.delete(hopsByMessage.keys().next().value!);
   return way === undefined;
 }
 
-function fly(hop: Hop): void {
+function animate(hop: HopView): void {
   const now = Date.now();
   const start = Math.max(now, arrivals.get(hop.from) ?? now);
   if (!arrivals.has(hop.from)) arrivals.set(hop.from, start);

@@ -1,9 +1,9 @@
 /** A picture of how far a message went, to keep or to show around. The page makes it, and nobody else gets it. */
-import type { Message } from '../../lines.ts';
-import { plan } from './layout.ts';
-import { wayTo } from './playback.ts';
-import { beyond, myId, nameOf, people } from '../state.ts';
-import { times } from '../words.ts';
+import type { MessageView } from '../../page-protocol.ts';
+import { layOut } from './layout.ts';
+import { pathTo } from './playback.ts';
+import { demoGraph, myId, nameOf, people } from '../state.ts';
+import { times } from '../format.ts';
 
 const [WIDTH, HEIGHT] = [1_200, 630];
 /** Room for the words above and below. */
@@ -21,7 +21,7 @@ function draw(name: string, attributes: Attributes, ...inside: readonly (Node | 
   return element;
 }
 
-export async function savePicture({ id, text }: Message): Promise<void> {
+export async function savePicture({ id, text }: MessageView): Promise<void> {
   const image = new Image();
   image.src = `data:image/svg+xml,${encodeURIComponent(new XMLSerializer().serializeToString(drawn(id, text)))}`;
   await image.decode();
@@ -31,9 +31,9 @@ export async function savePicture({ id, text }: Message): Promise<void> {
 }
 
 function drawn(message: string, text: string): Element {
-  const crowd = { me: myId.value, friends: people.value.map(({ id }) => id), ties: beyond.value?.ties ?? [] };
-  const { spots } = plan(crowd, WIDTH - 80, HEIGHT - TOP - BOTTOM, 2);
-  const ways = [...spots.keys()].filter((id) => id !== crowd.me).map((id) => wayTo(message, id));
+  const crowd = { me: myId.value, friends: people.value.map(({ id }) => id), ties: demoGraph.value?.ties ?? [] };
+  const { spots } = layOut(crowd, WIDTH - 80, HEIGHT - TOP - BOTTOM, 2);
+  const ways = [...spots.keys()].filter((id) => id !== crowd.me).map((id) => pathTo(message, id));
   const reached = ways.filter((way) => way.length > 0);
   const steps = Math.max(0, ...reached.map((way) => way.length - 1));
   const lines = [

@@ -2,15 +2,27 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Role } from '../../../../groups/group.ts';
-import { unheardText } from '../../group-words.ts';
-import type { Person } from '../../lines.ts';
-import { talkSince } from '../../talk.ts';
-import { reasonOf } from './reasons.ts';
+import { unheardText } from '../../group-texts.ts';
+import type { PersonView } from '../../page-protocol.ts';
+import { autoGroupCreatedMs } from '../../default-chat.ts';
+import { reasonOf } from './delivery-reasons.ts';
 import { myRole, RoleOf } from './roles.tsx';
-import { all, ask, attempt, beyond, groups, isUp, look, message, nameOf, place, problem } from '../state.ts';
-import { remove } from '../chat/undo.tsx';
-import { WhyNot } from './why-not.tsx';
-import { heat, times } from '../words.ts';
+import {
+  all,
+  ask,
+  attempt,
+  demoGraph,
+  groups,
+  isUp,
+  selectPerson,
+  message,
+  nameOf,
+  conversation,
+  problem,
+} from '../state.ts';
+import { remove } from '../chat/undo-unfriend.tsx';
+import { UndeliveredRow } from './undelivered-row.tsx';
+import { heat, times } from '../format.ts';
 
 const STANDING = {
   friend: 'Your friend',
@@ -19,7 +31,7 @@ const STANDING = {
   near: 'Runs the same app',
 } as const;
 
-export function AboutPerson({ of }: { readonly of: Person }): VNode {
+export function AboutPerson({ of }: { readonly of: PersonView }): VNode {
   const { id, name, relation, link, waiting } = of;
   const isAdded = relation === 'friend' || relation === 'asked';
   const rename = (event: SubmitEvent): void => {
@@ -33,11 +45,11 @@ export function AboutPerson({ of }: { readonly of: Person }): VNode {
   return (
     <section class="explain" aria-label={`About ${name}`}>
       <Header name={name} />
-      <Heard peer={id} />
+      <DeliveryStatus peer={id} />
       <dl>
         <dt>now</dt>
         <dd>
-          {STANDING[relation]}, {wayTo(of)}
+          {STANDING[relation]}, {connectionText(of)}
         </dd>
         {waiting > 0 && (
           <>
@@ -60,7 +72,7 @@ export function AboutPerson({ of }: { readonly of: Person }): VNode {
           <code>{id}</code>
         </dd>
       </dl>
-      {isAdded && beyond.value === undefined && (
+      {isAdded && demoGraph.value === undefined && (
         <form class="rename" onSubmit={rename}>
           <label>
             What you call them <input name="name" defaultValue={name} maxLength={40} required />
@@ -76,8 +88,8 @@ export function AboutPerson({ of }: { readonly of: Person }): VNode {
         <button onClick={() => void attempt({ do: 'meet', peer: id })}>Let {name} hear you</button>
       )}
       <Mute of={of} />
-      <RoleOf key={`role ${place.value} ${id}`} devices={of.devices} name={of.name} />
-      <Membership key={`${place.value} ${id}`} of={of} />
+      <RoleOf key={`role ${conversation.value} ${id}`} devices={of.devices} name={of.name} />
+      <Membership key={`${conversation.value} ${id}`} of={of} />
     </section>
   );
 }
@@ -90,8 +102,8 @@ export function AboutMember({ id }: { readonly id: string }): VNode {
       <Header name={of.name} />
       <p>{of.name} is in this group, and is not your friend.</p>
       <Mute of={of} />
-      <RoleOf key={`role ${place.value} ${id}`} devices={of.devices} name={of.name} />
-      <Membership key={`${place.value} ${id}`} of={of} />
+      <RoleOf key={`role ${conversation.value} ${id}`} devices={of.devices} name={of.name} />
+      <Membership key={`${conversation.value} ${id}`} of={of} />
     </section>
   );
 }
@@ -100,17 +112,17 @@ function Header({ name }: { readonly name: string }): VNode {
   return (
     <header>
       <h2>{name}</h2>
-      <button class="text" onClick={() => look('')}>
+      <button class="text" onClick={() => selectPerson('')}>
         Back to the message
       </button>
     </header>
   );
 }
 
-type Member = Pick<Person, 'devices' | 'name'> & Partial<Pick<Person, 'relation'>>;
+type Member = Pick<PersonView, 'devices' | 'name'> & Partial<Pick<PersonView, 'relation'>>;
 
 function Mute({ of: { devices, name } }: { readonly of: Member }): VNode | null {
-  const group = groups.value.find((one) => one.name === place.value);
+  const group = groups.value.find((one) => one.name === conversation.value);
   const member = group?.people.find(({ id }) => devices.includes(id));
   if (group === undefined || member === undefined) return null;
   const on = member.muted !== true;
@@ -130,14 +142,14 @@ function Membership({ of: { devices, name, relation } }: { readonly of: Member }
   const [unfriend, setUnfriend] = useState(false);
   const [isBusy, beBusy] = useState(false);
   const [isAllowed, allow] = useState<unknown>();
-  const group = groups.value.find((one) => one.name === place.value);
+  const group = groups.value.find((one) => one.name === conversation.value);
   const member = group?.people.find(({ id }) => devices.includes(id));
   useEffect(() => {
     if (group === undefined || member === undefined) return;
     ask({ do: 'may-remove', group: group.name, peer: member.id }).then(allow, () => undefined);
   }, [member?.id, member?.role, myRole.value]);
   if (group === undefined || member === undefined || isAllowed === undefined) return null;
-  const title = talkSince(group.name) === undefined ? group.name : 'this conversation';
+  const title = autoGroupCreatedMs(group.name) === undefined ? group.name : 'this conversation';
   if (isAllowed === false)
     return (
       <p class="quiet">
@@ -163,7 +175,7 @@ function Membership({ of: { devices, name, relation } }: { readonly of: Member }
         now: isWarned,
         unfriend,
       })) as string[];
-      if (away.length === 0) look('');
+      if (away.length === 0) selectPerson('');
       else warn(away);
     } catch (error) {
       problem.value = (error as Error).message;
@@ -205,7 +217,7 @@ function whoRemoves(name: string, role: Role | undefined): string {
   return role === 'admin' ? 'Only the owner' : `Only the owner, the admins and those who let ${name} in`;
 }
 
-function wayTo(of: Person): string {
+function connectionText(of: PersonView): string {
   const { link } = of;
   if (link === undefined) return isUp(of) ? 'here through others' : 'away';
   if (link.via === undefined) return 'connected directly';
@@ -213,7 +225,7 @@ function wayTo(of: Person): string {
 }
 
 /** One click answers: why did this one not hear it? */
-function Heard({ peer }: { readonly peer: string }): VNode | null {
+function DeliveryStatus({ peer }: { readonly peer: string }): VNode | null {
   const fate = message.value?.group === undefined ? message.value?.fates.find((one) => one.peer === peer) : undefined;
   if (fate === undefined || all.value === undefined) return null;
   const reason = reasonOf(fate);
@@ -237,7 +249,7 @@ function Heard({ peer }: { readonly peer: string }): VNode | null {
             </b>
           </li>
         ) : (
-          <WhyNot reason={reason} peers={[peer]} />
+          <UndeliveredRow reason={reason} peers={[peer]} />
         )}
       </ol>
     </>

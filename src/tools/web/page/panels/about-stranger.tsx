@@ -1,18 +1,18 @@
 /** Somebody whom you have never met: how far is it, and do they hear you? Only pretend friends show so many. */
 import type { VNode } from 'preact';
 import { treeOf } from '../graph/layout.ts';
-import { attempt, beyond, config, look, myId, nameOf, people } from '../state.ts';
+import { attempt, demoGraph, config, selectPerson, myId, nameOf, people } from '../state.ts';
 
 export function AboutStranger({ id }: { readonly id: string }): VNode {
   const name = nameOf(id);
-  const crowd = { me: myId.value, friends: people.value.map((one) => one.id), ties: beyond.value?.ties ?? [] };
+  const crowd = { me: myId.value, friends: people.value.map((one) => one.id), ties: demoGraph.value?.ties ?? [] };
   const steps = treeOf(crowd).ringOf.get(id) ?? 0;
   const { hops } = config.value;
   return (
     <section class="explain" aria-label={`About ${name}`}>
       <header>
         <h2>{name}</h2>
-        <button class="text" onClick={() => look('')}>
+        <button class="text" onClick={() => selectPerson('')}>
           Back to the message
         </button>
       </header>

@@ -3,8 +3,8 @@ import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Device, StillThere } from '../../../../groups/devices/me.ts';
-import { stillThereText } from '../../group-words.ts';
-import type { Invitation } from '../../lines.ts';
+import { stillThereText } from '../../group-texts.ts';
+import type { Invitation } from '../../page-protocol.ts';
 import { QrCode } from './qr-code.tsx';
 import { ask, attempt as tryTo, me } from '../state.ts';
 

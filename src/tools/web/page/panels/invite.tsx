@@ -3,13 +3,13 @@ import { computed, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { allFriendsText } from '../../group-words.ts';
-import type { Invitation } from '../../lines.ts';
-import { TALK } from '../../talk.ts';
+import { allFriendsText } from '../../group-texts.ts';
+import type { Invitation } from '../../page-protocol.ts';
+import { DEFAULT_CHAT } from '../../default-chat.ts';
 import { Dialog } from './dialog.tsx';
-import { talks, titleOf } from '../places.ts';
+import { conversations, titleOf } from '../conversations.ts';
 import { QrCode } from './qr-code.tsx';
-import { added, all, ask, groups, spoken } from '../state.ts';
+import { added, all, ask, groups, announcement } from '../state.ts';
 
 export const inviting: Signal<boolean> = signal(false);
 const invitation = signal<Invitation | undefined>(undefined);
@@ -22,14 +22,14 @@ const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link th
 /** The group that the invite is for. "": a new one. */
 const chosen = signal<string | undefined>(undefined);
 /** Next to an app of the user's own, the page makes no groups. */
-const place = computed(() => chosen.value ?? (all.value?.app === TALK.app ? '' : FRIENDSHIP));
+const targetGroup = computed(() => chosen.value ?? (all.value?.app === DEFAULT_CHAT.app ? '' : FRIENDSHIP));
 /** What the shown link is for, as long as nobody has it. So whoever closes the dialog gets the same one again. */
 let unused = '';
 /** How many people the invite is for. */
 const people = signal(1);
 /** Whether those who join the group become friends, too. */
 const befriends = signal(true);
-const isForGuests = computed(() => !befriends.value && place.value !== FRIENDSHIP);
+const isForGuests = computed(() => !befriends.value && targetGroup.value !== FRIENDSHIP);
 /** The others in all groups. A guest shows nowhere else. */
 const members = computed(() =>
   groups.value.flatMap(({ name, people: inside }) =>
@@ -37,9 +37,9 @@ const members = computed(() =>
   ),
 );
 /** Whether the other members may let the friend in, too, if the group has any. */
-const sharesWork = signal(true);
-const hasOthers = computed(() => members.value.some(({ group }) => group === place.value));
-const isForAnyMember = computed(() => sharesWork.value && hasOthers.value);
+const wantsAnyMember = signal(true);
+const hasOthers = computed(() => members.value.some(({ group }) => group === targetGroup.value));
+const isForAnyMember = computed(() => wantsAnyMember.value && hasOthers.value);
 /** Counts the user's choices, so that a link for an earlier one is not shown. */
 let requests = 0;
 /** Whether the link waits for a press of its button. */
@@ -47,7 +47,7 @@ const isOnRequest = signal(false);
 
 /** @param isAsked A link for any member takes places in the group, so it is not made at each change of a field. */
 async function prepare(isAsked = false): Promise<void> {
-  const [group, count, guests, anyMember] = [place.value, people.value, isForGuests.value, isForAnyMember.value];
+  const [group, count, guests, anyMember] = [targetGroup.value, people.value, isForGuests.value, isForAnyMember.value];
   const wanted = `${count} ${guests} ${anyMember} ${group}`;
   problem.value = '';
   if (wanted === unused) return;
@@ -77,7 +77,9 @@ export function Invite(): VNode {
   useEffect(() => {
     if (!inviting.value || all.value === undefined) return;
     const invited = isForGuests.value
-      ? members.value.filter(({ group }) => place.value === '' || group === place.value).map(({ key }) => key)
+      ? members.value
+          .filter(({ group }) => targetGroup.value === '' || group === targetGroup.value)
+          .map(({ key }) => key)
       : added.value;
     const hasCome = invited.some((key) => before.current?.includes(key) === false);
     before.current = [...added.value, ...members.value.map(({ key }) => key)];
@@ -86,13 +88,13 @@ export function Invite(): VNode {
     // More may come, who need the link, too.
     inviting.value = people.value > 1;
     // Of a conversation, the page says who is there.
-    if (place.value === FRIENDSHIP) spoken.value = 'You have a new friend';
+    if (targetGroup.value === FRIENDSHIP) announcement.value = 'You have a new friend';
   }, [inviting.value, added.value, members.value]);
   return (
     <Dialog name="invite" title="Invite a friend" isOpen={inviting}>
-      <Place />
+      <GroupPicker />
       <People />
-      {place.value !== FRIENDSHIP && <Friendship />}
+      {targetGroup.value !== FRIENDSHIP && <Friendship />}
       {hasOthers.value && <AnyMember />}
       {isOnRequest.value && (
         <p>
@@ -115,7 +117,7 @@ export function Invite(): VNode {
   );
 }
 
-function Place(): VNode {
+function GroupPicker(): VNode {
   const choose = ({ currentTarget: { value } }: { readonly currentTarget: HTMLSelectElement }): void => {
     chosen.value = value;
     void prepare();
@@ -123,9 +125,9 @@ function Place(): VNode {
   return (
     <p class="place">
       <label for="place">Invite them</label>{' '}
-      <select id="place" value={place.value} onChange={choose}>
-        {all.value?.app === TALK.app && <option value="">to talk with you</option>}
-        {talks.value.map(({ name }) => (
+      <select id="place" value={targetGroup.value} onChange={choose}>
+        {all.value?.app === DEFAULT_CHAT.app && <option value="">to talk with you</option>}
+        {conversations.value.map(({ name }) => (
           <option key={name} value={name}>
             into {titleOf(name)}
           </option>
@@ -176,21 +178,21 @@ function Friendship(): VNode {
 
 function AnyMember(): VNode {
   const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
-    sharesWork.value = currentTarget.checked;
+    wantsAnyMember.value = currentTarget.checked;
     void prepare();
   };
   return (
     <p>
       <label>
-        <input type="checkbox" checked={sharesWork.value} onChange={choose} /> Other members can let them in while I am
-        away
+        <input type="checkbox" checked={wantsAnyMember.value} onChange={choose} /> Other members can let them in while I
+        am away
       </label>{' '}
-      {sharesWork.value && <span class="quiet">Untick this if your friend has an older hearsay.</span>}
+      {wantsAnyMember.value && <span class="quiet">Untick this if your friend has an older hearsay.</span>}
     </p>
   );
 }
 
-async function write(text: string): Promise<void> {
+async function copyToClipboard(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text);
   // Pages over plain http from another computer have no `navigator.clipboard`.
   const fill = (event: ClipboardEvent): void => {
@@ -205,7 +207,7 @@ async function write(text: string): Promise<void> {
 
 function Offer({ of: { link, page, isLocal, namesOthers } }: { readonly of: Invitation }): VNode {
   const copy = (text: string) => () =>
-    void write(text).then(
+    void copyToClipboard(text).then(
       () => ([isCopied.value, unused] = [true, '']),
       () => (problem.value = 'Your browser did not let this page copy. Select the link, and copy it yourself.'),
     );

@@ -5,17 +5,19 @@ import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Role } from '../../../../groups/group.ts';
 import type { RoleChange } from '../../../../node/control/role-changes.ts';
-import type { GroupView } from '../../lines.ts';
-import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-words.ts';
-import { TAKE_OVER, unheardReaderText, UPGRADE } from '../../role-words.ts';
-import { ask, groups, nameOf, place } from '../state.ts';
+import type { GroupView } from '../../page-protocol.ts';
+import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-texts.ts';
+import { TAKE_OVER, unheardReaderText, UPGRADE } from '../../role-texts.ts';
+import { ask, groups, nameOf, conversation } from '../state.ts';
 
 /** The open conversation, if it has roles. */
-export const ranked: ReadonlySignal<GroupView | undefined> = computed(() =>
-  groups.value.find(({ name, roles }) => name === place.value && roles !== undefined),
+export const groupWithRoles: ReadonlySignal<GroupView | undefined> = computed(() =>
+  groups.value.find(({ name, roles }) => name === conversation.value && roles !== undefined),
 );
 /** `undefined` where there are no roles, and after a removal. */
-export const myRole: ReadonlySignal<Role | undefined> = computed(() => ranked.value?.people.find(({ me }) => me)?.role);
+export const myRole: ReadonlySignal<Role | undefined> = computed(
+  () => groupWithRoles.value?.people.find(({ me }) => me)?.role,
+);
 
 /** Somebody's role, and the other ones that the user can give. @param devices of that person */
 export function RoleOf({
@@ -25,7 +27,7 @@ export function RoleOf({
   readonly devices: readonly string[];
   readonly name: string;
 }): VNode | null {
-  const { id: person, role } = ranked.value?.people.find(({ id }) => devices.includes(id)) ?? {};
+  const { id: person, role } = groupWithRoles.value?.people.find(({ id }) => devices.includes(id)) ?? {};
   if (person === undefined || role === undefined) return null;
   const isOwner = myRole.value === 'owner';
   const mayChange = role !== 'owner' && (isOwner || (myRole.value === 'admin' && role !== 'admin'));
@@ -54,11 +56,11 @@ export function RoleOf({
 
 /** Who has which role, who may invite, and the way out if the owner is gone. Without roles, the way to get them. */
 export function Roles(): VNode | null {
-  const open = groups.value.find(({ name }) => name === place.value);
+  const open = groups.value.find(({ name }) => name === conversation.value);
   if (open?.roles === undefined && open?.people.some(({ me }) => me) === true)
     return <Change key={open.name} label="Upgrade this conversation" change={{ type: 'upgrade' }} warning={UPGRADE} />;
-  if (ranked.value === undefined || myRole.value === undefined) return null;
-  const { people, roles } = ranked.value;
+  if (groupWithRoles.value === undefined || myRole.value === undefined) return null;
+  const { people, roles } = groupWithRoles.value;
   const isOpen = roles!.inviters === 'members';
   return (
     <>
@@ -90,13 +92,13 @@ export function Roles(): VNode | null {
 
 /** Stays folded until the user looks at it: somebody who does not agree has it there for good. */
 export function Proposals(): VNode {
-  const { proposals = [] } = (myRole.value && ranked.value?.roles) ?? {};
+  const { proposals = [] } = (myRole.value && groupWithRoles.value?.roles) ?? {};
   return (
     <>
       {proposals.map(({ person, isRival }) => {
         const name = nameOf(person);
         return (
-          <details key={`${place.value} ${person}`} class="quiet">
+          <details key={`${conversation.value} ${person}`} class="quiet">
             <summary>{proposalText({ name, isRival })}</summary>
             <p>If you do nothing, the owner stays the same for you.</p>
             <Change
@@ -128,7 +130,7 @@ function Change({ label, change, warning }: ChangeProps): VNode {
     setFailure('');
     try {
       const sure = change.type === 'role' ? { ...change, now: question !== '' } : change;
-      const away = (await ask({ do: 'roles', group: place.value, change: sure })) as readonly string[];
+      const away = (await ask({ do: 'roles', group: conversation.value, change: sure })) as readonly string[];
       setQuestion(away.length > 0 && change.type === 'role' ? unheardReaderText(nameOf(change.person), away) : '');
     } catch (error) {
       setFailure((error as Error).message);

@@ -1,0 +1,64 @@
+import type * as Y from 'yjs';
+import type { DocumentGroup } from '../../groups/api/group-internals.ts';
+import type { Companion } from '../../groups/api/handle-port.ts';
+import { yjsOf } from './yjs-instance.ts';
+import { DocumentOnDisk } from './document-on-disk.ts';
+import { mergeChanges } from './merge-updates.ts';
+
+/** Where the group has the draft of a document. */
+export function draftKey({ guid }: Y.Doc, name: string): string {
+  return `draft/${guid}/${name}`;
+}
+
+/**
+ * Saves what somebody writes to a document while its provider is disconnected. The members get it once the provider
+ * connects again, or the document is opened again.
+ */
+export class OfflineDraft implements Companion {
+  readonly #group: DocumentGroup;
+  readonly #name: string;
+  readonly #key: string;
+  readonly #doc: Y.Doc;
+  #disk: DocumentOnDisk | undefined;
+
+  constructor(group: DocumentGroup, name: string, doc: Y.Doc) {
+    this.#group = group;
+    this.#name = name;
+    this.#key = draftKey(doc, name);
+    this.#doc = doc;
+    doc.on('update', this.#changed);
+    group.companions.set(this.#key, this);
+  }
+
+  stop(): void {
+    this.#doc.off('update', this.#changed);
+    if (this.#group.companions.get(this.#key) === this) this.#group.companions.delete(this.#key);
+  }
+
+  whenSaved(): Promise<void> {
+    return this.#disk?.whenSaved() ?? Promise.resolve();
+  }
+
+  async finish(): Promise<void> {
+    // The group has an event about a document that cannot be saved.
+    await this.whenSaved().catch(() => undefined);
+  }
+
+  restored(): void {
+    if (this.#disk === undefined) return;
+    this.#disk = undefined;
+    this.#changed();
+  }
+
+  /** The first change saves the whole document, beside what is there. Nothing has to be read, and nothing is lost. */
+  readonly #changed = (update?: Uint8Array): void => {
+    if (this.#disk !== undefined) return this.#disk.save(update);
+    const yjs = yjsOf(this.#doc);
+    this.#disk = new DocumentOnDisk(this.#group, this.#name, {
+      snapshot: () => yjs.encodeStateAsUpdate(this.#doc),
+      merged: (changes) => mergeChanges(yjs, changes),
+      found: () => undefined,
+    });
+    this.#disk.save();
+  };
+}

@@ -1,0 +1,41 @@
+/**
+ * Finds the copy of Yjs that made a document. Copies do not know each other's classes, so only that one may change it.
+ */
+import * as Y from 'yjs';
+import { HearsayError } from '../../base/errors.ts';
+
+export type Yjs = typeof Y;
+
+/** The copy that hearsay imports. */
+export const importedYjs: Yjs = Y;
+
+/**
+ * @param known copies that may have made it
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if it is none, or made by a copy that we cannot reach
+ */
+export function yjsOf(doc: Y.Doc, known: Iterable<Yjs> = [Y]): Yjs {
+  const isFrom = (yjs: Yjs | undefined): boolean => yjs !== undefined && doc instanceof yjs.Doc;
+  const found = [...known].find(isFrom);
+  if (found !== undefined) return found;
+  const required = requiredYjs();
+  if (required !== undefined && isFrom(required)) return required;
+  throw new HearsayError('HEARSAY_BAD_CONFIG', {
+    field: 'doc',
+    message:
+      typeof (doc as Partial<Y.Doc> | undefined)?.transact === 'function'
+        ? 'This app loads Yjs twice, and hearsay got a document of the other copy. Make `npm ls yjs` show one version (`npm dedupe`), and let your bundler take `yjs` from one place.'
+        : 'Expected `doc` to be a document of Yjs: new Y.Doc().',
+  });
+}
+
+/** What `require('yjs')` gives in Node. There, apps in CommonJS have a copy of their own. */
+function requiredYjs(): Yjs | undefined {
+  const { process } = globalThis as { readonly process?: { getBuiltinModule?(name: string): unknown } };
+  const module = process?.getBuiltinModule?.('node:module') as
+    { createRequire(from: string): (name: string) => unknown } | undefined;
+  try {
+    return module?.createRequire(import.meta.url)('yjs') as Yjs | undefined;
+  } catch {
+    return undefined;
+  }
+}

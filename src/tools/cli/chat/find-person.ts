@@ -1,0 +1,22 @@
+/** Finds the member whom the user of a chat means. */
+import type { Person } from '../../../groups/group.ts';
+
+/** Digits of an id that tell people of one name apart. */
+export const ID_DIGITS = 8;
+
+/**
+ * @param typed a name, or the start of an id
+ * @param orMe whether the user may be meant
+ * @returns the person, or what to tell the user
+ */
+export function findPerson(people: readonly Person[], typed: string, orMe = false): Person | string {
+  const plain = (name: string): string => name.normalize('NFKC').trim().toLowerCase();
+  const others = people.filter(({ me }) => orMe || !me);
+  // Ids first, since a member can take the id of another as a name.
+  const byId = others.filter(({ id }) => typed.length >= ID_DIGITS && id.startsWith(typed));
+  const found = byId.length > 0 ? byId : others.filter(({ name }) => plain(name) === plain(typed));
+  if (found.length === 1) return found[0]!;
+  const choice = (found.length > 0 ? found : others).map(({ id, name }) => `${name} (${id.slice(0, ID_DIGITS)})`);
+  if (choice.length === 0) return 'Nobody else is in this group.';
+  return `Who do you mean? Add a name, or what stands in the brackets: ${choice.join(', ')}`;
+}

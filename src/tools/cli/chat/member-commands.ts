@@ -1,0 +1,80 @@
+/** The commands of a chat about its members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
+import type { Person } from '../../../groups/group.ts';
+import type { ChatGroup } from '../../../node/control/chat-group.ts';
+import { unheardText } from '../../web/group-texts.ts';
+import { findPerson } from './find-person.ts';
+
+const NO_SUCCESSOR = 'Nobody would own the group. Who should own it after you? To choose, type /leave with a name. ';
+
+export class MemberCommands {
+  /** True from the moment at which the user has confirmed `/leave`. */
+  isLeaving = false;
+  readonly #room: Pick<ChatGroup, 'name' | 'change'>;
+  /** The question that the user was asked last. The same command again means yes. */
+  #asked: { readonly about: string; readonly isWarned: boolean } | undefined;
+
+  constructor(room: Pick<ChatGroup, 'name' | 'change'>) {
+    this.#room = room;
+  }
+
+  /** The user has typed something else, so the question is void. */
+  cancelConfirmation(): void {
+    this.#asked = undefined;
+  }
+
+  /** @returns what to tell the user; `undefined` if it is another command */
+  async run(command: string, about: string, people: readonly Person[]): Promise<string | undefined> {
+    const asked = this.#asked;
+    this.#asked = undefined;
+    if (command === 'leave') return this.#leave(asked?.about, about.trim(), people);
+    if (command !== 'mute' && command !== 'unmute' && command !== 'remove' && command !== 'unfriend') return undefined;
+    const person = findPerson(people, about.trim());
+    if (typeof person === 'string') return person;
+    const { id, name } = person;
+    if (command === 'remove' || command === 'unfriend')
+      return this.#remove(person, asked?.about === command + id ? asked.isWarned : undefined, command);
+    await this.#room.change({ type: command, person: id });
+    return command === 'mute' ? `What ${name} says is hidden on all your devices.` : `You see again what ${name} says.`;
+  }
+
+  /** @param isWarned whether the user knows that members are away; `undefined` before the first question */
+  async #remove({ id, name }: Person, isWarned: boolean | undefined, command: 'remove' | 'unfriend'): Promise<string> {
+    const unfriend = command === 'unfriend';
+    if (isWarned === undefined) {
+      this.#asked = { about: command + id, isWarned: false };
+      const friendship = unfriend ? ' Your friendship ends, too.' : ' To also end a friendship, use /unfriend instead.';
+      return `${name} keeps what is there, reads nothing new, and needs an invite to come back. To go ahead, type the same again.${friendship}`;
+    }
+    const away = await this.#room.change({
+      type: isWarned ? 'remove-now' : 'remove',
+      person: id,
+      ...(unfriend && { unfriend }),
+    });
+    if (away.length === 0) return `${name} is out.`;
+    this.#asked = { about: command + id, isWarned: true };
+    return `${unheardText(name, away)} To do it anyway, type the same again.`;
+  }
+
+  /** @param typed for an owner: who is the next one */
+  async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
+    const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
+    const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : findPerson(people, typed);
+    if (typeof heir === 'string') return heir;
+    const successor = heir?.id;
+    const about = `leave ${isOwner ? (successor ?? typed) : ''}`;
+    if (asked !== about) {
+      this.#asked = { about, isWarned: false };
+      const owner = heir === undefined ? NO_SUCCESSOR : `${heir.name} would own the group. `;
+      const [next, again] = [isOwner ? owner : '', isOwner && typed !== '' ? 'the same' : '/leave'];
+      return `${next}All your devices would lose "${this.#room.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type ${again} again. Ctrl-C only ends this chat.`;
+    }
+    this.isLeaving = true;
+    await this.#room
+      .change({ type: 'leave', ...(successor !== undefined && { successor }) })
+      .catch((error: unknown) => {
+        this.isLeaving = false;
+        throw error;
+      });
+    return `You have left "${this.#room.name}".`;
+  }
+}

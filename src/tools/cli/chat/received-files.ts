@@ -1,0 +1,106 @@
+/** Files of a chat at a terminal: shown by name, and saved when the user wants them. */
+import { chmod, constants, copyFile } from 'node:fs/promises';
+import { join, parse } from 'node:path';
+import { from, lastValueFrom, mergeMap } from 'rxjs';
+import { attachmentsIn } from '../../../groups/files/attachment.ts';
+import type { Attachment } from '../../../groups/files/attachment.ts';
+import type { ChatGroup } from '../../../node/control/chat-group.ts';
+import { payloadText } from '../../../base/util/payload-text.ts';
+
+/** Files that `/save` still knows, and names that it tries for each (our choice). */
+const MAX_FILES = 100;
+const MAX_NAMES = 1_000;
+/** Files that `/save` waits for at a time. Each takes one of the control socket's 16 connections. */
+const MAX_AT_ONCE = 6;
+/** The longest name that common file systems take, less room for ` (1000)`. */
+const MAX_NAME_BYTES = 248;
+
+/** What a message says, with the names of its files. */
+export function textOf(data: unknown): string {
+  const said = payloadText(data);
+  const all = attachmentsIn(data).map(({ name }) => name);
+  const names = all.length > MAX_FILES ? [...all.slice(0, MAX_FILES), `${all.length - MAX_FILES} more`] : all;
+  if (names.length === 0) return said;
+  return said === names.join(', ') ? `[${said}]` : `${said} [${names.join(', ')}]`;
+}
+
+export class ReceivedFiles {
+  readonly #room: ChatGroup;
+  #unsaved: readonly Attachment[] = [];
+  /** The number of files that made room for newer ones since the last `/save`. */
+  #forgotten = 0;
+  /** Files that a `/save` is waiting for. */
+  readonly #awaited = new Set<Attachment>();
+
+  constructor(room: ChatGroup) {
+    this.#room = room;
+  }
+
+  /** @returns whether the message has any */
+  collect(data: unknown): boolean {
+    const files = attachmentsIn(data);
+    this.#forgotten += Math.max(0, this.#unsaved.length + files.length - MAX_FILES);
+    this.#unsaved = [...this.#unsaved, ...files].slice(-MAX_FILES);
+    return files.length > 0;
+  }
+
+  /**
+   * Copies the new ones into a folder, and replaces nothing there: first those that are here, then the others as they
+   * come. What failed can be saved the next time.
+   * @param tell gets a line for the user about each file
+   */
+  async save(folder: string, tell: (text: string, isTrouble?: boolean) => void): Promise<void> {
+    const files = this.#unsaved;
+    this.#unsaved = [];
+    if (files.length + this.#awaited.size === 0) return tell('There is no new file.');
+    if (this.#forgotten > 0)
+      tell(`/save takes the latest ${MAX_FILES} files, and leaves out ${this.#forgotten}.`, true);
+    this.#forgotten = 0;
+    const save = async (file: Attachment): Promise<void> => {
+      try {
+        tell(`Saved ${await copyTo(folder, file.name, await this.#room.find(file))}`);
+      } catch (error) {
+        this.#unsaved = [...this.#unsaved, file];
+        tell(`Not saved: ${file.name}: ${(error as Error).message}`, true);
+      }
+      this.#awaited.delete(file);
+    };
+    const missing: Attachment[] = [];
+    await forEachLimited(files, async (file) => {
+      // A node of an earlier release does not know the question.
+      if (await this.#room.has(file).catch(() => false)) await save(file);
+      else missing.push(file);
+    });
+    for (const file of missing) this.#awaited.add(file);
+    const names = [...this.#awaited].map(({ name }) => name);
+    if (names.length > 0) tell(`Waiting for ${names.join(', ')}. That takes somebody who has it, and is here.`);
+    await forEachLimited(missing, save);
+  }
+}
+
+async function forEachLimited(files: readonly Attachment[], work: (file: Attachment) => Promise<void>): Promise<void> {
+  await lastValueFrom(from(files).pipe(mergeMap(work, MAX_AT_ONCE)), { defaultValue: undefined });
+}
+
+/** Keeps the end, which has the extension. */
+function safeFileName(name: string): string {
+  const characters = [...name];
+  while (Buffer.byteLength(characters.join('')) > MAX_NAME_BYTES) characters.shift();
+  return characters.join('').replace(/^[.\s]+/, '_');
+}
+
+async function copyTo(folder: string, given: string, source: string): Promise<string> {
+  const wanted = safeFileName(given);
+  const { name, ext } = parse(wanted);
+  for (let number = 1; ; number += 1) {
+    const place = join(folder, number === 1 ? wanted : `${name} (${number})${ext}`);
+    try {
+      await copyFile(source, place, constants.COPYFILE_EXCL);
+      // The node's own copy is read-only. Some file systems have no modes.
+      await chmod(place, 0o600).catch(() => undefined);
+      return place;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || number === MAX_NAMES) throw error;
+    }
+  }
+}

@@ -1,0 +1,109 @@
+/** The commands of a chat about roles, and what it says when roles change. */
+import type { Person } from '../../../groups/group.ts';
+import type { ChatGroup, ChatPeople } from '../../../node/control/chat-group.ts';
+import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../web/role-texts.ts';
+import { TAKE_OVER, unheardReaderText, UPGRADE, UPGRADED } from '../../web/role-texts.ts';
+import { ID_DIGITS, findPerson } from './find-person.ts';
+
+export const ROLE_COMMANDS =
+  '/admin NAME, /member NAME, /reader NAME, /owner NAME, /inviters admins, /inviters members, /takeover and /follow NAME';
+const AGAIN = 'To go ahead, type the same again.';
+
+export class RoleCommands {
+  readonly #room: Pick<ChatGroup, 'change'>;
+  /** `undefined` until the first news. */
+  #last: ChatPeople | undefined;
+  /** The question that the user was asked last. The same command again means yes. */
+  #asked: string | undefined;
+
+  constructor(room: Pick<ChatGroup, 'change'>) {
+    this.#room = room;
+  }
+
+  get hasRoles(): boolean {
+    return this.#last?.roles !== undefined;
+  }
+
+  /** The user has typed something else, so the question is void. */
+  cancelConfirmation(): void {
+    this.#asked = undefined;
+  }
+
+  /** @returns what to tell the user about the differences from the last news */
+  update(now: ChatPeople): readonly string[] {
+    const [before, { people, roles }] = [this.#last, now];
+    this.#last = now;
+    if (roles === undefined) return [];
+    const isNews = ({ id, me, role }: Person): boolean => {
+      // At the start, only a reader has to be told.
+      if (before === undefined) return me && role === 'reader';
+      return role !== (before.people.find((one) => one.id === id)?.role ?? role);
+    };
+    const isOpen = (id: string): boolean => before?.roles?.proposals.some(({ person }) => person === id) === true;
+    const proposals = roles.proposals.filter(({ person }) => !isOpen(person));
+    return [
+      ...(before !== undefined && before.roles === undefined ? [UPGRADED] : []),
+      ...people.filter(isNews).map((person) => `${roleText(person)}.`),
+      ...(roles.inviters === (before?.roles ?? roles).inviters ? [] : [invitersText(roles.inviters)]),
+      ...proposals.map((one) => `${proposalText(one)} If you agree, type /follow ${one.person.slice(0, ID_DIGITS)}`),
+    ];
+  }
+
+  /** @returns what to tell the user: empty if the group's news will say it, `undefined` for another command */
+  async run(command: string, about: string): Promise<string | undefined> {
+    const [asked, people] = [this.#asked, this.#last?.people ?? []];
+    this.#asked = undefined;
+    if (command === 'who') return this.#list();
+    if (command === 'inviters') return this.#setInviters(about.trim());
+    if (command === 'takeover') return this.#takeOver(asked === command);
+    if (command === 'upgrade') return this.#upgrade(asked === command);
+    const isRole = command === 'admin' || command === 'member' || command === 'reader';
+    if (!isRole && command !== 'owner' && command !== 'follow') return undefined;
+    const found = findPerson(people, about.trim(), command === 'follow');
+    if (typeof found === 'string') return found;
+    const { id: person, name, role } = found;
+    const isSure = asked === command + person;
+    if (isRole) {
+      const away = await this.#room.change({ type: 'role', person, role: command, now: isSure });
+      if (away.length > 0) return this.#ask(command + person, unheardReaderText(name, away));
+      return role === command ? `${roleText(found)} already.` : '';
+    }
+    if (!isSure && this.hasRoles)
+      return this.#ask(command + person, (command === 'owner' ? handOverText : followText)(name));
+    await this.#room.change({ type: command === 'owner' ? 'hand-over' : 'follow', person });
+    return '';
+  }
+
+  async #takeOver(isSure: boolean): Promise<string> {
+    if (!isSure && this.hasRoles) return this.#ask('takeover', TAKE_OVER);
+    await this.#room.change({ type: 'take-over' });
+    return 'The others are asked whether they agree.';
+  }
+
+  async #upgrade(isSure: boolean): Promise<string> {
+    if (this.hasRoles) return 'This group is up to date.';
+    if (!isSure) return this.#ask('upgrade', UPGRADE);
+    await this.#room.change({ type: 'upgrade' });
+    return '';
+  }
+
+  #list(): string {
+    const { people = [], roles } = this.#last ?? {};
+    if (roles === undefined) return `In this group: ${people.map(({ name }) => name).join(', ')}.`;
+    const owner = people.some(({ role }) => role === 'owner') ? [] : [NO_OWNER];
+    const all = people.map((person) => `${roleText(person)}.`);
+    return [...all, ...owner, invitersText(roles.inviters), ...roles.proposals.map(proposalText)].join(' ');
+  }
+
+  async #setInviters(inviters: string): Promise<string> {
+    if (inviters !== 'admins' && inviters !== 'members') return 'Type /inviters admins, or /inviters members.';
+    const isSame = this.#last?.roles?.inviters === inviters;
+    await this.#room.change({ type: 'inviters', inviters });
+    return isSame ? invitersText(inviters) : '';
+  }
+
+  #ask(about: string, warning: string): string {
+    this.#asked = about;
+    return `${warning} ${AGAIN}`;
+  }
+}

@@ -1,0 +1,164 @@
+/** `hearsay backup`, `restore` and `name`: what a person needs to stay the same one on another device. */
+import { open } from 'node:fs/promises';
+import { createInterface } from 'node:readline';
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import { expect, HearsayError } from '../../../base/errors.ts';
+import { checkBackup } from '../../../groups/devices/backup/backup-file.ts';
+import type { Backup } from '../../../groups/devices/backup/backup.ts';
+import type { Me } from '../../../groups/devices/me.ts';
+import type { ControlRequest } from '../../../node/control/protocol.ts';
+import { createNode } from '../../../node/create-node.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import { expectPersonName } from '../../../node/options.ts';
+import { leftOutText, stillThereText } from '../../web/group-texts.ts';
+import { homeDirOption, jsonOption } from '../arguments.ts';
+import type { CommonOptions } from '../arguments.ts';
+import { formatTime } from '../chat/format-time.ts';
+import { ask, isRunning, startCommandFor } from '../control-client.ts';
+import { saveName, readName } from '../display-name.ts';
+import { writeNewFile } from '../new-file.ts';
+import { line, note, print, printable } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { textStream } from '../text-input.ts';
+import { idOf } from './node.ts';
+
+/** Words of a backup. */
+const WORDS = 6;
+/** Characters after which we stop waiting for them (our choice). */
+const MAX_TYPED = 1_000;
+/** Backups of all versions begin so. */
+const BACKUP_MAGIC = 'hearsay-backup-';
+
+interface BackupOptions extends CommonOptions {
+  readonly list?: true;
+  readonly revoke?: string;
+}
+
+export function addMe(program: Command, terminal: Terminal, failed: () => void): void {
+  program
+    .command('backup')
+    .description('save your groups, messages, friends and own files in a file, and print the six words that open it')
+    .argument('[file]', 'its name (default: hearsay- and the date)')
+    .option('--list', 'list the backups that still work, instead of making one')
+    .option('--revoke <id>', 'end the backup with this id, so that it gets nothing new')
+    .addOption(homeDirOption())
+    .addOption(jsonOption())
+    .action(async (path: string | undefined, { dir, json, list, revoke }: BackupOptions) => {
+      const jobs = [path, list, revoke].filter((each) => each !== undefined);
+      expect(jobs.length <= 1, 'backup', 'to get only one of a file, --list and --revoke', jobs);
+      await idOf(dir);
+      if (list === true) return listBackups(dir, json, terminal);
+      if (revoke !== undefined) return (await revokeBackup(dir, revoke, json, terminal)) ? undefined : failed();
+      const file = resolve(path ?? `hearsay-${new Date().toISOString().slice(0, 10)}.backup`);
+      const { words, leftOut = [] } = await writeNewFile(file, () => backupOf(dir));
+      note(terminal, `Saved in ${file}. These words open it. Write them down, and keep them apart from the file:`);
+      print(terminal, json, { file, words, leftOut }, [words]);
+      if (leftOut.length > 0) note(terminal, leftOutText(leftOut), 'yellow');
+    });
+  program
+    .command('restore')
+    .description('make this a new device of yours from a backup: it asks for the six words')
+    .argument('<file>', 'the backup')
+    .addOption(homeDirOption())
+    .action(async (file: string, { dir }: CommonOptions) => {
+      const data = await readBackup(file);
+      note(terminal, 'Type the six words of this backup.');
+      const backup = { data, words: await typedWords(terminal) };
+      await using node = await createNode({ dir, listen: false, backup });
+      await saveName(dir, node.name);
+      note(terminal, newDeviceText(node, dir));
+    });
+  program
+    .command('name')
+    .description('print what friends call you, or change it')
+    .argument('[name]', 'your new name')
+    .addOption(homeDirOption())
+    .action(async (name: string | undefined, { dir }: CommonOptions) => {
+      if (name === undefined) return line(terminal, await readName(dir));
+      expectPersonName(name);
+      await idOf(dir);
+      if (await isRunning(dir)) await ask(dir, { do: 'rename', name });
+      await saveName(dir, name);
+      note(terminal, `Your friends now call you ${name}.`);
+    });
+}
+
+/** Says what a new device has, and how to go on. */
+export function newDeviceText({ name, groups, pals }: HearsayNode, dir: string): string {
+  return `You are ${name} here, too, with ${count(groups.length, 'group')} and ${count(pals.people().length, 'friend')}. Run \`${startCommandFor(dir)}\` to go on.`;
+}
+
+async function listBackups(dir: string, json: true | undefined, terminal: Terminal): Promise<void> {
+  const backups = await askMe(dir, { do: 'backups' }, (me) => me.backups);
+  if (backups.length === 0) note(terminal, 'You have no backup that works.');
+  for (const backup of backups) {
+    const { id, atMs, device = 'another device' } = backup;
+    const when = atMs === undefined ? 'at an unknown time' : formatTime(atMs, Date.now());
+    print(terminal, json, backup, [`${id}  ${when}, on ${printable(device)}`]);
+  }
+}
+
+/** @returns whether it has ended in all groups */
+async function revokeBackup(dir: string, id: string, json: true | undefined, terminal: Terminal): Promise<boolean> {
+  const still = await askMe(dir, { do: 'backups', revoke: id }, (me) => me.revoke(id));
+  for (const one of still) print(terminal, json, one, [printable(stillThereText('That backup', one))]);
+  if (still.length === 0) note(terminal, 'That backup gets nothing new from friends who have heard of this.');
+  if (!(await isRunning(dir)))
+    note(terminal, `They hear of it from your node. Run \`${startCommandFor(dir)}\` now.`, 'yellow');
+  return still.length === 0;
+}
+
+/** Asks the node that runs there, or one that starts for this. */
+async function askMe<T>(dir: string, request: ControlRequest, own: (me: Me) => T | Promise<T>): Promise<T> {
+  if (await isRunning(dir)) return (await ask(dir, request)) as T;
+  await using node = await createNode({ dir, listen: false, name: await readName(dir) });
+  return await own(node.me);
+}
+
+/** Of the node that runs there, or of one that starts for this. */
+async function backupOf(dir: string): Promise<Backup> {
+  if (await isRunning(dir)) {
+    const { data, ...rest } = (await ask(dir, { do: 'backup' })) as Omit<Backup, 'data'> & { readonly data: string };
+    return { ...rest, data: Buffer.from(data, 'base64') };
+  }
+  await using node = await createNode({ dir, listen: false, name: await readName(dir) });
+  return await node.me.backup();
+}
+
+/** Looks at the start first, so that a film that was given by mistake is not read whole. */
+async function readBackup(path: string): Promise<Uint8Array> {
+  const unreadable = (cause: unknown): never => {
+    throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'file', rule: 'to be a readable file', value: path, cause });
+  };
+  const file = await open(path).catch(unreadable);
+  try {
+    const { buffer, bytesRead } = await file
+      .read(Buffer.alloc(BACKUP_MAGIC.length), 0, BACKUP_MAGIC.length, null)
+      .catch(unreadable);
+    const start = buffer.subarray(0, bytesRead);
+    const data =
+      start.toString() === BACKUP_MAGIC ? Buffer.concat([start, await file.readFile().catch(unreadable)]) : start;
+    checkBackup(data);
+    return data;
+  } finally {
+    await file.close();
+  }
+}
+
+/** People paste them in several lines. */
+async function typedWords({ input }: Terminal): Promise<string> {
+  let typed = '';
+  for await (const text of createInterface({ input: textStream(input) })) {
+    typed += `${text} `;
+    // A label such as `Words:` is none of them.
+    if (typed.length > MAX_TYPED || (typed.replace(/^[^:]*:/, '').match(/\p{L}+/gu) ?? []).length >= WORDS) break;
+  }
+  // An open standard input would keep the process running.
+  input.destroy();
+  return typed;
+}
+
+function count(things: number, thing: string): string {
+  return `${things} ${thing}${things === 1 ? '' : 's'}`;
+}

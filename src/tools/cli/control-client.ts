@@ -1,0 +1,81 @@
+/** Sends requests to a running node, through its control socket. */
+import { connect } from 'node:net';
+import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
+import type { Subscriber } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import { HOME } from './arguments.ts';
+import { controlPath, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
+import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
+
+/** Redeeming an invite can wait twice for up to 60 s. */
+const ANSWER_TIMEOUT_MS = 130_000;
+
+/**
+ * @throws HearsayError `HEARSAY_UNREACHABLE` if no node is running there, `HEARSAY_TOO_LARGE`, `HEARSAY_TIMEOUT`,
+ *   `HEARSAY_CLOSED`, or the node's own error
+ */
+export async function ask(dir: string, request: ControlRequest): Promise<unknown> {
+  const bytes = Buffer.byteLength(JSON.stringify(request)) + 1;
+  if (bytes > MAX_REQUEST_BYTES)
+    throw new HearsayError('HEARSAY_TOO_LARGE', {
+      field: 'request',
+      message: `That is too long for the command. It passes at most ${MAX_REQUEST_BYTES} bytes at once to the node in ${dir}.`,
+      value: bytes,
+    });
+  const late = (): HearsayError =>
+    new HearsayError('HEARSAY_TIMEOUT', {
+      field: 'node',
+      message: `The node in ${dir} did not answer within ${ANSWER_TIMEOUT_MS / 1_000} s.`,
+    });
+  return firstValueFrom(follow(dir, request).pipe(timeout({ first: ANSWER_TIMEOUT_MS, with: () => throwError(late) })));
+}
+
+/** Whether a node is running there, and takes commands. */
+export function isRunning(dir: string): Promise<boolean> {
+  return ask(dir, { do: 'status' }).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Emits all replies. Fails as {@link ask} does, and when the node ends. */
+export function follow(dir: string, request: ControlRequest): Observable<unknown> {
+  return new Observable((subscriber) => {
+    const socket = connect(controlPath(dir), () => socket.write(`${JSON.stringify(request)}\n`)).setEncoding('utf8');
+    const line: string[] = [];
+    // Not with `readline`: for that, a line also ends with a U+2028, which a friend may have written.
+    socket.on('data', (text: string) => {
+      for (const [i, part] of text.split('\n').entries()) {
+        if (i > 0) emitReply(subscriber, line.splice(0).join(''));
+        line.push(part);
+      }
+    });
+    socket.on('error', (cause) => subscriber.error(noNode(dir, cause)));
+    socket.on('close', () =>
+      subscriber.error(
+        new HearsayError('HEARSAY_CLOSED', { field: 'node', message: `The node in ${dir} has stopped.` }),
+      ),
+    );
+    return () => socket.destroy();
+  });
+}
+
+function emitReply(subscriber: Subscriber<unknown>, line: string): void {
+  const reply = JSON.parse(line) as ControlReply;
+  if (reply.ok) return subscriber.next(reply.result);
+  const { code, ...details } = reply.error;
+  subscriber.error(new HearsayError(code, details));
+}
+
+function noNode(dir: string, cause: NodeJS.ErrnoException): HearsayError {
+  const message =
+    cause.code === 'EACCES'
+      ? `The node in ${dir} belongs to another user.`
+      : `No node is running in ${dir}. Start one with \`${startCommandFor(dir)}\`, and leave it open.`;
+  return new HearsayError('HEARSAY_UNREACHABLE', { field: '--dir', message, value: dir, cause });
+}
+
+/** The line that runs a node there, with a page. */
+export function startCommandFor(dir: string): string {
+  return dir === HOME ? 'hearsay' : `hearsay --dir ${dir}`;
+}

@@ -1,0 +1,19 @@
+/** The logger of `--verbose`: one line per event on standard error. */
+import type { LogFields, Logger } from '../../../node/logger.ts';
+import { note } from '../terminal.ts';
+import type { Style, Terminal } from '../terminal.ts';
+
+const STYLES: Readonly<Record<keyof Logger, Style>> = { debug: 'dim', info: 'dim', warn: 'yellow', error: 'red' };
+
+export function verboseLogger(terminal: Terminal): Logger {
+  const write = (level: keyof Logger, fields: LogFields, text: string): void => {
+    const details = Object.entries(fields).map(([name, value]) => `${name}=${String(value)}`);
+    note(terminal, [new Date().toISOString(), level, text, ...details].join(' '), STYLES[level]);
+  };
+  return {
+    debug: (fields, text) => write('debug', fields, text),
+    info: (fields, text) => write('info', fields, text),
+    warn: (fields, text) => write('warn', fields, text),
+    error: (fields, text) => write('error', fields, text),
+  };
+}

@@ -1,0 +1,91 @@
+/** Notes who hears which message, and when. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Observable } from 'rxjs';
+import type { AgentEvent } from '../../../base/agent.ts';
+
+/** Where a person's messages arrive: an app under `withGossip`, or a group. */
+export type MessageSource =
+  | {
+      readonly published$: Observable<ObservedMessage>;
+      readonly received$: Observable<ObservedMessage>;
+      readonly events$: Observable<AgentEvent>;
+    }
+  | {
+      readonly messages$: Observable<{
+        readonly id: string;
+        readonly data: unknown;
+        readonly from: { readonly me: boolean };
+      }>;
+    };
+
+export interface ObservedMessage {
+  readonly id: string;
+  readonly data: unknown;
+  readonly hops: number;
+}
+
+export interface MessageDelivery {
+  /** From 0. */
+  readonly person: number;
+  /** Since its author sent it, in ms. */
+  readonly afterMs: number;
+  /** How many links its first copy took. In a group it is `undefined`: members get messages from whoever has them. */
+  readonly hops: number | undefined;
+}
+
+interface TrackedMessage {
+  readonly data: unknown;
+  readonly atMs: number;
+  /** Left at the author's friends. */
+  readonly hops: number | undefined;
+  readonly hearings: MessageDelivery[];
+}
+
+export class DeliveryLog {
+  readonly #now: () => number;
+  readonly #messages = new Map<string, TrackedMessage>();
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  listen(person: number, ears: MessageSource): void {
+    if ('messages$' in ears) {
+      ears.messages$.subscribe(({ id, data, from }) =>
+        from.me ? this.#sent(id, data) : this.#received(person, id, data),
+      );
+    } else {
+      ears.published$.subscribe(({ id, data, hops }) => this.#sent(id, data, hops));
+      ears.received$.subscribe(({ id, data, hops }) => this.#received(person, id, data, hops));
+    }
+  }
+
+  /** In order of time. */
+  of(message: unknown): readonly MessageDelivery[] {
+    const isMeant =
+      typeof message === 'function'
+        ? (message as (data: unknown) => boolean)
+        : (data: unknown): boolean => isDeepStrictEqual(data, message);
+    const found = [...this.#messages.values()].filter(({ data }) => isMeant(data));
+    return found.flatMap(({ hearings }) => hearings).sort((a, b) => a.afterMs - b.afterMs || a.person - b.person);
+  }
+
+  /**
+   * Each message counts from its first notice: a proxy publishes it again, and an answer to a new subscriber was never
+   * published.
+   */
+  #sent(id: string, data: unknown, hops?: number): TrackedMessage {
+    const told = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, hearings: [] };
+    this.#messages.set(id, told);
+    return told;
+  }
+
+  #received(person: number, id: string, data: unknown, left?: number): void {
+    const { atMs, hops, hearings } = this.#sent(id, data, left);
+    hearings.push({
+      person,
+      afterMs: this.#now() - atMs,
+      hops: hops === undefined || left === undefined ? undefined : hops - left + 1,
+    });
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * A world of people on a virtual clock. Everybody runs the package's own cores or, for comparison, the reference's.
+ * Pure. Links have latencies, and fail only when one of the two leaves.
+ */
+import { assert } from '../../../base/errors.ts';
+import type { PeerId, RumorId } from '../../../base/ids.ts';
+import type { Random } from '../../../base/random.ts';
+import type { GossipConfig } from '../../../wrapper/config.ts';
+import { EventQueue } from '../event-queue.ts';
+import type { NodeIndex } from '../nodes.ts';
+import { TraceHash } from '../trace-hash.ts';
+import type { FriendGraph } from './graphs.ts';
+import type { Latency } from './latencies.ts';
+import { GossipNode } from './gossip-node.ts';
+import type { GossipEnvironment } from './gossip-node.ts';
+import { SimulatedRumor } from './simulated-rumor.ts';
+
+export interface GossipNetworkOptions {
+  readonly targets: FriendGraph;
+  /** The neighbours of each node in the topic's overlay, which count for `anybody`. @defaultValue none */
+  readonly neighbors?: FriendGraph;
+  readonly latency: Latency;
+  readonly random: Random;
+  readonly config: (node: NodeIndex) => GossipConfig;
+  /** Behave like the others, but note where they first heard of a rumor. @defaultValue none */
+  readonly spies?: ReadonlySet<NodeIndex>;
+  /** Behave like the others, but drop rumors that are passed to them. @defaultValue none */
+  readonly blackHoles?: ReadonlySet<NodeIndex>;
+  /** Called for each frame between two nodes. @defaultValue nothing happens */
+  readonly onFrame?: (from: NodeIndex, to: NodeIndex, bytes: number) => void;
+  /** Everybody follows the rules of reference.ts. @defaultValue false */
+  readonly isReference?: boolean;
+}
+
+/** By then all watches are open. The longest of a million latencies is near 700 ms, and a watch takes two. */
+const SETTLED_MS = 10_000;
+
+export class GossipNetwork implements GossipEnvironment {
+  readonly trace: TraceHash = new TraceHash();
+  readonly spies: ReadonlySet<NodeIndex>;
+  readonly blackHoles: ReadonlySet<NodeIndex>;
+  readonly onFrame: Required<GossipNetworkOptions>['onFrame'];
+  /** Rumors that an agent got twice. Must stay 0. */
+  repeats = 0;
+  readonly #latency: Latency;
+  readonly #nodes: readonly GossipNode[];
+  readonly #byPeer: Map<string, GossipNode> = new Map();
+  readonly #rumors: Map<number, SimulatedRumor> = new Map();
+  readonly #queue = new EventQueue();
+  #published = 0;
+
+  /** Starts everybody, and waits until all watches are open. */
+  constructor({
+    targets,
+    neighbors = [],
+    latency,
+    random,
+    config,
+    spies = new Set(),
+    blackHoles = new Set(),
+    onFrame = () => undefined,
+    isReference = false,
+  }: GossipNetworkOptions) {
+    this.#latency = latency;
+    this.spies = spies;
+    this.blackHoles = blackHoles;
+    this.onFrame = onFrame;
+    this.#nodes = targets.map(
+      (_, index) =>
+        new GossipNode(
+          this,
+          index,
+          {
+            our: index.toString(16).padStart(64, '0') as PeerId,
+            config: config(index),
+            random: random.fork(`person ${index}`),
+          },
+          isReference,
+        ),
+    );
+    for (const person of this.#nodes) this.#byPeer.set(person.peer, person);
+    for (const person of this.#nodes) person.step({ type: 'Started' });
+    for (const [index, added] of targets.entries()) {
+      for (const target of added) {
+        const [one, other] = [this.#node(index), this.#node(target)];
+        one.meet(other.peer);
+        other.step({ type: 'PalChanged', change: 'near', peer: one.peer });
+      }
+    }
+    for (const [index, others] of neighbors.entries())
+      for (const other of others)
+        this.#node(index).step({ type: 'NeighborChanged', change: 'up', peer: this.#node(other).peer });
+    this.runFor(SETTLED_MS);
+  }
+
+  get nowMs(): number {
+    return this.#queue.nowMs;
+  }
+
+  get size(): number {
+    return this.#nodes.length;
+  }
+
+  audiences(): FriendGraph {
+    return this.#nodes.map(({ subscribers }) => [...subscribers].map(({ index }) => index));
+  }
+
+  publish(origin: NodeIndex): SimulatedRumor {
+    const person = this.#node(origin);
+    const rumor = new SimulatedRumor((this.#published += 1), origin, person.config.hops - 1, this.size, this.nowMs);
+    this.#rumors.set(this.#published, rumor);
+    person.publish(rumor);
+    return rumor;
+  }
+
+  /** All links of a node go down, until it is back. */
+  leave(node: NodeIndex): void {
+    const person = this.#node(node);
+    person.isAway = true;
+    person.absences += 1;
+    for (const other of new Set([...person.subscribers, ...person.sources])) {
+      person.lose(other);
+      other.lose(person);
+    }
+  }
+
+  comeBack(node: NodeIndex): void {
+    const person = this.#node(node);
+    person.isAway = false;
+    for (const other of person.sources) person.listenTo(other);
+    for (const other of person.subscribers) other.listenTo(person);
+  }
+
+  runFor(ms: number): void {
+    this.#queue.runUntil(this.nowMs + ms);
+  }
+
+  /** Drops all rumors so far. None may still be on its way. */
+  forget(): void {
+    this.#rumors.clear();
+  }
+
+  // For people.
+
+  after(ms: number, happen: () => void): void {
+    this.#queue.add(this.nowMs + ms, happen);
+  }
+
+  send(from: GossipNode, to: GossipNode, arrive: () => void): void {
+    if (from.isAway || to.isAway) return;
+    const absences = from.absences + to.absences;
+    this.after(this.#latency(from.index, to.index), () => {
+      if (from.absences + to.absences === absences) arrive();
+    });
+  }
+
+  note(person: GossipNode, what: string): void {
+    this.trace.add(Math.round(this.nowMs));
+    this.trace.add(person.index);
+    this.trace.addName(what);
+  }
+
+  at(peer: string): GossipNode {
+    const person = this.#byPeer.get(peer);
+    assert(person !== undefined, 'people know only people of their world');
+    return person;
+  }
+
+  rumor(id: RumorId): SimulatedRumor {
+    return this.#rumor(parseInt(id, 16));
+  }
+
+  rumorAt(bytes: Uint8Array, idAt: number): SimulatedRumor {
+    return this.#rumor(new DataView(bytes.buffer, bytes.byteOffset + idAt).getUint32(0, true));
+  }
+
+  #rumor(number: number): SimulatedRumor {
+    const rumor = this.#rumors.get(number);
+    assert(rumor !== undefined, `rumor ${number} exists`);
+    return rumor;
+  }
+
+  #node(index: NodeIndex): GossipNode {
+    const person = this.#nodes[index];
+    assert(person !== undefined, `person ${index} exists`);
+    return person;
+  }
+}

@@ -1,0 +1,347 @@
+/**
+ * Members of a group, and friends who keep for it: the real cores on a virtual clock. The caller decides who is online,
+ * and brings the seals. Pure.
+ */
+import { assert } from '../../../base/errors.ts';
+import { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
+import type { ChainCursor, KeeperStoreKeys } from '../../../groups/keepers/client/store-state.ts';
+import type { Replica } from '../../../groups/sync/anti-entropy.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { KeeperStores } from '../../../groups/keepers/server/keeper-stores.ts';
+import type { KeeperWrite, KeeperStoreLimits } from '../../../groups/keepers/server/keeper-stores.ts';
+import type { Put, KeeperStoreState } from '../../../groups/keepers/server/wire.ts';
+
+/** Turns data into bytes. */
+export interface KeeperCodec {
+  storeAt(keeper: PeerId): KeeperStoreKeys;
+  hashOf(item: Uint8Array): string;
+  encode(value: unknown): Uint8Array;
+  decode(bytes: Uint8Array): unknown;
+}
+
+/** What a keeper says and does. A liar stands in its place. */
+export interface KeeperEndpoint {
+  readonly id: PeerId;
+  state(shelf: string): KeeperStoreState;
+  summary(shelf: string, chain: string): Uint8Array;
+  /** @returns also the number of the last one */
+  items(shelf: string, chain: string, after: number): readonly [items: readonly Uint8Array[], last: number];
+  /** @returns why not, if it refuses */
+  put(src: PeerId, put: Put): string | undefined;
+  close(shelf: string): void;
+  /** What those who follow a shelf get in place of some news. */
+  twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
+}
+
+/** Between two looks at what is new, as in a node. */
+export const TICK_MS = 5_000;
+/** Far more than ever happens at one moment. */
+const MAX_STEPS = 10_000;
+const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
+const LIMITS: KeeperStoreLimits = {
+  maxBytes: 32 * 2 ** 20,
+  maxShelves: 1_000,
+  maxChains: 512,
+  unusedMs: MONTH_MS,
+  replacedMs: MONTH_MS / 30,
+};
+
+export class KeeperNetwork {
+  nowMs = 1_800_000_000_000;
+  readonly codec: KeeperCodec;
+  readonly members: SimulatedClient[] = [];
+  readonly keepers: { readonly end: KeeperEndpoint; isOnline: boolean }[] = [];
+  readonly #queue: (() => void)[] = [];
+
+  constructor(codec: KeeperCodec) {
+    this.codec = codec;
+  }
+
+  addKeeper(end: KeeperEndpoint, isOnline: boolean = false): void {
+    this.keepers.push({ end, isOnline });
+    for (const member of this.members) member.use(this.keepers.map(({ end: { id } }) => id));
+  }
+
+  setKeeperOnline(id: PeerId, isOnline: boolean = true): void {
+    const keeper = this.keepers.find(({ end }) => end.id === id)!;
+    if (keeper.isOnline === isOnline) return;
+    keeper.isOnline = isOnline;
+    for (const member of this.members) if (member.isOnline) member.setLink(keeper.end, isOnline);
+    this.settle();
+  }
+
+  come(...members: readonly SimulatedClient[]): void {
+    for (const member of members) {
+      if (member.isOnline) continue;
+      member.isOnline = true;
+      for (const { end, isOnline } of this.keepers) if (isOnline) member.setLink(end, true);
+    }
+    this.settle();
+  }
+
+  go(...members: readonly SimulatedClient[]): void {
+    for (const member of members) {
+      for (const { end, isOnline } of this.keepers) if (isOnline && member.isOnline) member.setLink(end, false);
+      member.isOnline = false;
+    }
+    this.settle();
+  }
+
+  /** Lets time go by, one tick at a time. */
+  run(ticks: number, tickMs: number = TICK_MS): void {
+    for (let i = 0; i < ticks; i += 1) {
+      this.nowMs += tickMs;
+      for (const member of this.members) {
+        if (!member.isOnline) continue;
+        member.keeping.tick(this.nowMs);
+        // Ticks of two members are not at the same moment.
+        this.settle();
+      }
+    }
+  }
+
+  /** Something that happens after everything that is under way. */
+  later(run: () => void): void {
+    this.#queue.push(run);
+  }
+
+  /** Something that a node answers before it tells the others what follows. @param run returns the answer */
+  answerFirst(run: () => () => void): void {
+    const { length } = this.#queue;
+    const answer = run();
+    this.#queue.splice(length, 0, answer);
+  }
+
+  /** @param steps how many things may happen */
+  settle(steps: number = MAX_STEPS): void {
+    for (let i = 0; i < steps && this.#queue.length > 0; i += 1) this.#queue.shift()!();
+    assert(steps < MAX_STEPS || this.#queue.length === 0, 'members and keepers come to rest');
+  }
+
+  /** To all who follow that shelf. */
+  publish(keeper: KeeperEndpoint, shelf: string, state: KeeperStoreState): void {
+    for (const member of this.members) {
+      if (!member.follows(keeper.id, shelf)) continue;
+      for (const each of keeper.twisted?.(state) ?? [state]) this.later(() => member.onState(shelf, each));
+    }
+  }
+}
+
+/** A member, as far as keepers matter: its replicas are what the test gives it. */
+export class SimulatedClient {
+  readonly id: PeerId;
+  readonly #network: KeeperNetwork;
+  readonly #replicas: ReadonlyMap<string, Replica>;
+  /** Where it is in each chain, on its disk. */
+  readonly #progress = new Map<string, ChainCursor | undefined>();
+  /** The keepers, by shelf. */
+  readonly #followed = new Map<string, PeerId>();
+  /** By keeper. What comes from an earlier link does not count. */
+  readonly #links = new Map<PeerId, object>();
+  keeping!: KeeperSync;
+  isOnline = false;
+  readonly traffic = { sentBytes: 0, receivedBytes: 0 };
+  /** What it says about keepers. */
+  readonly accused: string[] = [];
+
+  constructor(circle: KeeperNetwork, id: PeerId, replicas: Readonly<Record<string, Replica>>) {
+    this.id = id;
+    this.#network = circle;
+    this.#replicas = new Map(Object.entries(replicas));
+    circle.members.push(this);
+    this.restart();
+  }
+
+  /** From what is on its disk. Call it while the member is offline. */
+  restart(): void {
+    this.#links.clear();
+    this.#followed.clear();
+    this.keeping = this.#start();
+    for (const [name, replica] of this.#replicas) this.keeping.add(name, replica);
+    this.use(this.#network.keepers.map(({ end }) => end.id));
+  }
+
+  use(keepers: readonly PeerId[]): void {
+    this.keeping.use(keepers, this.#network.nowMs);
+  }
+
+  /** Our user said something. */
+  hurry(name: string): void {
+    this.keeping.hurry(this.#network.nowMs, name);
+    if (this.isOnline) this.#network.settle();
+  }
+
+  follows(keeper: PeerId, shelf: string): boolean {
+    return this.isOnline && this.#followed.get(shelf) === keeper;
+  }
+
+  onState(shelf: string, state: KeeperStoreState): void {
+    this.traffic.receivedBytes += 12 + 90 * Object.keys(state.chains).length;
+    if (this.isOnline) this.keeping.receivedState(shelf, state, this.#network.nowMs);
+  }
+
+  /** There is a link to a keeper, or no longer. */
+  setLink(end: KeeperEndpoint, isUp: boolean): void {
+    this.#links.delete(end.id);
+    if (isUp) this.#links.set(end.id, {});
+    for (const [shelf, keeper] of this.#followed) {
+      if (keeper !== end.id) continue;
+      if (isUp) this.#follow(end, shelf);
+      else this.keeping.lost(shelf);
+    }
+  }
+
+  #follow(end: KeeperEndpoint, shelf: string): void {
+    this.#answer(end.id, () => {
+      this.keeping.linked(shelf);
+      const state = end.state(shelf);
+      for (const each of end.twisted?.(state) ?? [state]) this.#answer(end.id, () => this.onState(shelf, each));
+    });
+  }
+
+  /** Something that a keeper does, unless the link is lost before. */
+  #answer(keeper: PeerId, run: () => void): void {
+    this.#network.later(this.#answered(keeper, run));
+  }
+
+  #answered(keeper: PeerId, run: () => void): () => void {
+    const link = this.#links.get(keeper);
+    return () => {
+      if (link !== undefined && link === this.#links.get(keeper)) run();
+    };
+  }
+
+  #start(): KeeperSync {
+    const { codec } = this.#network;
+    const { traffic } = this;
+    const endOf = (keeper: PeerId): KeeperEndpoint | undefined =>
+      this.#network.keepers.find(({ end, isOnline }) => isOnline && end.id === keeper)?.end;
+    const at = (keeper: PeerId, run: (end: KeeperEndpoint) => void): void =>
+      this.#answer(keeper, () => {
+        const end = endOf(keeper);
+        if (end !== undefined) run(end);
+      });
+    const now = (): number => this.#network.nowMs;
+    return new KeeperSync(
+      {
+        ...codec,
+        our: this.id,
+        isInside: () => false,
+        mayBegin: () => true,
+        wants: () => true,
+        follow: (keeper, shelf) => {
+          this.#followed.set(shelf, keeper);
+          const end = this.isOnline ? endOf(keeper) : undefined;
+          if (end !== undefined) this.#follow(end, shelf);
+        },
+        unfollow: (_keeper, shelf) => void this.#followed.delete(shelf),
+        close: (keeper, shelf) => at(keeper, (end) => end.close(shelf)),
+        ask: (keeper, shelf, chain) =>
+          at(keeper, (end) => {
+            const sealed = end.summary(shelf, chain);
+            traffic.receivedBytes += sealed.length;
+            this.keeping.summarized(shelf, chain, sealed, now());
+          }),
+        read: (keeper, shelf, chain, after) =>
+          at(keeper, (end) => {
+            const [items, last] = end.items(shelf, chain, after);
+            for (const item of items) traffic.receivedBytes += item.length;
+            for (const item of items) this.keeping.item(shelf, chain, item, now());
+            this.keeping.ended(shelf, chain, last, now());
+          }),
+        put: (keeper, put) =>
+          at(keeper, (end) => {
+            traffic.sentBytes += 160 + put.item.length + put.summary.length;
+            this.#network.answerFirst(() => {
+              const refused = end.put(this.id, put);
+              return this.#answered(keeper, () => this.keeping.answered(put.shelf, put.chain, refused, now()));
+            });
+          }),
+        remember: (key, place) => void this.#progress.set(key, place),
+        forget: (key) => void this.#progress.delete(key),
+        merged: () => undefined,
+        accuse: (_keeper, what) => void this.accused.push(what),
+      },
+      this.#replicas.has('roll') ? ['roll'] : [],
+      new Map(this.#progress),
+    );
+  }
+}
+
+/** A friend who keeps, with its real core. */
+export class HonestKeeper implements KeeperEndpoint {
+  readonly id: PeerId;
+  readonly #network: KeeperNetwork;
+  readonly #limits: KeeperStoreLimits;
+  readonly disk: Map<string, unknown> = new Map();
+  #shelves: KeeperStores;
+
+  constructor(circle: KeeperNetwork, id: PeerId, limits: Partial<KeeperStoreLimits> = {}) {
+    this.id = id;
+    this.#network = circle;
+    this.#limits = { ...LIMITS, ...limits };
+    this.#shelves = new KeeperStores(this.#limits);
+  }
+
+  get bytes(): number {
+    return this.#shelves.bytes;
+  }
+
+  /** From what is on its disk. */
+  restart(): void {
+    const sizeOf = (value: unknown): number => (value instanceof Uint8Array ? value.length : 0);
+    this.#shelves = new KeeperStores(
+      this.#limits,
+      [...this.disk].map(([key, value]) => ({ key, value, bytes: sizeOf(value) })),
+    );
+  }
+
+  /** A day goes by. */
+  tidy(): void {
+    this.#write(this.#shelves.tidy(this.#network.nowMs));
+  }
+
+  state(shelf: string): KeeperStoreState {
+    this.#write(this.#shelves.use(shelf, this.#network.nowMs));
+    return this.#shelves.state(shelf);
+  }
+
+  summary(shelf: string, chain: string): Uint8Array {
+    return (this.disk.get(`summary/${shelf}/${chain}`) as Uint8Array | undefined) ?? new Uint8Array(0);
+  }
+
+  items(shelf: string, chain: string, after: number): readonly [readonly Uint8Array[], number] {
+    const numbers = this.#shelves.after(shelf, chain, after);
+    return [
+      numbers.map((each) => this.disk.get(`item/${shelf}/${chain}/${each}`) as Uint8Array),
+      numbers.at(-1) ?? after,
+    ];
+  }
+
+  put(src: PeerId, put: Put): string | undefined {
+    const tip = put.item.length === 0 ? '' : this.#network.codec.hashOf(put.item);
+    const outcome = this.#shelves.put(src, () => true, put, tip, this.#network.nowMs);
+    if (typeof outcome === 'string') return outcome;
+    this.#write(outcome.changes);
+    this.#publish(outcome.updates);
+    return undefined;
+  }
+
+  close(shelf: string): void {
+    const { changes, updates: news } = this.#shelves.close(shelf);
+    this.#write(changes);
+    this.#publish(news);
+  }
+
+  #publish(news: readonly { readonly shelf: string; readonly state: KeeperStoreState }[]): void {
+    const end = this.#network.keepers.find(({ end: { id } }) => id === this.id)?.end ?? this;
+    for (const { shelf, state } of news) this.#network.publish(end, shelf, state);
+  }
+
+  #write(changes: readonly KeeperWrite[]): void {
+    for (const { key, value } of changes) {
+      if (value === undefined) this.disk.delete(key);
+      else this.disk.set(key, value);
+    }
+  }
+}

@@ -1,0 +1,177 @@
+/** A member of a group with its real core, real keys and a disk, who is online alone, and only has a keeper. */
+import { primitives } from '../../../base/crypto/index.ts';
+import * as earlierRules from '../../../groups/membership/legacy-rules-chunk.ts';
+import { GroupCore } from '../../../groups/core/group-core.ts';
+import type { KeeperRequest } from '../../../groups/keepers/client/group-keepers.ts';
+import * as keeperCode from '../../../groups/keepers/client/keeper-chunk.ts';
+import type { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
+import type { EventOutcome } from '../../../groups/core/event-outcome.ts';
+import { provideLegacyRules } from '../../../groups/protocol.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { hashOfItem } from '../../../groups/keepers/server/item-hash.ts';
+import { Mailboxes } from '../../../groups/keepers/server/mailboxes.ts';
+import type { StoredMailboxItem } from '../../../groups/keepers/server/mailboxes.ts';
+import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
+import type { Random } from '../../../base/random.ts';
+import { identityFromSeed } from '../../../transport/identity.ts';
+import type { Identity } from '../../../transport/identity.ts';
+import { KeeperNetwork, HonestKeeper } from '../keepers/keeper-network.ts';
+import type { KeeperCodec } from '../keepers/keeper-network.ts';
+
+const KEEPER = 'c'.repeat(64) as PeerId;
+const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
+/** As in the agent. */
+const MAILBOX_LIMITS = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096, keptMs: MONTH_MS };
+
+/** Keeps shelves and letters, as a friend's node does. */
+export class SimulatedKeeper {
+  readonly network: KeeperNetwork = new KeeperNetwork({ hashOf: hashOfItem } as KeeperCodec);
+  readonly stores: HonestKeeper = new HonestKeeper(this.network, KEEPER);
+  mailboxes: Mailboxes = new Mailboxes(MAILBOX_LIMITS);
+  #backup: readonly [disk: ReadonlyMap<string, unknown>, letters: readonly StoredMailboxItem[]] = [new Map(), []];
+
+  /** @param people who may have letters */
+  backUp(people: readonly PeerId[]): void {
+    this.#backup = [new Map(this.stores.disk), people.flatMap((id) => this.mailboxes.for(id))];
+  }
+
+  /** Everything is as it was at the backup. */
+  rollBack(): void {
+    const [disk, letters] = this.#backup;
+    this.stores.disk.clear();
+    for (const [key, value] of disk) this.stores.disk.set(key, value);
+    this.stores.restart();
+    this.mailboxes = new Mailboxes(MAILBOX_LIMITS, letters);
+  }
+}
+
+export class SimulatedMember {
+  readonly identity: Identity;
+  readonly #keeper: SimulatedKeeper;
+  readonly #newSecret: () => Uint8Array;
+  readonly #saved = new Map<string, unknown>();
+  readonly #requests: KeeperRequest[] = [];
+  /** What it told neighbours, while members meet. */
+  readonly told: EventOutcome['unicasts'][number][] = [];
+  /** Shelves that it knows. */
+  readonly shelves: Set<string> = new Set<string>();
+  /** How often it said that a keeper lost something. */
+  warnings = 0;
+  core!: GroupCore;
+  #begin: () => void;
+
+  constructor(random: Random, keeper: SimulatedKeeper, creator?: PeerId) {
+    const bytes = (): Uint8Array => Uint8Array.from({ length: 32 }, () => random.below(256));
+    this.identity = identityFromSeed(bytes());
+    this.#keeper = keeper;
+    this.#newSecret = bytes;
+    const { id } = this.identity;
+    const secret = new Uint8Array(32).fill(1);
+    provideLegacyRules(earlierRules);
+    this.#begin = () => {
+      this.core = new GroupCore(
+        {
+          our: id,
+          saved: new Map(this.#saved),
+          limits: DEFAULT_NODE_LIMITS,
+          sign: (message) => this.identity.sign(message),
+        },
+        keeper.network.nowMs,
+        { creator: creator ?? id, secret, rules: 2 },
+        { person: id, name: id.slice(0, 8) },
+        { messages: 10_000, bytes: 2 ** 24 },
+        this.#newSecret,
+      );
+      this.core.keepers.attach(keeperCode);
+    };
+    this.#begin();
+  }
+
+  get id(): PeerId {
+    return this.identity.id;
+  }
+
+  get texts(): ReadonlySet<unknown> {
+    const { snapshot: all } = this.core;
+    return new Set(all.type === 'all' ? all.entries.map(({ data }) => data) : []);
+  }
+
+  /** Is online for a while. @param run what its user does */
+  visit(run: (core: GroupCore) => void): void {
+    this.#begin();
+    this.#requests.length = 0;
+    this.act((core) => core.keepers.befriend([KEEPER]));
+    this.#serve();
+    const { mailboxes: letters } = this.#keeper;
+    for (const { number, bytes } of letters.for(this.id)) {
+      let isRead = false;
+      this.act((core) => void (isRead = core.membership.receiveSealedBox(bytes)));
+      if (isRead) letters.take(this.id, [number]);
+    }
+    this.#serve();
+    this.act((core) => core.tick());
+    this.act(run);
+    this.#serve();
+  }
+
+  act(run: (core: GroupCore) => void): void {
+    const outcome = this.core.during(this.#keeper.network.nowMs, () => run(this.core));
+    if (outcome.refused !== undefined) return;
+    for (const [key, value] of outcome.saves) {
+      if (value === undefined) this.#saved.delete(key);
+      else this.#saved.set(key, value);
+    }
+    this.#requests.push(...outcome.keeperRequests);
+    this.told.push(...outcome.unicasts);
+    this.warnings += outcome.updates.filter((one) => one.type === 'event' && one.event.name === 'keeper').length;
+  }
+
+  #serve(): void {
+    for (let wish = this.#requests.shift(); wish !== undefined; wish = this.#requests.shift()) this.#do(wish);
+  }
+
+  #do(wish: KeeperRequest): void {
+    const { stores: shelves, mailboxes: letters, network: circle } = this.#keeper;
+    const { nowMs } = circle;
+    const said = (run: (keeping: KeeperSync) => void): void => this.act((core) => core.keepers.run(run));
+    if (wish.keeper !== KEEPER) return;
+    if (wish.type === 'follow') {
+      this.shelves.add(wish.shelf);
+      said((keeping) => keeping.linked(wish.shelf));
+      said((keeping) => keeping.receivedState(wish.shelf, shelves.state(wish.shelf), nowMs));
+    } else if (wish.type === 'close') shelves.close(wish.shelf);
+    else if (wish.type === 'post') letters.post(this.id, wish.post.to, wish.post.bytes, nowMs);
+    else if (wish.type === 'ask')
+      said((keeping) => keeping.summarized(wish.shelf, wish.chain, shelves.summary(wish.shelf, wish.chain), nowMs));
+    else if (wish.type === 'read') {
+      const [items, last] = shelves.items(wish.shelf, wish.chain, wish.after);
+      said((keeping) => {
+        for (const item of items) keeping.item(wish.shelf, wish.chain, item, nowMs);
+        keeping.ended(wish.shelf, wish.chain, last, nowMs);
+      });
+    } else if (wish.type === 'put') {
+      const refused = shelves.put(this.id, wish.put);
+      said((keeping) => keeping.answered(wish.put.shelf, wish.put.chain, refused, nowMs));
+    }
+  }
+}
+
+/** All are online together, until they have told each other everything. */
+export function syncAll(residents: readonly SimulatedMember[]): void {
+  for (const one of residents) for (const other of residents) if (one !== other) one.act((core) => core.met(other.id));
+  for (let isNews = true; isNews;) {
+    isNews = false;
+    for (const from of residents)
+      for (const { to, sealed, hasDelta: isGift } of from.told.splice(0)) {
+        isNews = true;
+        residents.find(({ id }) => id === to)?.act((core) => core.received(from.id, sealed));
+        if (isGift) from.act((core) => core.delivered(to));
+      }
+  }
+  for (const one of residents) for (const other of residents) if (one !== other) one.act((core) => core.left(other.id));
+}
+
+/** Bytes that look like something sealed. */
+export function garbage(length: number): Uint8Array {
+  return primitives().randomBytes(length);
+}

@@ -1,0 +1,68 @@
+/** Builds the friend graphs of the scenarios with people, and of {@link simulateApp}. Pure. */
+import type { Random } from '../../../base/random.ts';
+import { gossipConfig, MAX_HOPS } from '../../../wrapper/config.ts';
+import type { GossipConfig, Whos } from '../../../wrapper/config.ts';
+import { combined, holmeKim, randomRegular, smallWorld } from '../gossip/graphs.ts';
+import type { FriendGraph, GraphName } from '../gossip/graphs.ts';
+import { randomLatency } from '../gossip/latencies.ts';
+import { GossipNetwork } from '../gossip/gossip-network.ts';
+import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
+import { grownNetwork } from './common.ts';
+import type { ScenarioOptions } from './common.ts';
+
+/** Afterwards the overlay's figures hardly change. */
+const SETTLE_CYCLES = 10;
+
+export interface Topology extends Required<Pick<GossipNetworkOptions, 'targets' | 'neighbors'>> {
+  /** Pals and neighbours together. */
+  readonly links: FriendGraph;
+  /** The policy that includes all of them. */
+  readonly whos: Whos;
+}
+
+export function topologyOf(options: ScenarioOptions, graph: GraphName | FriendGraph, random: Random): Topology {
+  const nobody: FriendGraph = Array.from({ length: options.nodes }, () => []);
+  const targets = graph === 'overlay' ? nobody : palsOf(options, graph, random);
+  const joins = options.overlay || graph === 'overlay';
+  const neighbors = joins ? overlayOf(options) : nobody;
+  return { targets, neighbors, links: combined(targets, neighbors), whos: joins ? 'anybody' : 'mutuals' };
+}
+
+/** All gossip with the same config. */
+export function gossipNetworkOf(
+  people: Pick<GossipNetworkOptions, 'targets' | 'neighbors'> & Pick<Topology, 'whos'>,
+  config: Partial<GossipConfig>,
+  random: Random,
+  more: Partial<GossipNetworkOptions> = {},
+): GossipNetwork {
+  const shared = gossipConfig({ hear: people.whos, tell: people.whos, ...config }, MAX_HOPS);
+  return new GossipNetwork({
+    ...people,
+    latency: randomLatency(random.fork('latency')),
+    random: random.fork('people'),
+    config: () => shared,
+    ...more,
+  });
+}
+
+export function palsOf(
+  { nodes, degree }: Pick<ScenarioOptions, 'nodes' | 'degree'>,
+  graph: Exclude<GraphName, 'overlay'> | FriendGraph,
+  random: Random,
+): FriendGraph {
+  switch (graph) {
+    case 'small-world':
+      return smallWorld(nodes, degree, random);
+    case 'holme-kim':
+      return holmeKim(nodes, degree, random);
+    case 'regular':
+      return randomRegular(nodes, degree, random);
+    default:
+      return graph;
+  }
+}
+
+function overlayOf(options: ScenarioOptions): FriendGraph {
+  const network = grownNetwork(options, SETTLE_CYCLES);
+  return Array.from({ length: network.size }, (_, node) => network.neighborsOf(node));
+}

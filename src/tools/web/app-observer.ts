@@ -1,0 +1,146 @@
+/** Keeps a picture up to date with the messages of one gossiping app. */
+import { Subscription } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Rumor } from '../../base/agent.ts';
+import type { Trace } from '../../base/delivery-explanation.ts';
+import { keepNewest } from '../../base/util/keep-newest.ts';
+import type { GossipApp } from '../../node/app.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { MessageArchive } from './message-archive.ts';
+import type { HopView, MessageView } from './page-protocol.ts';
+import { hopKey } from './view-model.ts';
+import type { ViewModel } from './view-model.ts';
+import { textOf } from './message-text.ts';
+
+/** A running app under `withGossip`, whatever its marks are. */
+export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$' | 'explain'> & {
+  readonly published$: Observable<Rumor>;
+  readonly received$: Observable<Rumor>;
+};
+
+/** Steps of a message come in bursts: it is explained again at most this often, in ms. */
+const THROTTLE_MS = 80;
+/** Our choice: more than a message has friends to go to. */
+const MAX_EARLY = 1_000;
+/** The latest messages are explained again whenever friends, links or the config change. */
+const RECENT = 20;
+
+export class AppObserver {
+  readonly #our: PeerId;
+  readonly #app: ShownApp;
+  readonly #model: ViewModel;
+  readonly #subscription = new Subscription();
+  /** Hops of messages that are not in the picture yet. Some never get there. */
+  readonly #early = new Map<string, HopView>();
+  readonly #changed = new Set<string>();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #archive: MessageArchive | undefined;
+
+  /** @param seesAll the picture learns of every hop from somebody else */
+  constructor(our: PeerId, app: ShownApp, picture: ViewModel, seesAll: boolean) {
+    [this.#our, this.#app, this.#model] = [our, app, picture];
+    const all = this.#subscription;
+    all.add(app.config$.subscribe((config) => picture.config(config)));
+    all.add(app.trace$.subscribe((trace) => this.#traced(trace, seesAll)));
+    all.add(app.published$.subscribe((rumor) => this.#message(rumor, true)));
+    all.add(app.received$.subscribe((rumor) => this.#message(rumor, false)));
+    all.add(
+      app.events$.subscribe(({ name, peer }) => {
+        const text = TROUBLE[name];
+        if (text !== undefined) picture.logActivity(text, peer, true);
+      }),
+    );
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    this.#subscription.unsubscribe();
+  }
+
+  /** Shows the messages from before the start, and keeps the next ones for later. */
+  useArchive(diary: MessageArchive): void {
+    this.#archive = diary;
+    const since = [...this.#model.messages.values()].filter(({ group }) => group === undefined);
+    for (const entry of diary.entries) this.#model.message({ ...entry, fates: [], ...this.#explained(entry.id) });
+    for (const message of since) diary.append(message);
+  }
+
+  explain(id: string): void {
+    const message = this.#model.messages.get(id);
+    if (message !== undefined && message.group === undefined)
+      this.#model.message({ ...message, ...this.#explained(id) });
+  }
+
+  explainRecent(): void {
+    for (const id of [...this.#model.messages.keys()].slice(-RECENT)) this.explain(id);
+  }
+
+  #message({ id, mark, data }: Rumor, mine: boolean): void {
+    // Nodes name messages by half of their ids on the way.
+    const start = idStartOf(id);
+    const message: MessageView = {
+      id: start,
+      at: Date.now(),
+      text: textOf(mark, data),
+      mine,
+      hops: 0,
+      fates: [],
+      ...this.#explained(start),
+    };
+    this.#model.message(message);
+    this.#archive?.append(message);
+    for (const [name, hop] of this.#early) if (hop.message === start && this.#early.delete(name)) this.#model.hop(hop);
+  }
+
+  #explained(id: string): Pick<MessageView, 'hops' | 'fates' | 'from'> | undefined {
+    const found = this.#app.explain(id);
+    if (found === undefined) return undefined;
+    const fates = found.peers.map(({ peer, state, reason }) => ({
+      peer,
+      state,
+      ...(reason !== undefined && { reason }),
+    }));
+    return {
+      hops: found.hops,
+      fates,
+      ...(found.from !== undefined && found.from !== this.#our && { from: found.from }),
+    };
+  }
+
+  #traced(trace: Trace, seesAll: boolean): void {
+    this.#changed.add(trace.idStart);
+    this.#timer ??= setTimeout(() => this.#flush(), THROTTLE_MS);
+    if (seesAll || trace.type === 'arrived') return;
+    const { idStart: message, peer, hops } = trace;
+    const hop =
+      trace.type === 'came'
+        ? { message, from: peer, to: this.#our, hops, isCopy: trace.isCopy }
+        : { message, from: this.#our, to: peer, hops, isCopy: false };
+    if (this.#model.messages.has(message)) return this.#model.hop(hop);
+    if (!this.#early.has(hopKey(hop))) this.#early.set(hopKey(hop), hop);
+    keepNewest(this.#early, MAX_EARLY);
+  }
+
+  #flush(): void {
+    this.#timer = undefined;
+    for (const id of this.#changed) this.explain(id);
+    this.#changed.clear();
+  }
+}
+
+const ID_START_DIGITS = 32;
+
+export function idStartOf(id: string): string {
+  return id.slice(0, ID_START_DIGITS);
+}
+
+/** Events of an agent that its user should know. The others heal by themselves, or are for who wrote the app. */
+const TROUBLE: Readonly<Record<string, string>> = {
+  failed: 'The app failed at a message',
+  'store-failed': 'Saving failed. Is the disk full?',
+  stopped: 'The app has stopped. Start hearsay again',
+  missed: 'said more than they kept while you were away',
+  'bad-payload': 'sent something that cannot be read',
+  'bad-rumor': 'sent something that cannot be read',
+  'invalid-data': 'sent something that this app cannot read',
+};

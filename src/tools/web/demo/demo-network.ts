@@ -1,0 +1,200 @@
+/**
+ * Thirteen pretend friends, for somebody who has none yet. They are real nodes in this process, in a network of their
+ * own, so what a newcomer sees is what hearsay does. They chat, and answer.
+ */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { createNode } from '../../../node/create-node.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { gossiper } from '../../../node/topics/gossiper.ts';
+import { MemoryNetwork } from '../../../transport/memory.ts';
+import { idStartOf } from '../app-observer.ts';
+import type { ShownApp } from '../app-observer.ts';
+import { NodeSource } from '../node-source.ts';
+import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU } from './demo-script.ts';
+import type { DemoName } from './demo-script.ts';
+import { textOf } from '../message-text.ts';
+
+const HOPS = 3;
+/** Between two things that somebody says, in ms. */
+const TALK_MS = 7_000;
+/** The same once all of it was said. */
+const SLOW_TALK_MS = 25_000;
+/** After you said something, only the answer comes for so long, in ms. */
+const QUIET_MS = 15_000;
+/** The street waits so long for you to begin, in ms. */
+const FIRST_TALK_MS = 25_000;
+/** Long enough to see your message arrive, short enough to be an answer. */
+const ANSWER_MS = 3_500;
+/** Who told whom of the latest messages. */
+const MAX_SENDERS = 500;
+
+interface DemoPeer {
+  readonly node: HearsayNode;
+  readonly app: ShownApp;
+}
+
+export interface Demo {
+  readonly source: NodeSource;
+  close(): Promise<void>;
+}
+
+export async function startDemo(app: string, name: string): Promise<Demo> {
+  const street = new DemoNetwork(app, name);
+  try {
+    return { source: await street.open(), close: () => street.close() };
+  } catch (error) {
+    await street.close();
+    throw error;
+  }
+}
+
+class DemoNetwork {
+  readonly #app: string;
+  readonly #you: string;
+  readonly #peers = new Map<DemoName, DemoPeer>();
+  readonly #names = new Map<string, string>();
+  readonly #timers = new Set<NodeJS.Timeout>();
+  #quietUntilMs = 0;
+  #source: NodeSource | undefined;
+  #dir = '';
+  #closing: Promise<void> | undefined;
+
+  constructor(app: string, you: string) {
+    [this.#app, this.#you] = [app, you];
+  }
+
+  async open(): Promise<NodeSource> {
+    this.#dir = await mkdtemp(join(tmpdir(), 'hearsay-practice-'));
+    // A message takes 6 to 40 ms, as among friends in one country.
+    const dice = seededRandom(this.#dir);
+    const network = new MemoryNetwork({ schedule: (run) => void setTimeout(run, 6 + dice.below(1 + dice.below(34))) });
+    await Promise.all([...new Set(FRIENDSHIPS.flat())].map((name) => this.#startPeer(name, network)));
+    await this.#befriend();
+    const { node, app } = this.#at(YOU);
+    const inner = new Set<DemoName>([
+      YOU,
+      ...FRIENDSHIPS.flatMap(([a, b]) => (a === YOU ? [b] : b === YOU ? [a] : [])),
+    ]);
+    const beyond = {
+      people: [...this.#peers.keys()].filter((name) => !inner.has(name)).map((name) => ({ id: this.#id(name), name })),
+      ties: FRIENDSHIPS.filter((tie) => !tie.includes(YOU)).map(([a, b]) => [this.#id(a), this.#id(b)] as const),
+    };
+    const names = {
+      of: (peer: string) => this.#names.get(peer) ?? peer,
+      setNickname: async (peer: string, name: string) => void this.#names.set(peer, name),
+      renamed: async () => undefined,
+    };
+    const source = new NodeSource({
+      node,
+      app,
+      name: this.#you,
+      names,
+      frame: { beyond, canPractise: true },
+      friendPage: async () => undefined,
+    });
+    for (const [name, each] of this.#peers) {
+      each.app.trace$.subscribe((trace) => {
+        if (trace.type !== 'came') return;
+        const { idStart: message, peer: from, hops, isCopy } = trace;
+        source.model.hop({ message, from, to: this.#id(name), hops, isCopy });
+      });
+    }
+    this.#source = source;
+    this.#playScript();
+    this.#answer();
+    return source;
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    for (const timer of this.#timers) clearTimeout(timer);
+    this.#source?.close();
+    await Promise.all([...this.#peers.values()].map(({ node }) => node.close()));
+    await rm(this.#dir, { recursive: true, force: true });
+  }
+
+  #at(name: DemoName): DemoPeer {
+    return this.#peers.get(name)!;
+  }
+
+  #id(name: DemoName): string {
+    return this.#at(name).node.id;
+  }
+
+  async #startPeer(name: DemoName, network: MemoryNetwork): Promise<void> {
+    const node = await createNode({
+      dir: join(this.#dir, name),
+      transports: [network.transport(name)],
+      listen: `memory://${name}`,
+      network: 'practice',
+    });
+    const app = await node.run(
+      this.#app,
+      gossiper({ hops: HOPS, hear: 'mutuals', tell: 'mutuals' }, () => undefined),
+    );
+    this.#peers.set(name, { node, app });
+    this.#names.set(node.id, name);
+  }
+
+  async #befriend(): Promise<void> {
+    const redeem = async ([a, b]: readonly [DemoName, DemoName]): Promise<unknown> =>
+      this.#at(b).node.pals.redeem(await this.#at(a).node.pals.invite());
+    await Promise.all(FRIENDSHIPS.map(redeem));
+    // Gus added you, and you did not add him: he asks to hear you, and may not.
+    await this.#at(YOU).node.pals.part(this.#at('gus').node.id);
+    // Hal closed his laptop.
+    await this.#at('hal').node.close();
+  }
+
+  #later(delayMs: number, run: () => void): void {
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer);
+      run();
+    }, delayMs);
+    this.#timers.add(timer);
+  }
+
+  #publish(name: DemoName, text: string): void {
+    this.#at(name)
+      .app.poke('say', text)
+      .catch(() => undefined); // The street closes.
+  }
+
+  #playScript(next = 0): void {
+    const talkMs = next < SCRIPT.length ? TALK_MS : SLOW_TALK_MS;
+    this.#later(next === 0 ? FIRST_TALK_MS : talkMs, () => {
+      if (performance.now() < this.#quietUntilMs) return this.#playScript(next);
+      this.#publish(...SCRIPT[next % SCRIPT.length]!);
+      this.#playScript(next + 1);
+    });
+  }
+
+  /** Somebody who has heard you answers: the farthest one, whom you have never met. That is the point of it all. */
+  #answer(): void {
+    const tellers = new Map<string, string>();
+    for (const name of RESPONDERS) {
+      this.#at(name).app.trace$.subscribe((trace) => {
+        if (trace.type === 'came' && !trace.isCopy)
+          tellers.set(`${name} ${trace.idStart}`, this.#names.get(trace.peer) ?? '');
+        keepNewest(tellers, MAX_SENDERS);
+      });
+    }
+    let answers = 0;
+    this.#at(YOU).app.published$.subscribe(({ id, mark, data }) => {
+      this.#quietUntilMs = performance.now() + QUIET_MS;
+      this.#later(ANSWER_MS, () => {
+        const who = RESPONDERS.find((name) => tellers.has(`${name} ${idStartOf(id)}`));
+        if (who === undefined) return;
+        this.#publish(who, answerTo(textOf(mark, data), tellers.get(`${who} ${idStartOf(id)}`)!, answers));
+        answers += 1;
+      });
+    });
+  }
+}

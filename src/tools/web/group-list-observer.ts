@@ -1,0 +1,92 @@
+/** Keeps a picture up to date with the groups of a node. */
+import { Subscription } from 'rxjs';
+import type { Group } from '../../groups/group.ts';
+import type { HearsayNode } from '../../node/hearsay-node.ts';
+import { GroupObserver } from './group-observer.ts';
+import type { GroupView } from './page-protocol.ts';
+import type { ViewModel } from './view-model.ts';
+import { autoGroupCreatedMs } from './default-chat.ts';
+
+/** Nobody can use an invite for so long, in ms. A talk that nobody came to by then goes. */
+const UNUSED_MS: number = 8 * 24 * 60 * 60 * 1_000;
+/** After this time, in ms, a group that did not open may do so: its user has made room on the disk, say. */
+const RETRY_MS = 60_000;
+
+export class GroupListObserver {
+  readonly #node: HearsayNode;
+  readonly #model: ViewModel;
+  readonly #subscriptions = new Map<string, Subscription>();
+  readonly #views = new Map<string, GroupView>();
+  /** When a group that did not open is tried again. */
+  readonly #retries = new Map<string, number>();
+  #refreshed: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(node: HearsayNode, picture: ViewModel) {
+    [this.#node, this.#model] = [node, picture];
+  }
+
+  /** Opens groups that are new. Call it every few seconds. One that the app closes stays closed. */
+  refresh(): Promise<void> {
+    // One after the other: whoever waits for this one wants all groups, also those that the last one is opening.
+    return (this.#refreshed = this.#refreshed.catch(() => undefined).then(() => this.#refresh()));
+  }
+
+  async #refresh(): Promise<void> {
+    const { groups } = this.#node;
+    for (const name of this.#subscriptions.keys()) if (!groups.includes(name)) this.#subscriptions.delete(name);
+    for (const name of groups) {
+      if (this.#subscriptions.has(name) || Date.now() < (this.#retries.get(name) ?? 0)) continue;
+      this.#subscriptions.set(name, new Subscription());
+      try {
+        await this.#open(name);
+      } catch (error) {
+        this.#subscriptions.delete(name);
+        // The user has left it meanwhile.
+        if (!this.#node.groups.includes(name)) continue;
+        this.#retries.set(name, Date.now() + RETRY_MS);
+        this.#model.logActivity((error as Error).message, undefined, true);
+      }
+      if (this.#isClosed) return;
+    }
+  }
+
+  async #open(name: string): Promise<void> {
+    const group = await this.#node.group(name, { create: false });
+    if (this.#isClosed) return;
+    if (isAbandoned(group)) await group.leave();
+    else this.#follow(group, this.#subscriptions.get(name)!);
+  }
+
+  nameOf(peer: string): string | undefined {
+    return [...this.#views.values()].flatMap(({ people }) => people).find(({ id }) => id === peer)?.name;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const subscription of this.#subscriptions.values()) subscription.unsubscribe();
+  }
+
+  #follow(group: Group, subscription: Subscription): void {
+    const { name } = group;
+    subscription.add(
+      new GroupObserver(group, this.#model).follow({
+        next: (view) => {
+          this.#views.set(name, view);
+          this.#model.groups([...this.#views.values()]);
+        },
+        // The app closed it, or we left it.
+        complete: () => subscription.unsubscribe(),
+      }),
+    );
+    subscription.add(() => {
+      this.#views.delete(name);
+      if (!this.#isClosed) this.#model.groups([...this.#views.values()]);
+    });
+  }
+}
+
+function isAbandoned({ name, people, history }: Group): boolean {
+  const since = autoGroupCreatedMs(name);
+  return since !== undefined && people.length < 2 && history.length === 0 && Date.now() - since > UNUSED_MS;
+}

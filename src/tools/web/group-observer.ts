@@ -1,0 +1,174 @@
+/** Keeps a picture up to date with one group: its people, its latest messages, and their files. */
+import { auditTime, combineLatest, filter, map, repeat, Subscription, takeWhile } from 'rxjs';
+import type { Observer } from 'rxjs';
+import { attachmentsIn } from '../../groups/files/attachment.ts';
+import type { Attachment } from '../../groups/files/attachment.ts';
+import type { Group, GroupEvent, Message as Said, Person as Member } from '../../groups/group.ts';
+import { offlineText } from '../../groups/keepers/client/offline-text.ts';
+import { rolesOf } from '../../node/control/role-changes.ts';
+import { eventText } from './group-texts.ts';
+import type { DeliveryView, GroupView, MessageView } from './page-protocol.ts';
+import type { ViewModel } from './view-model.ts';
+import { autoGroupCreatedMs } from './default-chat.ts';
+import { isEditable, textOf } from './message-text.ts';
+
+/** The latest messages of a group that a page gets. */
+const MAX_STORED = 100;
+/** The files of one message that a page gets (our choice: five times what it sends at once). */
+const MAX_FILES = 100;
+/** How often a page hears of a file that is coming, in ms. */
+const PROGRESS_MS = 250;
+
+type Content = Pick<MessageView, 'text' | 'files' | 'moreFiles' | 'isFixed'>;
+
+export class GroupObserver {
+  readonly #group: Group;
+  readonly #model: ViewModel;
+  readonly #subscription = new Subscription();
+  /** What the picture has, the oldest first. */
+  #shown: readonly Said[] = [];
+  readonly #orders = new Map<string, number>();
+  /** Each change of a member's status shows all messages again. That must not read 100 MiB of payloads each time. */
+  readonly #contents = new WeakMap<Said, Content>();
+  /** The subscriptions to the progress of the files that the picture's messages have. */
+  readonly #files = new Map<string, Subscription>();
+
+  constructor(group: Group, picture: ViewModel) {
+    [this.#group, this.#model] = [group, picture];
+  }
+
+  /** @param view gets everything about the group but its messages */
+  follow(view: Pick<Observer<GroupView>, 'next' | 'complete'>): Subscription {
+    const { people$, keepers$, history$, messages$, events$ } = this.#group;
+    const views$ = combineLatest([people$, keepers$]).pipe(map(([people]) => this.#view(people)));
+    this.#subscription.add(views$.subscribe(view));
+    this.#subscription.add(people$.subscribe(() => this.#shown.forEach((message) => this.#upsert(message))));
+    this.#subscription.add(history$.subscribe((history) => this.#show(history)));
+    const passing$ = messages$.pipe(filter(({ kept }) => !kept));
+    this.#subscription.add(passing$.subscribe((message) => this.#upsert(message)));
+    this.#subscription.add(events$.subscribe((event) => this.#warn(event)));
+    return this.#subscription;
+  }
+
+  #warn(event: GroupEvent): void {
+    const { name, people } = this.#group;
+    const text = eventText(event, people);
+    // Without a person, it stands wherever the user is.
+    if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
+    else
+      this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);
+  }
+
+  #view(people: readonly Member[]): GroupView {
+    const [offline, roles] = [offlineText(this.#group), rolesOf(this.#group)];
+    return {
+      name: this.#group.name,
+      people: people.map(({ id, name, me, online, muted, role }) => ({
+        id,
+        name,
+        me,
+        online,
+        ...(muted && { muted }),
+        ...(roles && { role }),
+      })),
+      ...(roles && { roles }),
+      ...(offline !== undefined && { offline }),
+    };
+  }
+
+  #show(history: readonly Said[]): void {
+    const latest = history.slice(-MAX_STORED);
+    const [before, now] = [new Set(this.#shown), new Set(latest.map(({ id }) => id))];
+    const lost = this.#shown.filter(({ id }) => !now.has(id));
+    this.#shown = latest;
+    this.#assignOrder(latest);
+    for (const message of latest) if (!before.has(message)) this.#upsert(message);
+    // Others only made room for newer ones.
+    const [first] = latest;
+    for (const { id } of lost)
+      if (first === undefined || this.#orders.get(id)! > this.#orders.get(first.id)!) this.#model.takenBack(id);
+    for (const { id } of lost) this.#orders.delete(id);
+    if (lost.length > 0) this.#forgetFiles();
+  }
+
+  /** Numbers messages as their group has them, though some come late: clocks differ, so a time says less. */
+  #assignOrder(messages: readonly Said[]): void {
+    for (const [index, { id }] of messages.entries()) {
+      if (this.#orders.has(id)) continue;
+      const before = this.#orders.get(messages[index - 1]?.id ?? '');
+      const after = messages.slice(index + 1).find((one) => this.#orders.has(one.id));
+      const next = after && this.#orders.get(after.id)!;
+      this.#orders.set(id, next === undefined ? (before ?? 0) + 1 : ((before ?? next - 2) + next) / 2);
+    }
+  }
+
+  #contentOf(said: Said): Content {
+    const content = this.#contents.get(said) ?? contentOf(said.data);
+    this.#contents.set(said, content);
+    return content;
+  }
+
+  /** Stops following files whose messages have gone. */
+  #forgetFiles(): void {
+    const shown = new Set(this.#shown.flatMap((said) => this.#contentOf(said).files ?? []).map(({ file }) => file));
+    for (const [file, subscription] of this.#files) {
+      if (shown.has(file)) continue;
+      subscription.unsubscribe();
+      this.#files.delete(file);
+    }
+  }
+
+  #upsert(said: Said): void {
+    const { id, from, at, kept, edited, reached = [] } = said;
+    const content = this.#contentOf(said);
+    const order = this.#orders.get(id) ?? this.#orders.get(this.#shown.at(-1)?.id ?? '');
+    const message: MessageView = {
+      id,
+      at,
+      ...content,
+      mine: from.me,
+      from: from.id,
+      group: this.#group.name,
+      hops: 0,
+      fates: deliveriesOf(from.id, this.#group.people, reached),
+      ...(order !== undefined && { order: kept ? order : order + 0.5 }),
+      ...(edited === true && { edited }),
+    };
+    this.#model.message(message);
+    for (const file of content.files ?? []) this.#watchProgress(file);
+  }
+
+  /** How much of it is here, also if it takes another try. */
+  #watchProgress(attachment: Attachment): void {
+    const { file, size } = attachment;
+    if (this.#files.has(file)) return;
+    const progress$ = this.#group.file(attachment).progress$.pipe(
+      repeat({ delay: PROGRESS_MS }),
+      takeWhile(({ loadedBytes }) => loadedBytes < size, true),
+      auditTime(PROGRESS_MS),
+    );
+    const subscription = progress$.subscribe((progress) => this.#model.file({ file, ...progress }));
+    this.#files.set(file, subscription);
+    this.#subscription.add(subscription);
+  }
+}
+
+function contentOf(data: unknown): Content {
+  const files = attachmentsIn(data);
+  return {
+    text: textOf('', data),
+    ...(files.length > 0 && { files: files.slice(0, MAX_FILES) }),
+    ...(files.length > MAX_FILES && { moreFiles: files.length - MAX_FILES }),
+    ...(!isEditable(data) && { isFixed: true }),
+  };
+}
+
+/** @param reached the people who said that they have it */
+function deliveriesOf(author: string, people: readonly Member[], reached: readonly string[]): readonly DeliveryView[] {
+  return people
+    .filter(({ me }) => !me)
+    .map(({ id, online }) => ({
+      peer: id,
+      state: id === author ? 'had' : reached.includes(id) ? 'has' : online ? 'here' : 'away',
+    }));
+}

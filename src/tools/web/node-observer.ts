@@ -1,0 +1,49 @@
+/** Tells a picture in plain words what happens to a node's links and friends. */
+import type { Subscription } from 'rxjs';
+import type { HearsayNode } from '../../node/hearsay-node.ts';
+import type { NodeEvent } from '../../network/peers/events.ts';
+import type { ViewModel } from './view-model.ts';
+
+export function observeNode(node: HearsayNode, picture: ViewModel): Subscription {
+  return node.events$.subscribe((event) => {
+    const text = nodeEventText(event);
+    if (text !== undefined)
+      picture.logActivity(text, 'peer' in event ? event.peer : undefined, TROUBLE.has(event.type));
+  });
+}
+
+const TROUBLE: ReadonlySet<NodeEvent['type']> = new Set<NodeEvent['type']>([
+  'refused',
+  'misbehaved',
+  'dropped',
+  'damaged',
+]);
+
+/** After the name of the peer, if there is one. */
+function nodeEventText(event: NodeEvent): string | undefined {
+  switch (event.type) {
+    case 'link-up':
+      return event.via === 'carried' ? 'is connected through a friend' : 'is connected';
+    case 'link-down':
+      return 'went away';
+    case 'pal-added':
+      return 'added you';
+    case 'pal-dropped':
+      return 'removed you';
+    case 'pal-reset':
+      return 'came back without any data';
+    case 'dial-failed':
+      // Of friends, the page says that they are away.
+      return event.peer === undefined ? `Nobody answers at ${event.address}` : undefined;
+    case 'refused':
+      return `Refused a connection from ${event.host}: ${event.reason}`;
+    case 'misbehaved':
+      return `broke the rules: ${event.reason}`;
+    case 'dropped':
+      return `missed ${event.count} messages, which are gone`;
+    case 'damaged':
+      return event.error.message;
+    default:
+      return undefined;
+  }
+}

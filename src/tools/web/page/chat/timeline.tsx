@@ -1,0 +1,151 @@
+/** What was said in the open conversation, the oldest first. */
+import type { VNode } from 'preact';
+import type { MessageView } from '../../page-protocol.ts';
+import { Attachments } from './attachments.tsx';
+import { HopIndicator } from '../graph/hop-indicator.tsx';
+import { messagesIn, unreadIn, open, othersIn, conversations, titleOf } from '../conversations.ts';
+import { show, shown, authorOf } from '../graph/playback.ts';
+import { Proposals } from '../panels/roles.tsx';
+import { attempt, demoGraph, groups, hostName, nameOf, person, conversation } from '../state.ts';
+import { day, list, time } from '../format.ts';
+
+/** Who speaks again so soon needs no name, in ms. */
+const RUN_MS: number = 5 * 60 * 1_000;
+/** Without the full stop of its sentence. */
+const LINK = /https?:\/\/[^\s<>"]*[^\s<>".,;:!?)]/g;
+
+export function Timeline(): VNode {
+  const said = messagesIn(conversation.value);
+  const { offline } = groups.value.find(({ name }) => name === conversation.value) ?? {};
+  const isOnItsWay = said.findLast(({ mine }) => mine)?.fates.some(({ state }) => state === 'away') === true;
+  return (
+    <section class="timeline" aria-label="What was said">
+      {conversations.value.length > 0 && <ConversationTabs />}
+      <Proposals />
+      {said.length > 0 && (
+        // Another conversation begins at its end, too.
+        <div class="rows" key={conversation.value}>
+          <ol onKeyDown={moveFocus}>
+            {said.map((message, index) => (
+              <MessageRow key={message.id} message={message} before={said[index - 1]} />
+            ))}
+          </ol>
+        </div>
+      )}
+      {said.length === 0 && <p class="quiet">{beginning()}</p>}
+      {hostName.value !== '' && !said.some(({ mine }) => mine) && (
+        <p class="quiet">
+          Keep this tab open. It comes from {hostName.value}’s computer, and only opens while that is on.
+        </p>
+      )}
+      {isOnItsWay && offline !== undefined && <p class="quiet">{offline}</p>}
+    </section>
+  );
+}
+
+function beginning(): string {
+  if (demoGraph.value !== undefined) return 'A quiet street.';
+  const others = othersIn(conversation.value);
+  if (others.length === 0) return 'Nothing yet.';
+  return `${list(others)} ${others.length === 1 ? 'is' : 'are'} here. Say hello.`;
+}
+
+function ConversationTabs(): VNode {
+  return (
+    <nav class="places" aria-label="Conversations">
+      {[...conversations.value.map(({ name }) => name).reverse(), ''].map((name) => {
+        const news = unreadIn(name).length;
+        return (
+          <button key={name} aria-current={name === conversation.value ? 'page' : undefined} onClick={() => open(name)}>
+            <span>{titleOf(name)}</span>
+            {news > 0 && (
+              <b>
+                {news}
+                <span class="hidden"> new</span>
+              </b>
+            )}
+          </button>
+        );
+      })}
+    </nav>
+  );
+}
+
+function MessageRow({
+  message,
+  before,
+}: {
+  readonly message: MessageView;
+  readonly before: MessageView | undefined;
+}): VNode {
+  const { id, at, mine, from, group, text, hops, files, edited } = message;
+  const choose = (): void => {
+    person.value = '';
+    show(id, true);
+    void attempt({ do: 'explain', id });
+  };
+  const isNewDay = day(at) !== day(before?.at ?? Date.now());
+  const isRun =
+    group !== undefined && !isNewDay && before?.from === from && before?.mine === mine && at - before.at < RUN_MS;
+  return (
+    <li class={mine ? 'mine' : ''}>
+      {isNewDay && <p class="day">{day(at)}</p>}
+      <button aria-current={id === shown.value} onClick={choose}>
+        <b class={isRun ? 'hidden' : ''}>{mine ? 'You' : speaker(message)}</b>
+        <span class="text">{text === files?.map(({ name }) => name).join(', ') ? aboutFiles(files) : text}</span>
+        <time>
+          {edited === true && 'changed, '}
+          {time(at)}
+          {isDeliveredToAll(message) && <span title="Everybody has it"> ✓</span>}
+        </time>
+        {group === undefined && <HopIndicator left={hops} />}
+      </button>
+      <Attachments message={message} />
+      <Links text={text} />
+    </li>
+  );
+}
+
+/** Stands in the row of a message that has files and no words. */
+function aboutFiles(files: NonNullable<MessageView['files']>): string {
+  const kind = files.every(({ type }) => type.startsWith('image/')) ? 'photo' : 'file';
+  return files.length === 1 ? `A ${kind}` : `${files.length} ${kind}s`;
+}
+
+/** Below the message, since that is a button. */
+function Links({ text }: { readonly text: string }): VNode | null {
+  const links = [...new Set(text.match(LINK))].filter((link) => URL.canParse(link));
+  if (links.length === 0) return null;
+  return (
+    <div class="files">
+      {links.map((link) => (
+        <a key={link} class="file" href={link} target="_blank" rel="noreferrer">
+          Open {new URL(link).host}
+        </a>
+      ))}
+    </div>
+  );
+}
+
+/** Of ours: whether everybody in the group has said so. */
+function isDeliveredToAll({ mine, group, fates }: MessageView): boolean {
+  return mine && group !== undefined && fates.length > 0 && fates.every(({ state }) => state === 'has');
+}
+
+/** Between friends of friends, nobody knows who began. Only pretend ones tell. */
+function speaker({ id, from, group }: MessageView): string {
+  if (from === undefined) return '';
+  if (group !== undefined) return nameOf(from);
+  return demoGraph.value === undefined ? `${nameOf(from)} told you:` : nameOf(authorOf(id) || from);
+}
+
+/** The arrows go from message to message. */
+function moveFocus(event: KeyboardEvent): void {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  if (step === undefined) return;
+  const rows = [...(event.currentTarget as HTMLElement).querySelectorAll('button')];
+  const next = rows[rows.indexOf(document.activeElement as HTMLButtonElement) + step];
+  if (next === undefined) return;
+  event.preventDefault();
+  next.focus();
+}

@@ -1,0 +1,33 @@
+/** After your first message: how it got to somebody whom you have never met, and what to do next. */
+import type { VNode } from 'preact';
+import type { MessageView } from '../../page-protocol.ts';
+import { inviting } from '../panels/invite.tsx';
+import { authorOf, pathTo } from './playback.ts';
+import { savePicture } from './save-picture.ts';
+import { demoGraph, messages, nameOf, problem } from '../state.ts';
+
+/** @param message an answer @returns `null` if it is none */
+export function DemoStory({ message }: { readonly message: MessageView }): VNode | null {
+  const speaker = authorOf(message.id);
+  const asked = [...messages.value.values()].findLast(({ mine, at }) => mine && at <= message.at);
+  if (asked === undefined || demoGraph.value?.people.some(({ id }) => id === speaker) !== true) return null;
+  const way = pathTo(asked.id, speaker);
+  if (way.length === 0) return null;
+  const save = (): void => void savePicture(asked).catch(() => (problem.value = 'Your browser did not draw it.'));
+  return (
+    <div class="story">
+      <p>
+        <b>{nameOf(speaker)} has never met you.</b> It went through {way.slice(1, -1).map(nameOf).join(', then ')}, and
+        back. No server took part.
+      </p>
+      <div>
+        <button class="primary" onClick={() => (inviting.value = true)}>
+          Now with a real friend
+        </button>
+        <button class="text" onClick={save}>
+          Save it as a picture
+        </button>
+      </div>
+    </div>
+  );
+}

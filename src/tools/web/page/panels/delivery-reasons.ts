@@ -1,0 +1,71 @@
+/** Why somebody did not hear a message, in a sentence, and what to do about it. */
+import type { DeliveryView } from '../../page-protocol.ts';
+
+export interface DeliveryReason {
+  /** After one name, and after several. */
+  readonly one: string;
+  readonly several: string;
+  /** What the user can do about it. */
+  readonly remedy?: 'add' | 'speak';
+  /** It may still come. */
+  readonly isWaiting?: true;
+}
+
+type Why = NonNullable<DeliveryView['reason']>;
+
+const REASONS: Readonly<Record<Why, DeliveryReason>> = {
+  'no-room': {
+    one: 'reads slowly, and gets it in a moment',
+    several: 'read slowly, and get it in a moment',
+    isWaiting: true,
+  },
+  passing: {
+    one: 'gets it in a moment: it takes a detour, so that nobody sees who wrote it',
+    several: 'get it in a moment: it takes a detour, so that nobody sees who wrote it',
+    isWaiting: true,
+  },
+  'no-hops': {
+    one: 'did not get it from you: it had gone as far as it may',
+    several: 'did not get it from you: it had gone as far as it may',
+  },
+  silent: {
+    one: 'cannot hear you: you tell nobody',
+    several: 'cannot hear you: you tell nobody',
+    remedy: 'speak',
+  },
+  invalid: {
+    one: 'did not get it: this app cannot read it, so it ends here',
+    several: 'did not get it: this app cannot read it, so it ends here',
+  },
+  'not-a-pal': {
+    one: 'wants to hear you',
+    several: 'want to hear you',
+    remedy: 'add',
+  },
+  'not-mutual': { one: 'has not added you yet', several: 'have not added you yet' },
+  'no-label': {
+    one: 'is not on the list of those who may hear you',
+    several: 'are not on the list of those who may hear you',
+  },
+  blocked: { one: 'is blocked by you', several: 'are blocked by you' },
+  'not-listening': {
+    one: 'does not listen: the app does not run there, or they chose not to hear you',
+    several: 'do not listen: the app does not run there, or they chose not to hear you',
+  },
+  offline: { one: 'is away, and has never listened to you', several: 'are away, and have never listened to you' },
+  'came-later': { one: 'became your friend later', several: 'became your friends later' },
+};
+
+const AWAY: DeliveryReason = {
+  one: 'is away, and gets it when back',
+  several: 'are away, and get it when back',
+  isWaiting: true,
+};
+const SOON: DeliveryReason = { one: 'gets it in a moment', several: 'get it in a moment', isWaiting: true };
+
+/** `undefined` if the peer has it, or it is on its way. */
+export function reasonOf({ state, reason }: DeliveryView): DeliveryReason | undefined {
+  if (state === 'away') return AWAY;
+  if (state !== 'waiting' && state !== 'refused') return undefined;
+  return reason === undefined ? SOON : REASONS[reason];
+}

@@ -1,0 +1,183 @@
+/** What belongs to the user: the name, and a backup. */
+import { signal } from '@preact/signals';
+import type { Signal } from '@preact/signals';
+import { useState } from 'preact/hooks';
+import type { VNode } from 'preact';
+import type { StillThere } from '../../../../groups/devices/me.ts';
+import { stillThereText } from '../../group-texts.ts';
+import type { BackupDownload } from '../../page-protocol.ts';
+import { Devices } from './devices.tsx';
+import { Dialog } from './dialog.tsx';
+import { othersIn, titleOf } from '../conversations.ts';
+import { myRole, Roles } from './roles.tsx';
+import { ask, me, nameOf, conversation } from '../state.ts';
+import { day, time } from '../format.ts';
+
+export const isProfileOpen: Signal<boolean> = signal(false);
+const problem = signal('');
+const words = signal('');
+const leftOut = signal('');
+/** The address of the last backup. */
+let href = '';
+const revoked = signal('');
+const isBusy = signal(false);
+const MAX_NAME = 40;
+
+async function attempt(work: () => Promise<unknown>): Promise<boolean> {
+  [isBusy.value, problem.value] = [true, ''];
+  await work().catch((error: Error) => (problem.value = error.message));
+  isBusy.value = false;
+  return problem.value === '';
+}
+
+export function Profile(): VNode {
+  return (
+    <Dialog name="you" title="You" isOpen={isProfileOpen}>
+      <Name />
+      <Devices attempt={attempt} isBusy={isBusy.value} />
+      <Backup />
+      <Conversation key={conversation.value} />
+      {problem.value !== '' && (
+        <p class="problem" role="alert">
+          {problem.value}
+        </p>
+      )}
+    </Dialog>
+  );
+}
+
+function Name(): VNode {
+  const rename = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const name = new FormData(event.currentTarget as HTMLFormElement).get('name') as string;
+    void attempt(() => ask({ do: 'rename', name }));
+  };
+  return (
+    <form onSubmit={rename}>
+      <label for="name">What your friends call you</label>
+      <div class="copy">
+        <input id="name" name="name" defaultValue={me.value?.name ?? ''} maxLength={MAX_NAME} required />
+        <button disabled={isBusy.value}>Save</button>
+      </div>
+    </form>
+  );
+}
+
+function Backup(): VNode {
+  const save = async (): Promise<void> => {
+    const made = (await ask({ do: 'backup' })) as BackupDownload;
+    [words.value, leftOut.value] = [made.words, made.leftOut];
+    // With files, a backup would make a `data:` address of 90 MB.
+    const text = atob(made.data);
+    const bytes = new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
+    // The browser may still be reading the newest one, so only the one before is released.
+    URL.revokeObjectURL(href);
+    href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
+    Object.assign(document.createElement('a'), { href, download: 'backup.hearsay' }).click();
+  };
+  const { backedUpMs } = me.value ?? {};
+  return (
+    <section class="part backup">
+      <h3>If this device is lost</h3>
+      <p>
+        {backedUpMs === undefined
+          ? `Everything you wrote is on ${me.value?.devices.length === 1 ? 'this device' : 'your devices'} only. A backup brings it back, with your friends.`
+          : `Your last backup: ${day(backedUpMs)}.`}
+      </p>
+      {words.value !== '' && (
+        <p role="status">
+          Write these six words down. They open the file, and nobody can do it without: <b>{words.value}</b>
+        </p>
+      )}
+      {leftOut.value !== '' && <p class="problem">{leftOut.value}</p>}
+      <button disabled={isBusy.value} onClick={() => void attempt(save)}>
+        {isBusy.value ? 'One moment …' : 'Save a backup'}
+      </button>
+      <Backups />
+    </section>
+  );
+}
+
+/** Whoever has a file and its words is the user, until the user ends it. */
+function Backups(): VNode {
+  const { backups = [] } = me.value ?? {};
+  const revoke = (id: string) => async (): Promise<void> => {
+    const still = (await ask({ do: 'revoke', id })) as readonly StillThere[];
+    revoked.value = still.map((one) => stillThereText('That backup', one)).join(' ') || 'That backup gets nothing new.';
+  };
+  return (
+    <>
+      {backups.length > 0 && <p>These backups work. End one if somebody else may have its file and its words.</p>}
+      <ul>
+        {backups.map(({ id, device = 'another device', atMs }) => (
+          <li key={id}>
+            {atMs === undefined ? 'Made' : `${day(atMs)}, ${time(atMs)},`} on {device}{' '}
+            <ConfirmButton question="End it" answer="Yes, end it for good" work={revoke(id)} />
+          </li>
+        ))}
+      </ul>
+      {revoked.value !== '' && <p role="status">{revoked.value}</p>}
+    </>
+  );
+}
+
+/** In place of a person's id: the group goes on without an owner. */
+const NOBODY = 'nobody';
+
+function Conversation(): VNode | null {
+  const [chosen, choose] = useState(NOBODY);
+  const group = conversation.value;
+  if (group === '') return null;
+  const heirs = myRole.value === 'owner' ? othersIn(group) : [];
+  const successor = heirs.find((id) => id === chosen);
+  const leave = () => ask({ do: 'leave', group, ...(successor !== undefined && { successor }) });
+  return (
+    <section class="part">
+      <h3>{titleOf(group)}</h3>
+      <Roles />
+      <p>
+        If you leave this conversation, it is gone from all your devices. So is anything that you wrote on another one
+        and that has not arrived here. To come back, you need an invite.
+      </p>
+      {heirs.length > 0 && (
+        <p class="place">
+          <label for="successor">Who owns it if you leave?</label>{' '}
+          <select id="successor" value={chosen} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+            <option value={NOBODY}>Nobody</option>
+            {heirs.map((id) => (
+              <option key={id} value={id}>
+                {nameOf(id)}
+              </option>
+            ))}
+          </select>
+        </p>
+      )}
+      <ConfirmButton question="Leave it" answer="Yes, leave for good" work={leave} />
+    </section>
+  );
+}
+
+/** A button that asks first, for what cannot be undone. */
+function ConfirmButton({
+  question,
+  answer,
+  work,
+}: {
+  readonly question: string;
+  readonly answer: string;
+  readonly work: () => Promise<unknown>;
+}): VNode {
+  const [isAsked, setAsked] = useState(false);
+  return (
+    <>
+      <button class="text no" disabled={isBusy.value} onClick={() => (isAsked ? void attempt(work) : setAsked(true))}>
+        {isAsked ? answer : question}
+      </button>{' '}
+      {isAsked && (
+        <button class="text" onClick={() => setAsked(false)}>
+          No
+        </button>
+      )}
+    </>
+  );
+}

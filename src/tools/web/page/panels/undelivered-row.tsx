@@ -1,0 +1,32 @@
+/** A reason why somebody did not hear a message, with its remedy. */
+import type { VNode } from 'preact';
+import type { DeliveryReason } from './delivery-reasons.ts';
+import { attempt, nameOf } from '../state.ts';
+import { list } from '../format.ts';
+
+export function UndeliveredRow({
+  reason,
+  peers,
+}: {
+  readonly reason: DeliveryReason;
+  readonly peers: readonly string[];
+}): VNode {
+  const [first = ''] = peers;
+  return (
+    <li class={reason.isWaiting === true ? 'wait' : reason.remedy === undefined ? 'plain' : 'no'}>
+      <span>
+        {list(peers)} {peers.length === 1 ? reason.one : reason.several}
+      </span>
+      {reason.remedy === 'add' && peers.length === 1 && (
+        <button class="text" onClick={() => void attempt({ do: 'meet', peer: first })}>
+          Let {nameOf(first)} hear you
+        </button>
+      )}
+      {reason.remedy === 'speak' && (
+        <button class="text" onClick={() => void attempt({ do: 'config', change: { hops: 1 } })}>
+          Tell your friends
+        </button>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,88 @@
+/** The page's connection to a node on this machine. */
+import { backoff } from '../../../base/util/backoff.ts';
+import type { Attachment } from '../../../groups/files/attachment.ts';
+import type { PageUpdate } from '../page-protocol.ts';
+import { setBackend, status, applyUpdate } from './state.ts';
+import type { PageBackend } from './state.ts';
+
+const RETRY_MS = 500;
+const MAX_RETRY_MS = 5_000;
+/** For as long as the tab is open, so that it can be reloaded. */
+const STORAGE_KEY = 'key';
+const REFUSED: Readonly<Record<number, typeof status.value>> = { 401: 'locked', 503: 'crowded' };
+
+let key = '';
+/** Where the node has its files. */
+let filesPath = '';
+
+/** From the address: nobody reads it over your shoulder, or finds it in the history. */
+function takeKey(): void {
+  key = location.hash.slice(1) || sessionStorage.getItem(STORAGE_KEY) || '';
+  sessionStorage.setItem(STORAGE_KEY, key);
+  history.replaceState(null, '', location.pathname);
+}
+
+/** Follows the node for good. After a loss it connects again, and gets everything again. */
+export async function connect(): Promise<never> {
+  takeKey();
+  setBackend({
+    perform: (command) =>
+      send('/do', { headers: { 'content-type': 'application/json' }, body: JSON.stringify(command) }),
+    attach: (group, file) =>
+      send(`/files?${query({ group, name: file.name, type: file.type })}`, { body: file }) as Promise<Attachment>,
+    addressOf: (group, { file, name, type, key: sealing }) =>
+      Promise.resolve(filesPath + query({ group, file, name, type, key: sealing })),
+  } satisfies PageBackend);
+  let goOn: () => void = () => undefined;
+  // Browsers load nothing when somebody pastes the link with the key into this tab.
+  addEventListener('hashchange', () => {
+    takeKey();
+    goOn();
+  });
+  for (let retries = 0; ; retries += 1) {
+    // No browser says why a WebSocket fails, and Firefox waits up to a minute before it tries again.
+    const response = await fetch('/lines', { method: 'HEAD', headers: credentials() }).catch(() => undefined);
+    if (response?.ok === true) {
+      retries = 0;
+      filesPath = response.headers.get('hearsay-files') ?? '';
+      await read();
+    }
+    status.value = REFUSED[response?.status ?? 0] ?? 'lost';
+    await new Promise<void>((resolve) => {
+      goOn = resolve;
+      setTimeout(resolve, backoff(RETRY_MS, retries, MAX_RETRY_MS));
+    });
+  }
+}
+
+/** Takes all that the node tells, until the connection closes. */
+function read(): Promise<unknown> {
+  const socket = new WebSocket(`ws://${location.host}/lines`, key);
+  socket.onmessage = ({ data }) => applyUpdate(JSON.parse(data as string) as PageUpdate);
+  return new Promise((resolve) => (socket.onclose = resolve));
+}
+
+function credentials(): Readonly<Record<string, string>> {
+  return { authorization: `Bearer ${key}` };
+}
+
+function query(fields: Readonly<Record<string, string>>): string {
+  return new URLSearchParams(fields).toString();
+}
+
+async function send(
+  path: string,
+  { headers, body }: Pick<RequestInit, 'headers'> & { readonly body: BodyInit },
+): Promise<unknown> {
+  const response = await fetch(path, { method: 'POST', headers: { ...credentials(), ...headers }, body }).catch(
+    () => undefined,
+  );
+  if (response === undefined) throw new Error('hearsay does not answer. Start it again, then try once more.');
+  const answer = (await response.json()) as {
+    readonly ok: boolean;
+    readonly value?: unknown;
+    readonly message?: string;
+  };
+  if (!answer.ok) throw new Error(answer.message);
+  return answer.value;
+}
