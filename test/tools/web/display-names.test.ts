@@ -24,7 +24,7 @@ test('what our user calls a friend stays, also if they save the same name twice'
 
 test('a name for somebody who only wants to hear us makes nobody a friend', async () => {
   const node = await new TestNetwork().node('ann');
-  const calling = new DisplayNames(node).call(peerId('b'.repeat(64)), 'Bobby');
+  const calling = new DisplayNames(node).setNickname(peerId('b'.repeat(64)), 'Bobby');
   await expect(calling).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
   expect(node.pals.targets()).toEqual([]);
 });
