@@ -158,7 +158,7 @@ export class GroupMembers {
   merge(statements: readonly Uint8Array[]): boolean {
     const { our, sync, outcome } = this.#port;
     const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
-    const { members: before, suspended, isUpgraded } = this.#members;
+    const { members: before, suspended, isUpgraded: wasUpgraded } = this.#members;
     const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter(
       (one) => !this.#members.has(this.#members.idOf(one)),
     );
@@ -167,7 +167,7 @@ export class GroupMembers {
     this.useSecrets();
     const dropped = this.#port.changed(inside);
     outcome().updates.push({ type: 'people', people: peopleIn(this.#members) });
-    if (isUpgraded === false && this.#members.isUpgraded === true) outcome().updates.push({ type: 'moved' });
+    if (wasUpgraded === false && this.#members.isUpgraded === true) outcome().updates.push({ type: 'moved' });
     const wasIn = this.isIn;
     this.isIn = this.#isActive(our);
     if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
