@@ -16,7 +16,7 @@ import type { HearsayNode } from '../hearsay-node.ts';
 import { friendName } from './friend-name.ts';
 import { DeviceLinkPrompts } from './device-link-prompts.ts';
 import type { LinkAnswer } from './device-link-prompts.ts';
-import { PeopleSearch } from './people-search.ts';
+import { NearbySession } from './nearby-session.ts';
 import { MAX_REQUEST_BYTES } from './socket-path.ts';
 import { UP } from './port.ts';
 import type { ControlPort, PalOutlook } from './port.ts';
@@ -72,14 +72,14 @@ export class RequestHandler {
   readonly #port: ControlPort;
   readonly #node: HearsayNode;
   readonly #startedMs: number;
-  readonly #search: PeopleSearch;
+  readonly #search: NearbySession;
   readonly #linking: DeviceLinkPrompts;
 
   /** @param startedMs as `performance.now()` had it */
   constructor(port: ControlPort, startedMs: number) {
     this.#port = port;
     this.#node = port.node;
-    this.#search = new PeopleSearch(port.node);
+    this.#search = new NearbySession(port.node);
     this.#linking = new DeviceLinkPrompts(port.node.me);
     this.#startedMs = startedMs;
   }

@@ -4,7 +4,6 @@ import type { Observable } from 'rxjs';
 import type { Agent, MarkedData, Publication } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import { keepWatching } from '../../base/util/keep-watching.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { Inbox } from './inbox.ts';
 import { idOf } from './message.ts';
@@ -311,4 +310,12 @@ function reasonOf(error: unknown): Published['reason'] {
   if (error.code === 'HEARSAY_REFUSED' && error.value === KNOWN) return 'known';
   if (error.code === 'HEARSAY_OVERLOADED') return 'overloaded';
   return error.code === 'HEARSAY_CLOSED' ? 'left' : undefined;
+}
+
+/**
+ * Watches an agent until it stops. An agent kicks its watchers when it restarts after a failed commit, and refuses them
+ * once it has stopped. The `repeat` of RxJS would add its schedulers to every page.
+ */
+function keepWatching<T>(watch$: Observable<T>, next: (value: T) => void): void {
+  watch$.subscribe({ next, complete: () => keepWatching(watch$, next), error: () => undefined });
 }

@@ -5,7 +5,7 @@
 import type { GossipConfig } from '../config.ts';
 import type { Audience } from './audience.ts';
 import type { Context } from './context.ts';
-import type { OverlayRole, PalsList } from './messages.ts';
+import type { RequestedOverlayRole, PalsList } from './messages.ts';
 
 /** How long to wait after a refusal (Urbit, for pals). */
 const LOCAL_RETRY_MS = 60_000;
@@ -89,7 +89,7 @@ export class LocalWatches<Body> {
 }
 
 /** `undefined`: we stay out of the overlay. */
-function overlayRole({ hear, tell }: GossipConfig): OverlayRole | undefined {
+function overlayRole({ hear, tell }: GossipConfig): RequestedOverlayRole | undefined {
   if (hear !== 'anybody' && tell !== 'anybody') return undefined;
   return hear === tell ? 'member' : 'leaf';
 }

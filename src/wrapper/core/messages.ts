@@ -18,7 +18,7 @@ export type NeighborChange = 'up' | 'down';
  * Our role in the topic's overlay. A `member` hears anybody and tells anybody, a `leaf` does one of the two.
  * The overlay also treats a member that nobody can dial as a leaf.
  */
-export type OverlayRole = 'member' | 'leaf';
+export type RequestedOverlayRole = 'member' | 'leaf';
 
 /** Timers, by their task. */
 export type Timer =
@@ -109,7 +109,7 @@ export type Input<Body> =
 export type GossipEffect<Body> =
   | { readonly type: 'WatchPals'; readonly list: PalsList }
   /** Replaces an earlier role in the overlay. */
-  | { readonly type: 'WatchOverlay'; readonly role: OverlayRole }
+  | { readonly type: 'WatchOverlay'; readonly role: RequestedOverlayRole }
   | { readonly type: 'LeaveOverlay' }
   | { readonly type: 'Watch'; readonly peer: PeerId }
   | { readonly type: 'Leave'; readonly peer: PeerId }

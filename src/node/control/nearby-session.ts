@@ -5,7 +5,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts';
 
-export class PeopleSearch {
+export class NearbySession {
   readonly #node: HearsayNode;
   /** In this search, by their peer ids. */
   readonly #greeted = new Map<string, Greeted>();
