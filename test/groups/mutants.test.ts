@@ -31,7 +31,7 @@ function isSound(run: typeof simulate, seed: string): boolean {
 test.each<Mutation & { readonly without: string }>([
   {
     without: 'that a message which got lost is asked for',
-    file: 'presence/signs-of-life.ts',
+    file: 'presence/heartbeat-tracker.ts',
     code: 'this.#claims.set(author, high);',
   },
   {
@@ -42,7 +42,7 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that neighbours learn what we got from others',
-    file: 'sync/sync.ts',
+    file: 'sync/anti-entropy.ts',
     code: 'if (isUseful) this.#changed.add(name);',
     changed: 'if (isUseful);',
   },
@@ -88,7 +88,7 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that messages from after a removal disappear',
-    file: 'messages/kept-messages.ts',
+    file: 'messages/message-store.ts',
     code: 'this.#drop(dropped, false);',
   },
 ])('the simulation notices a group without "$without"', async ({ without: _without, ...mutation }) => {

@@ -110,7 +110,7 @@ test('a Receipt record counts only if it comes from a member', () => {
   ann.act((core) => core.receiveReceipt(idOf(9), [0, 50]));
   expect(ann.core.past.number).toBe(0);
   const { updates: news } = ann.core.during(NOW, () => ann.core.receiveReceipt(bob.identity.id, [0, 50]));
-  expect(news).toContainEqual({ type: 'now', passing: expect.objectContaining({ kind: 'got' }) });
+  expect(news).toContainEqual({ type: 'now', message: expect.objectContaining({ kind: 'got' }) });
   expect(ann.core.past.number).toBe(50);
 });
 
