@@ -395,8 +395,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
     // They need not know why.
-    const unicasts: CommitCallback = (refused) => answer(refused && 'forbidden');
-    this.#runEvent((core) => core.received(from, sealed), unicasts, true);
+    const done: CommitCallback = (refused) => answer(refused && 'forbidden');
+    this.#runEvent((core) => core.received(from, sealed), done, true);
   }
 
   // For the disk.

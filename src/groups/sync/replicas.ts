@@ -27,20 +27,20 @@ export function membershipReplicas(
   contexts: readonly Uint8Array[],
   merge: (signed: readonly Uint8Array[]) => boolean,
 ): { readonly roll: Replica; readonly more: Replica } {
-  const replica = (isForLater: boolean): SetReplica => {
+  const replica = (isExtended: boolean): SetReplica => {
     return {
       isSet: true,
       // If there are none, the first version and we can have the same summaries.
       summary: () => {
-        const ours = members.signed(isForLater);
-        return isForLater && ours.size === 0 ? undefined : [...ours.keys()];
+        const ours = members.signed(isExtended);
+        return isExtended && ours.size === 0 ? undefined : [...ours.keys()];
       },
       lacks: (theirs) => idsOf(theirs).some((id) => !members.knows(id)),
       missing: (theirs, maxBytes) => {
         const isWanted = wantedBy(theirs);
-        const list = [...members.signed(isForLater)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
+        const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
         // Places only count together with those above them.
-        return packed(isForLater ? upTo(maxBytes, list) : list);
+        return packed(isExtended ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
         const fresh = listOf(bytes).filter((one) => !members.has(members.idOf(one)));

@@ -105,12 +105,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       change(
         'groups/keepers/server/mailboxes.ts',
         '  /** Only the receiver',
-        'tidy(nowMs) { return [...this.#letters.values()].filter(({ atMs }) => atMs + 30 * 864e5 < nowMs).map((one) => this.#drop(one)); }\n/** Only the receiver',
+        'tidy(nowMs) { return [...this.#items.values()].filter(({ atMs }) => atMs + 30 * 864e5 < nowMs).map((one) => this.#drop(one)); }\n/** Only the receiver',
       ),
       change(
         'groups/keepers/server/keeper-agent.ts',
-        '...this.#shelves.tidy(now)]',
-        '...this.#shelves.tidy(now), ...this.#letters.tidy(now)]',
+        '...this.#stores.tidy(now)]',
+        '...this.#stores.tidy(now), ...this.#mailboxes.tidy(now)]',
       ),
       change('groups/keys/key-distribution.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
       change('groups/keys/key-distribution.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
@@ -225,7 +225,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'upgrade-stays-local': {
     fault: 'Members do not follow an upgrade',
-    changes: [change('groups/membership/group-members.ts', "outcome().news.push({ type: 'moved' })", ';')],
+    changes: [change('groups/membership/group-members.ts', "outcome().updates.push({ type: 'moved' })", ';')],
     checker: 'upgrade-spreads',
     seed: 100001,
   },
