@@ -13,6 +13,7 @@ import type { LinksOptions } from '../../chaos/links.ts';
 import { faultsOf, hear } from '../../chaos/numbers.ts';
 import type { NodeState } from '../../chaos/numbers.ts';
 import { spawnFixture, spawnModule } from '../support/child.ts';
+import { testWithTmpfs } from './mounts.ts';
 
 const SEED = process.env['SEED'] ?? String(Date.now());
 
@@ -48,8 +49,8 @@ test.each(runs)(`four pals lose nothing and repeat nothing in 30 %s (SEED=${SEED
   });
 });
 
-test('on a full disk publishing fails but relaying goes on, and with room again both work (skipped if a tmpfs cannot be mounted)', async () => {
-  expect(await runDisk()).toMatchObject({ ok: true, faults: [] });
+testWithTmpfs('on a full disk publishing fails but relaying goes on, and with room again both work', async () => {
+  expect(await runDisk()).toEqual({ ok: true, faults: [] });
 });
 
 test('the check finds numbers that are missing, repeated or made up', () => {

@@ -3,19 +3,22 @@ import { expect, test } from '@jest/globals';
 import { PAGE, runDocumentsInBrowser } from '../../chaos/documents-in-browser.ts';
 import { check } from '../../chaos/edits.ts';
 import type { Note } from '../../chaos/edits.ts';
+import { findChromium } from '../browser/chromium.ts';
 import { bundle } from '../browser/web-server.ts';
 import { spawnFixture } from '../support/child.ts';
+import { testWithTmpfs } from './mounts.ts';
 
 const SEED = process.env['SEED'] ?? String(Date.now());
+const testInBrowser = (await findChromium()) === undefined ? test.skip : test;
 
-test(`documents lose nothing that was saved, in 6 kills and with full disks (SEED=${SEED})`, async () => {
+testWithTmpfs(`documents lose nothing that was saved, in 6 kills and with full disks (SEED=${SEED})`, async () => {
   const fixture = spawnFixture('chaos/fixtures/documents', ['6', SEED]);
   expect(await fixture.next()).toMatchObject({ ok: true, count: 6, faults: [] });
 });
 
-test(`documents lose nothing that was saved, in 4 closings of a browser's database (SEED=${SEED})`, async () => {
+testInBrowser(`documents lose nothing that was saved, in 4 closings of a browser's database (SEED=${SEED})`, async () => {
   const script = await bundle(PAGE);
-  expect(await runDocumentsInBrowser({ count: 4, seed: SEED }, script)).toMatchObject({ ok: true, faults: [] });
+  expect(await runDocumentsInBrowser({ count: 4, seed: SEED }, script)).toMatchObject({ ok: true, count: 4, faults: [] });
 });
 
 test('the check finds edits that are missing, repeated or undone', () => {
