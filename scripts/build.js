@@ -5,6 +5,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { bundle } from './bundle.js';
 import { importsOfNode } from './on-demand.js';
+import { ignoreInternalDeclarations, removeComments } from './trim.js';
 
 const root = new URL('..', import.meta.url);
 // No file of an earlier build must be published.
@@ -13,6 +14,9 @@ try {
   // Both emit the files that they share, and in the same way.
   for (const config of ['tsconfig.browser.json', 'tsconfig.build.json'])
     execSync(`tsc -p ${config}`, { cwd: fileURLToPath(root), stdio: 'inherit' });
+  const dist = fileURLToPath(new URL('dist', root));
+  removeComments(dist);
+  ignoreInternalDeclarations(dist);
   await bundle();
   // After the bundle for Node, whose command loads some parts without a node.
   for (const [source, line] of await importsOfNode('.js'))

@@ -14,13 +14,14 @@ test('the npm package has the library and its documents, and nothing that only i
     stdio: ['ignore', 'pipe', 'ignore'],
     shell: process.platform === 'win32',
   });
-  const [{ files }] = JSON.parse(listing) as [{ files: { path: string }[] }];
+  const [{ files, size }] = JSON.parse(listing) as [{ files: { path: string }[]; size: number }];
   const paths = files.map(({ path }) => path);
   expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/command.md']));
   expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([]);
+  expect(size).toBeLessThan(2_300_000);
 });
 
-test('the command runs in a checkout after each build', async () => {
+test('a build has a command that runs, and ships neither comments in JavaScript nor internal declarations', async () => {
   const script = (name: string): Promise<unknown> => import(new URL(`../../scripts/${name}`, import.meta.url).href);
   const { LAYERS } = (await script('layers.js')) as { readonly LAYERS: readonly string[][] };
   const { WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
@@ -41,10 +42,19 @@ test('the command runs in a checkout after each build', async () => {
       .map((file) => file.replace(/^src\/|\.[jt]s$/g, ''))
       .filter((path) => path !== 'index');
     for (const path of named) stub(path);
-    stub('index', `export const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`);
+    stub('internal');
+    stub('public', '/** For editors. */\nexport const url: string = /* @__PURE__ */ String(`\n// text`);\n');
+    stub('index', `export * from './public.ts';\nexport const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`);
     writeFileSync(join(checkout, 'src/tools/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
     const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
     expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');
+    const built = (path: string): string => readFileSync(join(checkout, 'dist', path), 'utf8');
+    const ignored = built('.npmignore').split('\n');
+    expect(['/internal.d.ts', '/public.d.ts', '/index.d.ts'].filter((path) => ignored.includes(path))).toEqual([
+      '/internal.d.ts',
+    ]);
+    expect(built('public.js')).toBe('export const url = /* @__PURE__ */ String(`\n// text`);\n');
+    expect(built('public.d.ts')).toContain('/** For editors. */');
   } finally {
     rmSync(checkout, { recursive: true });
   }

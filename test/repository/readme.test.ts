@@ -226,6 +226,8 @@ describe('links', () => {
     const packed = (path: string): boolean =>
       ['README.md', 'LICENSE'].includes(path) || files.some((each) => path === each || path.startsWith(`${each}/`));
     for (const { from, to } of links) if (packed(from)) expect(packed(to)).toBe(true);
+    // The animation in the README is the one exception: it would add 1 MB to each install.
+    expect(files.filter((each) => each.startsWith('!'))).toEqual(['!docs/pictures/page-moving.webp']);
   });
 
   test('every document in docs/ is linked from the README, the index or PROTOCOL.md', () => {
