@@ -29,6 +29,7 @@ describe('rumorId', () => {
     },
   );
 
+  // test/rules.md#same-data
   test('an id is the SHA-256 of tag, u8 length, topic, u8 length, mark, payload', () => {
     const name = fc
       .string({ unit: 'grapheme', minLength: 1, maxLength: 16 })

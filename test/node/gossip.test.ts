@@ -74,6 +74,7 @@ describe('a chain of pals', () => {
     expect(heard).toEqual([['after'], ['two', 'after'], ['two'], ['after']]);
   });
 
+  // test/rules.md#same-data
   test('a rumor keeps its id, mark and data on its way, while its hops and src change', async () => {
     const { nodes, apps } = await chain(3);
     const got = [
@@ -180,6 +181,7 @@ describe('trust at run time', () => {
 });
 
 describe('a restart', () => {
+  // test/rules.md#once
   test('a restarted node is sent everything again, and delivers nothing twice', async () => {
     const { network, nodes, apps } = await chain(2);
     const [ann, bob] = nodes as [HearsayNode, HearsayNode & { remains: Parameters<TestNetwork['node']>[2] }];

@@ -173,6 +173,14 @@ describe('pokes of peers', () => {
     );
   });
 
+  // test/rules.md#gestures
+  test('a gesture needs no signature, and counts for the peer of its link whomever it names', () => {
+    const data = { ...(gesture('hey', 1) as object), peer: CAT, src: CAT };
+    const effects = make().onPoke({ mark: 'pals-gesture', data }, bowl(BOB));
+    expect(effects).toContainEqual(fact(['/leeches'], 'pals-effect', { type: 'near', peer: BOB }));
+    expect(JSON.stringify(effects)).not.toContain(CAT);
+  });
+
   test('only our own process can send commands', () => {
     expect(make().onPoke({ mark: 'pals-command', data: { type: 'meet', peer: CAT, lists: [] } }, bowl(BOB))).toEqual([
       refuse('forbidden'),

@@ -378,6 +378,7 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
       return store;
     }
 
+    // test/rules.md#once
     test('ids expire at a start, after their time rounded up to six hours', async () => {
       const place = await somewhere();
       let now = DAY_MS * 20_000;

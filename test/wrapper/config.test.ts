@@ -68,6 +68,7 @@ describe('the config', () => {
     expect([hopCeiling(undefined), hopCeiling(1), hopCeiling(15)]).toEqual([15, 1, 15]);
   });
 
+  // test/rules.md#pass-needs-hops
   test.each([true, 'stem'] as const)(
     'pass %p needs two hops, in the config and in a change of either field',
     (pass) => {

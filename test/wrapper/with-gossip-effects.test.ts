@@ -37,17 +37,20 @@ describe('effects of the inner agent', () => {
     { type: 'report', report: { type: 'event', event: { name: 'mine' } } },
   ];
 
+  // test/rules.md#w4
   test.each(untouched)('a $type effect passes unchanged', async (effect) => {
     const { outcome } = await returning(effect);
     expect(outcome.effects).toEqual([effect]);
     expect(outcome.effects[0]).toBe(effect);
   });
 
+  // test/rules.md#w5
   test('a fact on ordinary paths and a reserved one goes to both', async () => {
     const { outcome } = await returning(fact(['/log', '/~/gossip/source', '/more'], 'say', 'hi'));
     expect(outcome.effects.slice(0, 2)).toEqual([fact(['/log', '/more'], 'say', 'hi'), tells('hi', 1)]);
   });
 
+  // test/rules.md#w5
   test('two reserved paths in one fact are an error that names them', async () => {
     const { outcome } = await returning(fact(['/~/gossip/source', CONFIG], 'say', 'hi'));
     expect(errorCode(outcome.error)).toBe('HEARSAY_BAD_EFFECT');
@@ -147,6 +150,7 @@ describe('effects of the inner agent', () => {
     expect([errorCode(outcome.error), readConfig(host.bowl()).hops]).toEqual([code, 2]);
   });
 
+  // test/rules.md#w8
   test.each<{ given: Effect; named: string }>([
     { given: fact(['/~/gossip/sauce'], 'say', 'hi'), named: '/~/gossip/sauce' },
     { given: fact([GOSSIP], 'gossip-rumor', wireOf('hi', 14)), named: GOSSIP },

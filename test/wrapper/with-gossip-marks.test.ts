@@ -31,11 +31,13 @@ describe('unknown marks and kinds', () => {
     return { host, echo, isRelayed: typeof read === 'object' && read.delayMs < Infinity };
   }
 
+  // test/rules.md#w21
   test('the agent gets the data as the schema returns them', async () => {
     const upper = defineMarks({ say: z.string().transform((text) => text.toUpperCase()) });
     expect((await hears(wireOf('hi', 3), upper)).echo.heard).toEqual([{ mark: 'say', data: 'HI', src: BOB }]);
   });
 
+  // test/rules.md#w21
   test('a rumor whose mark has no schema arrives as gossip-unknown, and is relayed and quarantined once', async () => {
     const { host, echo, isRelayed } = await hears(wireOf('hi', 3, 'shout'), marks);
     expect(echo.heard).toEqual([
@@ -50,6 +52,7 @@ describe('unknown marks and kinds', () => {
   const thrower = (): never => {
     throw new Error('no good');
   };
+  // test/rules.md#validators
   test.each([
     { name: 'a schema rejects them', with: marks, reason: /20/ },
     { name: 'a schema throws', with: defineMarks({ say: thrower }), reason: /no good/ },
@@ -88,6 +91,27 @@ describe('unknown marks and kinds', () => {
       await later.load();
       expect([echo.heard, keptKeys(later)]).toEqual([expected, []]);
     }
+  });
+
+  // test/rules.md#one-way-in
+  test.each([
+    { text: 'hi', mark: 'shout', data: 'HI' },
+    { text: 'too long', mark: 'gossip-unknown', data: { mark: 'shout', data: 'too long', reason: expect.any(String) } },
+  ])('a link, a poke and the quarantine all deliver $text as $mark', async ({ text, mark, data }) => {
+    const knowing = defineMarks({ shout: z.string().max(2).toUpperCase() });
+    const rumor = wireOf(text, 3, 'shout');
+    const overLink = await hears(rumor, knowing);
+
+    const poked = new Echo();
+    const proxy = new TestHost(withGossip(poked, { hear: 'targets', hops: 2, pass: true, marks: knowing }));
+    await proxy.init();
+    await proxy.pals('meet', BOB);
+    await proxy.poke('gossip-rumor', rumor, BOB);
+
+    const upgraded = new Echo();
+    await new TestHost(withGossip(upgraded, { marks: knowing }), (await hears(rumor, marks)).host).load();
+
+    for (const { heard } of [overLink.echo, poked, upgraded]) expect(heard).toMatchObject([{ mark, data, src: BOB }]);
   });
 
   test('code that still does not know the mark keeps the rumor in quarantine', async () => {

@@ -8,7 +8,7 @@ import type { Effects, Emission, Sign } from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { configure, readConfig } from '../../src/wrapper/configure.ts';
 import { ANN, BOB } from './core/names.ts';
-import { answers, CONFIG, errorCode, GOSSIP, idOf, marks, ofType, started, wrap } from './wrapped.ts';
+import { answers, CONFIG, Echo, errorCode, GOSSIP, idOf, marks, ofType, started, wireOf, wrap } from './wrapped.ts';
 
 const BOB_IS_KNOWN = save(`/~/gossip/subscriber/${BOB}`, true);
 
@@ -38,6 +38,7 @@ describe('subscribers', () => {
     expect(await host.watch('/news', BOB)).toEqual({ effects: [fact([], 'any', '/news')] });
   });
 
+  // test/rules.md#w10
   test('the inner agent answers a new subscriber alone, and its other effects are performed', async () => {
     const asked: unknown[] = [];
     const host = await started(
@@ -109,6 +110,7 @@ describe('subscribers', () => {
     expect(ofType(host.out, 'kick')).toEqual([]);
   });
 
+  // test/rules.md#w11
   test("onLeave is called for the inner agent's own paths, and for peers that no longer hear us", async () => {
     const left: string[] = [];
     const host = await started({ onLeave: (path) => void left.push(path) }, { tell: 'anybody' });
@@ -121,6 +123,7 @@ describe('subscribers', () => {
 });
 
 describe('watching peers', () => {
+  // test/rules.md#w15
   test('a new pal is watched, and a former one is left', async () => {
     const host = await started({});
     expect((await host.pals('meet', BOB)).effects).toEqual([
@@ -130,6 +133,7 @@ describe('watching peers', () => {
     expect((await host.pals('part', BOB)).effects).toEqual([leave(`${GOSSIP}/${BOB}`, BOB, 'rumors')]);
   });
 
+  // test/rules.md#w16
   test('after a kick we watch again in 15 seconds', async () => {
     const host = await started({});
     await host.pals('meet', BOB);
@@ -140,6 +144,19 @@ describe('watching peers', () => {
     expect(again.effects).toEqual([watch(`${GOSSIP}/${BOB}`, BOB, 'rumors', GOSSIP)]);
     await kicks();
     expect((await host.pals('part', BOB)).effects).toEqual([rest(`/~/gossip/retry/hear/${BOB}`)]);
+  });
+
+  // test/rules.md#w17
+  test('a fact on the watch of a peer is ignored, even one that holds a rumor', async () => {
+    const echo = new Echo();
+    const host = await started(echo);
+    await host.pals('meet', BOB);
+    for (const said of [
+      { mark: 'say', data: 'hi', id: idOf('hi') },
+      { mark: 'gossip-rumor', data: wireOf('hi', 1) },
+    ])
+      expect(await host.sign(`${GOSSIP}/${BOB}`, { type: 'fact', ...said }, BOB)).toEqual({ effects: [] });
+    expect([echo.heard, host.seen.size]).toEqual([[], 0]);
   });
 
   test('a second watch-ack changes nothing', async () => {

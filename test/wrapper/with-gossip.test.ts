@@ -26,11 +26,13 @@ describe('life cycle', () => {
   ];
   const inner: Agent = { onInit: () => save('fresh', true), onLoad: () => save('loaded', true) };
 
+  // test/rules.md#w1
   test('the first start uses the given config, runs the inner onInit and watches pals', async () => {
     const { effects } = await new TestHost(wrap(inner)).init();
     expect(effects).toEqual([...own, save('fresh', true)]);
   });
 
+  // test/rules.md#w2
   test('wrapping an agent that already ran works like a first start, with the inner onLoad', async () => {
     const host = new TestHost(wrap(inner));
     host.saved.set('mine', 1);
@@ -38,6 +40,7 @@ describe('life cycle', () => {
     expect(effects).toEqual([...own, save('loaded', true)]);
   });
 
+  // test/rules.md#w2
   test('on a later start what was changed at run time counts, and the rest follows the code', async () => {
     const before = await started(inner, { hear: 'mutuals' });
     await before.poke('gossip-config', { hops: 2 });
@@ -50,6 +53,7 @@ describe('life cycle', () => {
     expect(effects).toEqual([{ type: 'report', report: { type: 'event', event } }, ...own, save('loaded', true)]);
   });
 
+  // test/rules.md#w3
   test("adding or removing the wrapper loses no saved values, neither its own nor the agent's", async () => {
     const looks: unknown[] = [];
     const looking: Agent = {
@@ -132,6 +136,7 @@ describe('life cycle', () => {
 });
 
 describe('the rest', () => {
+  // test/rules.md#w22
   test('a peek reads the config in effect, and other peeks go to the inner agent', async () => {
     const host = await started({ onPeek: (path) => `peeked ${path}` });
     const peek = (path: string): unknown => host.agent.onPeek?.(path, host.bowl());
@@ -139,6 +144,7 @@ describe('the rest', () => {
     expect(peek('/x/latest')).toBe('peeked /x/latest');
   });
 
+  // test/rules.md#w23
   test('the inner agent gets its pokes, facts, acks, timers and failures, and its effects are performed', async () => {
     const got: unknown[] = [];
     const note = (what: unknown): Effect => {
@@ -174,6 +180,7 @@ describe('the rest', () => {
     expect((await (await started({})).poke('any', 1)).refused).toBe('not-open');
   });
 
+  // test/rules.md#config-by-poke
   test('our own process and admins can poke the config', async () => {
     const host = await started({});
     host.admins.add(CAT);
@@ -183,6 +190,7 @@ describe('the rest', () => {
     expect(host.reports.filter(({ type }) => type === 'config')).toHaveLength(3);
   });
 
+  // test/rules.md#config-by-poke
   test('other peers cannot poke the config', async () => {
     const host = await started({});
     await host.befriend(BOB);

@@ -466,6 +466,7 @@ describe('retries', () => {
     expect(ann().step({ type: 'TimerFired', peer: BOB }, NOW)).toEqual([]));
 });
 
+// test/rules.md#p8
 describe('hello', () => {
   test.each<Row>([
     {

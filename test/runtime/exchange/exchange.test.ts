@@ -4,6 +4,7 @@ import { bodyOf, idOf, settle, TestPeer } from './support/pair.ts';
 
 const long = (text: string): string => text.padEnd(2_000, '.');
 
+// test/rules.md#absence
 describe('pals that are away', () => {
   test.each([
     ['', false],
@@ -318,6 +319,16 @@ describe('rumors that leave', () => {
     settle(dan, bob, cat);
     expect(bob.heard).toEqual(['invalid']);
     expect(cat.heard).toEqual([]);
+  });
+
+  // test/rules.md#clamped-hops
+  test('a rumor that claims more hops than this node allows travels on only as far as it allows', () => {
+    const chain = ['ann', 'bob', 'cat', 'dan', 'eve'].map((name) => new TestPeer(name));
+    chain.slice(1).forEach((peer, i) => peer.link(chain[i]!));
+    chain[1]!.exchange.maxRelayHops = 2;
+    chain[0]!.publish('far', 14);
+    settle(...chain);
+    expect(chain.slice(1).map(({ heard }) => heard)).toEqual([['far'], ['far'], ['far'], []]);
   });
 
   test('our own hidden rumor leaves in the same frames as a relayed one that had to wait', () => {

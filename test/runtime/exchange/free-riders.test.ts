@@ -32,6 +32,7 @@ test.each([
   expect(lookAt(silence, 1, heard, brought, pals)).toEqual(expected);
 });
 
+// test/rules.md#silent
 test('we name them once a minute, and judge a newcomer only by what came after it', () => {
   const silence = new FreeRiderDetector<string>();
   lookAt(silence, 0, 0, { a: 0, b: 0, c: 0 });

@@ -18,6 +18,7 @@ function says(at: TestPeer, name: string, texts: readonly string[]): boolean {
 
 const many = (count: number, what: string): string[] => Array.from({ length: count }, (_, n) => `${what} ${n}`);
 
+// test/rules.md#useless
 describe('a stranger whose rumors our app refuses', () => {
   test.each([
     [63, 0, false],

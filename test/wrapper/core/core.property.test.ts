@@ -323,6 +323,7 @@ describe('whatever arrives', () => {
     );
   });
 
+  // test/rules.md#silence
   test('with `hops: 0` nothing is ever sent or answered', () => {
     const silentSteps = fc.array(
       step.filter((each) => each.type !== 'Configured'),

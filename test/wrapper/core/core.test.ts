@@ -361,7 +361,7 @@ describe('a publication names those that may not hear it', () => {
   });
 });
 
-// test/rules.md#hearing
+// test/rules.md#hearing, #w15 and #w16
 rows('watching peers', [
   {
     name: 'a peer that `hear` names is watched',

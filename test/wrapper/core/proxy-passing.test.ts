@@ -177,6 +177,7 @@ const STEM = { pass: 'stem' } as const;
 const publishing = { random: loaded(0) };
 const any = (effect: object): Out => expect.objectContaining(effect) as unknown as Out;
 
+// test/rules.md#w12 and #w13
 rows('publishing through proxies', [
   {
     name: 'coin: our own rumor is held before anything else happens',
@@ -271,6 +272,7 @@ rows('publishing through proxies', [
     input: leaves,
     effects: [any({ type: 'SaveHeld', successor: BOB }), any({ type: 'Pass', to: BOB })],
   },
+  // test/rules.md#same-start
   {
     name: 'stem: a rumor has the hops of the code, not those of the user',
     config: STEM,
@@ -295,6 +297,7 @@ rows('publishing through proxies', [
   { name: 'a leave timer from an earlier run does nothing', config: COIN, input: leaves, effects: [] },
 ]);
 
+// test/rules.md#w13 and #w14
 rows('answers from a proxy', [
   // In Urbit an acknowledgement is enough, so a peer that swallows rumors loses them.
   {
@@ -499,6 +502,7 @@ rows('rumors to pass on', [
     input: poked(BOB),
     effects: [publish(BOB, false, false)],
   },
+  // test/rules.md#clamped-hops
   {
     name: 'hops above the limit are clamped',
     config: STEM,
@@ -744,6 +748,7 @@ describe('proxies that we avoid', () => {
     expect(wayOf(core, 4, NOW + EMBARGO_MAX_MS)).toBe(BOB);
   });
 
+  // test/rules.md#w14
   test('a proxy that refused is asked again after half an hour', () => {
     const core = coreOf(COIN);
     core.step(answered(BOB, true), NOW);

@@ -19,6 +19,7 @@ function seekers(...numbers: number[]): Introductions {
   return introductions;
 }
 
+// test/rules.md#introductions
 test('each peer that can be dialled hears of those who came before it', () => {
   expect(heard(seekers(1, 2, 3))).toEqual({ 2: [1], 3: [1, 2] });
 });

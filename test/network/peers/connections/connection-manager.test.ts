@@ -201,6 +201,7 @@ describe('dials', () => {
   });
 });
 
+// test/rules.md#redials
 describe('redials after a link', () => {
   /**
    * Each search gives a link, which ends after `heldMs`.

@@ -19,6 +19,7 @@ function guard(named: readonly string[] = []): { guard: DialGuard; clock: Manual
   return { guard: made, clock };
 }
 
+// test/rules.md#whom-we-dial
 describe('addresses from strangers', () => {
   test.each([
     ['ws://192.0.2.1:7700', [], true],
@@ -115,6 +116,7 @@ test('naming a network changes the verdict on addresses that were refused before
   expect(made.allows('ws://192.168.0.1:7700')).toBe(false);
 });
 
+// test/rules.md#whom-we-dial
 describe('limits.maxDialsPerHost', () => {
   const dials = (made: DialGuard, addresses: readonly string[]): boolean[] =>
     addresses.map((address) => made.take(address));

@@ -194,6 +194,7 @@ describe('bounds', () => {
 });
 
 describe('a split network', () => {
+  // test/rules.md#address-book
   test('two halves that were cut off for ten minutes rejoin within five, on their own', async () => {
     const { topic, members } = await topicOf(8);
     const sideOf = (name: string): number => Number(name.slice(1)) % 2;

@@ -103,6 +103,7 @@ describe('a search for strangers', () => {
     expect([met, strangers.introduces(HOST)]).toEqual([[], false]);
   });
 
+  // test/rules.md#introductions
   test('strangers are tried one after another, and at most 64 wait', () => {
     const { strangers, clock, met } = searchers();
     strangers.seekAnew();

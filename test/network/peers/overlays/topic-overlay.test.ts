@@ -153,6 +153,7 @@ test.each([
   expect(asked()).toEqual(['Neighbor']);
 });
 
+// test/rules.md#introductions
 test('with enough neighbours we try one stranger in eight, and with fewer all of them', () => {
   const triesOf = (neighbors: number): number => {
     const stage = new Stage();
@@ -169,6 +170,7 @@ test('with enough neighbours we try one stranger in eight, and with fewer all of
   expect(triesOf(3)).toBeLessThan(25);
 });
 
+// test/rules.md#address-book
 test('a member that we lost is probed each minute, and one that we can reach seldom', () => {
   const probesInADay = (isLost: boolean): number => {
     const stage = new Stage();

@@ -42,6 +42,7 @@ async function friends(): Promise<[HearsayNode, HearsayNode, HearsayNode]> {
   return [ann, bob, cat];
 }
 
+// test/rules.md#w10
 describe.each(['an object', 'an agent that greets'])('a new subscriber of %s', (kind) => {
   test('gets a message that is published right behind the greeting', async () => {
     const [ann, bob] = await friends();

@@ -65,6 +65,7 @@ const hearers = (town: Simulation<App>, note: string): number[] =>
     .map(({ person }) => person)
     .sort((a, b) => a - b);
 
+// test/rules.md#useless
 test.each([
   ['few', 3],
   ['most', 8],
@@ -100,6 +101,7 @@ test.each([
   60_000,
 );
 
+// test/rules.md#silent
 test('members that pass nothing on give their places to others', async () => {
   const LAST = 5;
   const { town, ids, dismissed } = await street([
