@@ -1,15 +1,22 @@
+import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
+import { fileURLToPath } from 'node:url';
+import { tiersIn } from './test/support/tiers.js';
 
-/** @type {import('jest').Config} */
-export default {
+const root = fileURLToPath(new URL('.', import.meta.url));
+
+/**
+ * Projects differ only in their files, because a worker runs files of all projects in one environment and runtime.
+ * @type {import('jest').Config}
+ */
+const common = {
+  // Names Jest's caches. With one name, a file that one project has compiled is compiled for all.
+  id: createHash('sha256').update(root).digest('hex').slice(0, 32),
   testEnvironment: '<rootDir>/test/support/environment.js',
   runtime: '<rootDir>/test/support/runtime.js',
-  testSequencer: '<rootDir>/test/support/sequencer.js',
-  globalSetup: '<rootDir>/test/support/run-folder.js',
   setupFiles: ['<rootDir>/test/support/rubbish.ts', '<rootDir>/test/support/reset.ts'],
   extensionsToTreatAsEsm: ['.ts'],
   roots: ['<rootDir>/test'],
-  testMatch: ['**/*.test.ts'],
   transform: { '^.+\\.ts$': '<rootDir>/test/support/transform.js' },
   // Examples import the package by its name, as users do; what package.json says of both names is about dist.
   moduleNameMapper: {
@@ -26,6 +33,17 @@ export default {
     '^#file-store$': '<rootDir>/src/groups/files/storage/folder-store.ts',
     '^#ws$': '<rootDir>/src/transport/ws/ws.ts',
   },
+};
+
+/** @type {import('jest').Config} */
+export default {
+  projects: Object.entries(tiersIn(root)).map(([displayName, files]) => ({
+    ...common,
+    displayName,
+    testMatch: files.map((file) => `<rootDir>/${file}`),
+  })),
+  testSequencer: '<rootDir>/test/support/sequencer.js',
+  globalSetup: '<rootDir>/test/support/run-folder.js',
   // Only a test that hangs takes so long. On a busy machine others may need minutes, so none has a limit of its own.
   testTimeout: 300_000,
   // More than there are cores, because many tests wait for sockets, timers and other processes.

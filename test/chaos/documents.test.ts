@@ -16,10 +16,17 @@ testWithTmpfs(`documents lose nothing that was saved, in 6 kills and with full d
   expect(await fixture.next()).toMatchObject({ ok: true, count: 6, faults: [] });
 });
 
-testInBrowser(`documents lose nothing that was saved, in 4 closings of a browser's database (SEED=${SEED})`, async () => {
-  const script = await bundle(PAGE);
-  expect(await runDocumentsInBrowser({ count: 4, seed: SEED }, script)).toMatchObject({ ok: true, count: 4, faults: [] });
-});
+testInBrowser(
+  `documents lose nothing that was saved, in 4 closings of a browser's database (SEED=${SEED})`,
+  async () => {
+    const script = await bundle(PAGE);
+    expect(await runDocumentsInBrowser({ count: 4, seed: SEED }, script)).toMatchObject({
+      ok: true,
+      count: 4,
+      faults: [],
+    });
+  },
+);
 
 test('the check finds edits that are missing, repeated or undone', () => {
   const note = (state: Note['state'], number: number): Note => ({ state, doc: 'list', number });

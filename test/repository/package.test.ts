@@ -44,7 +44,10 @@ test('a build has a command that runs, and ships neither comments in JavaScript 
     for (const path of named) stub(path);
     stub('internal');
     stub('public', '/** For editors. */\nexport const url: string = /* @__PURE__ */ String(`\n// text`);\n');
-    stub('index', `export * from './public.ts';\nexport const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`);
+    stub(
+      'index',
+      `export * from './public.ts';\nexport const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`,
+    );
     writeFileSync(join(checkout, 'src/tools/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
     const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
     expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');

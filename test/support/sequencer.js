@@ -28,4 +28,13 @@ export default class extends Sequencer {
     const isLong = ({ path }) => LONGEST.test(path);
     return [...sorted.filter(isLong), ...sorted.filter((test) => !isLong(test))];
   }
+
+  /** All projects share one file of durations, so they write it once, together. */
+  cacheResults(tests, results) {
+    const context = tests[0]?.context;
+    super.cacheResults(
+      tests.map((test) => ({ ...test, context })),
+      results,
+    );
+  }
 }
