@@ -28,6 +28,8 @@ export interface KeyRules {
   removalsOf(grant: string): readonly SignedStatement<Removal>[];
   /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
   isOverruled?(grant: string): boolean;
+  /** Whether a follower of another owner made a current secret. A removal may count there, so rotations would alternate. */
+  hasForeignSecret?(): boolean;
   /** Whether the author of a current secret may have known that this grant is gone, although it names no removal. */
   isWithheld?(grant: EvaluatedGrant): boolean;
   /** Ids of grants that do not count, although their devices may have been welcomed. */
@@ -85,7 +87,8 @@ export class KeyAccess {
     this.suspended = [...devicesOf(open.filter((grant) => this.#isUndone(grant) && !this.#readers.has(grant.device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
     const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
-    this.isStale = this.#overruled.length > 0 || [...out, ...this.#voided].some((tag) => !excluded.has(tag));
+    const isAnyoneBack = this.#overruled.length > 0 && rules.hasForeignSecret?.() !== true;
+    this.isStale = isAnyoneBack || [...out, ...this.#voided].some((tag) => !excluded.has(tag));
   }
 
   /** Whether that device may get keys, messages and shared data. */

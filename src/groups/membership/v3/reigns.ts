@@ -3,11 +3,16 @@ import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION } from '../statements.ts';
 import type { SignedStatement, Succession } from '../statements.ts';
 import { pinsOf, V3State } from './evaluation.ts';
-import type { GrantTree } from './grant-tree.ts';
+import { isRemoval } from './evaluation-turn.ts';
+import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /** The reign that a device has recorded, or was admitted into. `undefined` if no grant names the device. */
 export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
-  const grants = tree.grantsOf(device);
+  const hasLeft = (grant: GrantNode): boolean =>
+    grant.statements.filter(isRemoval).some(({ statement }) => tree.targetsOf(statement).includes(grant));
+  // A device that has left and is admitted again follows the reign of its new inviter.
+  const all = tree.grantsOf(device);
+  const grants = all.every(hasLeft) ? all : all.filter((grant) => !hasLeft(grant));
   const profile = grants.flatMap(({ statements }) =>
     statements.filter(({ statement }) => statement.type === 'profile'),
   );

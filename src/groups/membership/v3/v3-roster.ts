@@ -66,12 +66,12 @@ export class V3Roster extends BaseRoster<V3State> {
       one.statement.type === 'add' && !state.counted.has(one.id) && state.isOpen(state.tree.placeOf(one));
     const refused = this.statements.filter(isRefused).map(({ id }) => id);
     const hasAuthority = (one: SignedStatement): boolean => !state.voids.has(one.id) && state.authority.allows(one);
-    // A removal may count for the followers of another owner, who would undo each rotation of ours.
     const isInOurReign = ({ by }: SignedStatement): boolean =>
       this.profileBy(by)?.reign === state.authority.terms.reign;
     return {
       removalsOf: (grant) => state.removalsOf(grant).filter(hasAuthority),
-      isOverruled: (grant) => !state.removalsOf(grant).every(hasAuthority) && this.current.every(isInOurReign),
+      isOverruled: (grant) => !state.removalsOf(grant).every(hasAuthority),
+      hasForeignSecret: () => !this.current.every(isInOurReign),
       isWithheld,
       refused,
     };

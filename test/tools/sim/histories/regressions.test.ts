@@ -474,3 +474,35 @@ test('a handover by a removed device to somebody whom only it has admitted split
     ['join', { by: 'Bob', group: 'trip', who: 'Ann2' }],
     ['settle', { n: 100000 }],
   ]));
+
+test('a key rotation beside the followers of another owner breaks no invariant', () =>
+  expectToHold(101670, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat' }],
+    ['keepApart', {}],
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Cat', role: 'admin' }],
+    ['takeOver', { by: 'Bob', group: 'trip' }],
+    ['setInviters', { by: 'Ann', group: 'trip', whom: 'Cat', inviters: 'admins' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['remove', { by: 'Bob2', group: 'trip', whom: 'Cat', now: true }],
+    ['join', { by: 'Bob2', group: 'trip', who: 'Cat' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('a device that took over, left and is admitted again follows the owner of its inviter', () =>
+  expectToHold(103008, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['keepApart', {}],
+    ['takeOver', { by: 'Bob', group: 'trip' }],
+    ['leave', { by: 'Bob', group: 'trip' }],
+    ['settle', {}],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob', as: 'trip' }],
+    ['settle', {}],
+  ]));
