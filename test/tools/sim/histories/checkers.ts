@@ -6,7 +6,7 @@
 import type { Device, Open } from './device.ts';
 import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
-import type { Bar, Violation } from './model.ts';
+import type { Act, Bar, Violation } from './model.ts';
 import { ROLE_CHECKERS } from './role-checkers.ts';
 import { about, at, differences, labelsOf, membersByRoom, messagesIn, showsAll } from './views.ts';
 import type { World } from './world.ts';
@@ -68,7 +68,11 @@ export const CHECKERS = {
       for (const { device, room, name } of opens.filter(
         (one) => one.isMember || !model.relinked.has(one.device.person),
       ))
-        if (room.bars.some((bar) => bar.kind === 'leave' && bar.by === device && model.keepsOut(bar, device)))
+        // A backup keeps the group if nobody stayed to hear of the leave, and its device may link the leaver.
+        if (
+          !(room.isAbandoned && device.parent?.isRestored === true) &&
+          room.bars.some((bar) => bar.kind === 'leave' && bar.by === device && model.keepsOut(bar, device))
+        )
           yield `${device.label} has left "${name}", and has it again`;
     },
   },
@@ -173,7 +177,7 @@ export const CHECKERS = {
           if (said.takenBack?.room !== open.room || !model.stands(said.takenBack)) continue;
           if (!all.includes(said)) {
             if (showsAll(open) && model.stands(said) && !hidden.has(said)) hidden.set(said, nowMs);
-          } else if (hidden.has(said) || said.takenBack.by === open.device)
+          } else if (hidden.has(said) || (said.takenBack.by === open.device && !hasLeftSince(open, said.takenBack)))
             yield `${at(open)} shows ${about(said)}, which it knows was taken back`;
         }
       }
@@ -329,6 +333,11 @@ function untoldIn(world: World): readonly Open[] {
   const isOut = ({ room, device }: Open): boolean => room.bars.some((bar) => model.keepsOut(bar, device));
   if (!devices.some(({ isGone }) => isGone)) return [];
   return [...membersByRoom(world)].filter((members) => members.every(isOut)).flat();
+}
+
+/** A device that leaves deletes the group, and all that it knew of it. */
+function hasLeftSince({ device, room }: Open, act: Act): boolean {
+  return (room.leftAt.get(device) ?? -1) > act.step;
 }
 
 function tipsAt({ tips }: Device): readonly string[] {

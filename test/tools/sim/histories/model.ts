@@ -132,6 +132,8 @@ export class Room {
   readonly contestedEpochs = new Set<number>();
   /** The last epoch at whose end some members could not meet. */
   splitEpoch = -1;
+  /** The step at which each device last called `leave`. */
+  readonly leftAt = new Map<Device, number>();
   /** Devices that have left or were removed, and have not come back by a link. */
   readonly leavers = new Set<Device>();
 

@@ -85,7 +85,7 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   if (as !== undefined && [...groups, ...me.hidden].includes(as))
     for (const one of rooms) one.brought.add(`${device.person}/${as}`);
   const wasKnown = users.has(device) || model.memoriesOf(device).has(room) || device.parent !== undefined;
-  doubtMembership(world, device, room);
+  for (const one of world.devices) if (one.person === device.person) doubtMembership(world, one, room);
   const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
   const outcome = await world.meet(device, hostOf(world, device, invitation), () =>
     world.try(device, () => device.node!.accept<Data>(link, options)),
@@ -270,7 +270,10 @@ export const MEMBERS = {
         isOnly || (options.everywhere === true && places.length + Number(room.founder === device.person) === 1);
       for (const one of options.everywhere ? ours : [device]) room.leavers.add(one);
       room.isAbandoned ||= isMember && open.listed.every((one) => room.leavers.has(one));
+      // A device that is out, or has just been admitted again, cannot remove its siblings.
+      const mayBeRefused = options.everywhere === true && (!isMember || model.wasCut(device, room));
       model.cut(device.person, room, device);
+      room.leftAt.set(device, model.step);
       const [successor, { hasRoles }] = [personOf(open, world.find(label)), open];
       const outcome = await world.try(device, () =>
         group.leave({ ...options, ...(successor && { successor: successor.id }) }),
@@ -278,8 +281,7 @@ export const MEMBERS = {
       act.outcome = outcome.is;
       if (successor !== undefined)
         model.roles.change(act, { roles: { [device.person]: 'admin', [world.find(label)!.person]: 'owner' } });
-      // A device that is out cannot remove its siblings.
-      else if (hasRoles && outcome.is === 'refused' && !(options.everywhere && outcome.code === 'HEARSAY_NOT_A_MEMBER'))
+      else if (hasRoles && outcome.is === 'refused' && !mayBeRefused)
         model.broke('rights-hold', `${device.label} cannot leave "${name}": ${outcome.code}`);
       if (isMember && isPlain) model.bar(act, 'leave', isWhole ? device.person : device, isWhole ? ours : [device]);
       model.memoriesOf(device).delete(room);
