@@ -1,6 +1,6 @@
 /**
- * Signatures by agents. The name of the agent is part of what it signs, so no agent can sign for another one, or for
- * the node itself.
+ * Ed25519 signatures by agents, with domain separation: the signed bytes include the agent's name, so no agent can sign
+ * for another agent or for the node itself.
  */
 import { concat } from './util/concat.ts';
 import { primitives } from './crypto/index.ts';
@@ -20,7 +20,8 @@ export function signAs(
 }
 
 /**
- * Whether an agent of that peer signed the message, with `bowl.sign(message)`. Never throws, whatever it gets.
+ * Whether `agent` on the node `peer` signed the message with `bowl.sign(message)`. Never throws, even for malformed
+ * arguments.
  * @example verifyAgent(author, 'notes', bytes, signature)
  */
 export function verifyAgent(peer: PeerId, agent: string, message: Uint8Array, signature: Uint8Array): boolean {
@@ -30,7 +31,7 @@ export function verifyAgent(peer: PeerId, agent: string, message: Uint8Array, si
   return primitives().ed25519Verify(key, signedBytes(agent, message), signature);
 }
 
-/** What stands before each message that the agent signs. */
+/** The domain-separation prefix of every message that `agent` signs. */
 export function signaturePrefix(agent: string): Uint8Array {
   const name = encoder.encode(agent);
   return concat([DOMAIN, Uint8Array.of(name.length), name]);

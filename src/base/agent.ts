@@ -1,6 +1,6 @@
 /**
- * Agents: the form that an app takes in hearsay, with helpers that make effects.
- * An agent receives events and returns effects; it never touches a socket, a disk or a clock. Modelled on Urbit's Gall.
+ * The agent contract, modelled on Urbit's Gall: the handlers of an app, and constructors for its effects. An agent
+ * receives events and returns effects; it never touches a socket, a disk or a clock.
  */
 import type { Observable } from 'rxjs';
 import type { PeerId, RumorId } from './ids.ts';
@@ -8,8 +8,8 @@ import type { Random } from './random.ts';
 import type { Registers } from './register-crdt.ts';
 
 /**
- * Where an agent publishes data for subscribers: `/` and segments, such as `/notes/latest`. Paths that start with `/~/`
- * are reserved for wrappers.
+ * The name under which an agent publishes data for subscribers: `/` and segments, such as `/notes/latest`. Paths that
+ * start with `/~/` are reserved for wrappers.
  */
 export type Path = string;
 /** Your own label for a request or a timer, such as `/invite/bob`. The answer arrives under the same label. */
@@ -24,10 +24,12 @@ export interface MarkedData {
 }
 
 /**
- * Why a poke or a watch was refused: one of these, or the agent's own words. `not-open`: the agent takes no pokes.
- * `overloaded`: its queue is full.
- * `unreachable`: there was no link in time. Peers that we have not added only see `forbidden`, so that they do not
- * learn which agents run here.
+ * Why a poke or a watch was refused: one of these codes, or any string that the agent chose.
+ * - `not-open`: the agent accepts no pokes.
+ * - `overloaded`: the agent's queue is full.
+ * - `unreachable`: no link to the peer opened in time.
+ *
+ * Peers that this node has not added only see `forbidden`, so that they do not learn which agents run here.
  */
 export type RefusalReason =
   'forbidden' | 'no-such-agent' | 'not-open' | 'failed' | 'overloaded' | 'unreachable' | (string & {});
@@ -35,8 +37,11 @@ export type RefusalReason =
 /** Data from a subscription, or the answer to a request. `onAgent` receives it. */
 export type Sign =
   /**
-   * Data on a path we watch. `id` is set on rumors: a key for agents that keep their state elsewhere. `replayed`: kept
-   * from before an upgrade. `by`: the proven author's device, if the mark is `signed`. `person`: its owner, if known.
+   * Data on a watched path.
+   * - `id`: set on rumors. Agents that store their state elsewhere can use it as a key.
+   * - `replayed`: the rumor was quarantined before an upgrade of the app, and is delivered now.
+   * - `by`: the author's device, proven by a signature, if the mark is `signed`.
+   * - `person`: the owner of that device, if known.
    */
   | {
       readonly type: 'fact';
@@ -48,8 +53,8 @@ export type Sign =
       readonly person?: PeerId;
     }
   /**
-   * The answer to a `watch`. A peer that refuses may accept later: then another one comes, without `refused`. It also
-   * comes again after each lost link.
+   * The answer to a `watch`. A peer that refuses may accept later, and then sends a second `watch-ack` without
+   * `refused`. A `watch-ack` also follows each reconnection.
    */
   | { readonly type: 'watch-ack'; readonly refused?: RefusalReason }
   /** The other side ended the subscription. A lost link is not a kick: the node subscribes again by itself. */
@@ -62,11 +67,11 @@ export type Sign =
  * argument.
  */
 export interface Bowl {
-  /** This node. */
+  /** The id of this node. */
   readonly our: PeerId;
   /**
-   * The peer that sent us the event, authenticated; `our` if it is local. A rumor comes from a neighbour, who need not
-   * be its author.
+   * The authenticated peer that sent the event, or `our` for a local event. A rumor comes from a neighbour, who need
+   * not be its author.
    */
   readonly src: PeerId;
   /** Wall clock, ms since 1970. */
@@ -78,56 +83,63 @@ export interface Bowl {
    * date, also after an `await`.
    */
   readonly saved: ReadonlyMap<string, unknown>;
-  /** Whether `src` may administer this node: our own process, or a peer on the node's `admins` list. */
+  /** Whether `src` may administer this node: the node's own process, or a peer on the node's `admins` list. */
   readonly admin: boolean;
   /**
-   * Only in `onWatch` of `/~/gossip/source`: whether `src` has subscribed before, also in an earlier run. That does not
-   * prove that the answers of then arrived.
+   * Only in `onWatch` of `/~/gossip/source`: whether `src` has subscribed before, including in an earlier run. This
+   * does not prove that the answers to that subscription arrived.
    */
   readonly isReturning?: boolean;
-  /** Only in an app that runs in a group. `me()` is our user's id there, which members get as `heard.by`. */
+  /**
+   * Set only for an app that runs in a group. `me()` is the user's id in the group, which members see as `heard.by`.
+   */
   readonly group?: { me(): PeerId };
-  /** For wrappers: one object for all events between a start and the next. Use it as a key for state in RAM. */
+  /**
+   * For wrappers: an object whose identity is stable from one start of the agent to the next. Use it as a key for state
+   * in RAM.
+   */
   readonly run: object;
-  /** For wrappers: looks a rumor up in the node's memory of rumors. In RAM, so it costs next to nothing. */
+  /** For wrappers: looks a rumor up in the node's seen-set. The set is in RAM, so a lookup is cheap. */
   readonly seen: (id: RumorId) => Seen | undefined;
-  /** For wrappers: the peers that told us of a rumor in the last two minutes, or a little longer ago. */
+  /** For wrappers: the peers that sent or offered a rumor to this node. They are remembered for about two minutes. */
   readonly tellers: (id: RumorId) => readonly PeerId[];
   /** Signs for this agent, with the node's key: 64 bytes. Others check it with `verifyAgent`. */
   readonly sign: (message: Uint8Array) => Uint8Array;
-  /** Dice that nobody can foretell. A pure core is given them at its start; tests and simulators give seeded ones. */
+  /** An unpredictable RNG. A sans-I/O core receives it at its start; tests and simulators supply a seeded one. */
   readonly random: Random;
-  /** For wrappers: whom our user has blocked and labelled. Always up to date. */
+  /** For wrappers: the user's blocks and labels. Always up to date. */
   readonly trust?: Trust | undefined;
-  /** For wrappers: the bounds they have to keep. */
+  /** For wrappers: the limits that they must enforce. */
   readonly limits: AgentLimits;
-  /** For wrappers. With `false`, nobody looks at the rumors that come and go, and it is enough to count them. */
+  /** For wrappers: `false` if nothing observes the app's rumor streams, so that reporting counts is enough. */
   readonly isFollowed?: boolean;
   /**
-   * For wrappers: throws if the host would refuse these effects. Ask before a step that cannot be undone.
-   * Values under reserved names do not count against the agent's bounds.
+   * For wrappers: throws if the host would refuse these effects. Call it before a step that cannot be undone. Values
+   * under reserved names do not count against the agent's limits.
    * @returns the same effects. Return these, and the host does not encode their saved values again.
    * @throws HearsayError `HEARSAY_BAD_EFFECT`, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`
    */
   readonly check: (effects: readonly Effect[]) => readonly Effect[];
 }
 
-/** What our user has said about people. Each answer holds for all devices of a person. */
+/** The user's blocks, labels and gossip config. Each answer applies to all devices of a person. */
 export interface Trust {
   isBlocked(peer: PeerId): boolean;
-  /** Our user's own devices have every label. */
+  /** Whether the peer has the label. The user's own devices have every label. */
   hasLabel(peer: PeerId, label: string): boolean;
-  /** The first device of the person who has signed that this one is theirs. Known of our user and of friends. */
+  /**
+   * The id of the peer's owner: the first device of the person who signed for this one. Known for the user and friends.
+   */
   personOf?(peer: PeerId): PeerId | undefined;
-  /** The config that our user has chosen for that agent, on any device. */
+  /** The config fields that the user has chosen for `agent`, on any device. */
   choicesOf?(agent: string): Registers | undefined;
-  /** Why another device of our user may trust more people than this one. */
+  /** Reasons why another of the user's devices may trust more people than this device does. */
   warnings?(): readonly AgentEvent[];
 }
 
 /**
- * The node's bounds that a wrapper has to keep. Quarantined rumors are of an unknown kind and wait for an upgrade, held
- * ones wait for their proxy, and recent ones may still travel further.
+ * The node's limits that a wrapper must enforce. Quarantined rumors are of an unknown kind and wait for an upgrade of
+ * the app. Held rumors wait for their proxy.
  */
 export interface AgentLimits {
   readonly maxPayloadBytes: number;
@@ -138,20 +150,21 @@ export interface AgentLimits {
   readonly maxHeldBytes: number;
 }
 
-/** The node's memory of one rumor. It keeps an agent from getting the same one twice. */
+/** A rumor's entry in the seen-set, which deduplicates deliveries to agents. */
 export interface Seen {
-  /** The most hops that any copy had left on arrival, 0 to 15. For our own rumors, the config's. */
+  /**
+   * The highest hop count that any copy had left on arrival, 0 to 15. For this node's own rumors, the config's `hops`.
+   */
   readonly hops: number;
-  /** The agent has received it. */
+  /** The agent has received the rumor. */
   readonly delivered: boolean;
-  /** We published it or passed it on. */
+  /** This node has published or forwarded the rumor. */
   readonly relayed: boolean;
 }
 
 /**
- * Something an agent asks its node to do: send, save, set a timer. Make effects with the helpers below, and return them
- * from a handler. All changes of one event are saved together, or none of them. Whatever the event sends leaves after
- * that.
+ * An action that an agent asks of its node: send, save, set a timer. Make effects with the helpers below, and return
+ * them from a handler. The changes of one event are saved atomically, and its messages are sent only after that.
  */
 export type Effect =
   | FactEffect
@@ -176,22 +189,24 @@ export type Effect =
 /** Data for subscribers. Make it with `fact`. */
 export interface FactEffect {
   readonly type: 'fact';
-  /** Everyone subscribed to one of these gets it. With none, only the subscriber that `onWatch` is answering. */
+  /**
+   * The subscribers of these paths receive the fact. If empty, only the subscriber that `onWatch` is answering does.
+   */
   readonly paths: readonly Path[];
   readonly mark: Mark;
   readonly data: unknown;
-  /** On `/~/gossip/source`: how far this datum may travel, 0 to 15, if that is less than the config's hops. */
+  /** On `/~/gossip/source`: the hop limit of this fact, 0 to 15. It applies only if it is below the config's `hops`. */
   readonly hops?: number;
 }
 
 /** Effects for wrappers such as `withGossip`. An ordinary agent does not need them. */
 export type WrapperEffect =
   /**
-   * Calls `onWatch` again for watches by peers that it refused: by one peer, or by all. The peer hears of it only if it
-   * is accepted.
+   * Calls `onWatch` again for the refused watches of one peer, or of all peers. A peer is notified only if its watch is
+   * now accepted.
    */
   | { readonly type: 'reconsider'; readonly paths: readonly Path[]; readonly peer?: PeerId }
-  /** Into the seen-set. Hops only ever rise, `relayed` is only ever set. */
+  /** Merges an entry into the seen-set. `hops` only ever rises, and `relayed` is never cleared. */
   | {
       readonly type: 'remember';
       readonly id: RumorId;
@@ -200,14 +215,16 @@ export type WrapperEffect =
       readonly relayed: boolean;
     }
   | PublishEffect
-  /** A rumor for the one subscriber being served. */
+  /** Sends a rumor only to the subscriber whose watch is being answered. */
   | { readonly type: 'answer'; readonly id: RumorId; readonly body: Uint8Array; readonly hops: number }
-  /** An event for this agent itself: `onAgent(wire, sign)` with that `src`. */
+  /** Queues an event for this agent itself: `onAgent(wire, sign)`, with `src` as its source. */
   | { readonly type: 'deliver'; readonly wire: Wire; readonly sign: Sign; readonly src: PeerId; readonly bytes: number }
   /**
-   * How far rumors of others may go from here: at most `maxHops`. `isSilent`: nothing leaves. `isDiscreet`: the node
-   * soon forgets who told it what.
-   * `isPublic`: anybody may hear us, so a new subscriber also gets the latest rumors.
+   * Sets the forwarding policy.
+   * - `maxHops`: the most hops that rumors of other nodes may travel from here.
+   * - `isSilent`: no rumor leaves this node.
+   * - `isDiscreet`: the node soon forgets which peer sent which rumor.
+   * - `isPublic`: anybody may subscribe, so a new subscriber also receives the latest rumors.
    */
   | {
       readonly type: 'relay';
@@ -216,64 +233,64 @@ export type WrapperEffect =
       readonly isDiscreet: boolean;
       readonly isPublic: boolean;
     }
-  /** For `published$`, `received$`, `relayed$`, `config$` and `events$` of the app. */
+  /** Emits on the app's `published$`, `received$`, `relayed$`, `config$` or `events$`. */
   | { readonly type: 'report'; readonly report: Report };
 
-/** A rumor for everybody who subscribes to this agent's rumors. */
+/** Publishes a rumor to all subscribers of this agent's rumors. */
 export interface PublishEffect {
   readonly type: 'publish';
   readonly id: RumorId;
-  /** Valid until the host has taken it. */
+  /** The encoded rumor. The bytes must stay valid until the host has processed this effect. */
   readonly body: Uint8Array;
-  /** How much further its receivers may pass it on. */
+  /** The number of hops that receivers may forward the rumor. */
   readonly hops: number;
-  /** The agent has had it. If not, it comes to `onRumor`. */
+  /** Whether the agent has already received the rumor. If not, the host delivers it to `onRumor`. */
   readonly had: boolean;
-  /** The peer that asked us to publish it. */
+  /** The peer that asked this node to publish the rumor. */
   readonly from?: PeerId;
-  /** It must look like a rumor that we relay. */
+  /** Whether the rumor must be indistinguishable from one that this node forwards. */
   readonly isHidden: boolean;
 }
 
-/** A rumor as it lies in a frame, valid until the call returns: half an id, then the body. */
+/** A view of a rumor inside a frame: half an id, then the body. Valid only until the call that received it returns. */
 export interface RawRumor {
   readonly bytes: Uint8Array;
   readonly idAt: number;
   readonly bodyAt: number;
   readonly end: number;
-  /** How much further we may pass it on. */
+  /** The number of hops that this node may forward the rumor. */
   readonly hops: number;
-  /** The peer that brought it, if it is still known. */
+  /** The peer that sent the rumor, if the node still knows it. */
   readonly from: PeerId | undefined;
-  /** It just came, and we never had it. */
+  /** The rumor has just arrived, and this node has never seen it before. */
   readonly isNew?: boolean;
 }
 
-/** A rumor as a wrapper read it. The host keeps it until the agent's turn comes. */
+/** A rumor that a wrapper has decoded. The host holds it until the agent is ready to handle it. */
 export interface ReadRumor {
   readonly id: RumorId;
-  /** When it may go on from here: 0 at once, `Infinity` never. */
+  /** The delay before this node may forward the rumor: 0 for at once, `Infinity` for never. */
   readonly delayMs: number;
-  /** How far it may go from here, whatever its peer said: 0 as a rule. */
+  /** A lower bound on the hops that the rumor may travel from here, whatever its sender allowed. Usually 0. */
   readonly leastReach: number;
-  /** A report to the app, even if the agent fails on the rumor. */
+  /** A report for the app, which is emitted even if the agent fails on the rumor. */
   readonly report?: Report | undefined;
 }
 
-/** Rumors that nobody looks at. */
+/** Replaces the reports of single rumors while nothing observes the app's rumor streams. */
 export interface CountReport {
   readonly type: 'counted';
   readonly what: 'published' | 'received' | 'relayed';
   readonly count: number;
 }
 
-/** News from a wrapper to the app. */
+/** A notification from a wrapper to the app. */
 export type Report =
   | { readonly type: 'received' | 'relayed'; readonly rumor: Rumor }
-  /** The host adds the peers that got it, and those that did not. */
+  /** The host fills in which peers received the published rumor, and which did not. */
   | { readonly type: 'published'; readonly rumor: Rumor & Publication }
   | CountReport
-  /** The user has chosen fields of the config on this device, perhaps the values that they had. */
+  /** The user has set fields of the config on this device, possibly to their current values. */
   | { readonly type: 'chosen' }
   | { readonly type: 'config'; readonly config: unknown }
   | { readonly type: 'event'; readonly event: AgentEvent };
@@ -284,65 +301,71 @@ export interface Rumor<Mark_ extends Mark = Mark, Data = unknown> {
   readonly id: RumorId;
   readonly mark: Mark_;
   readonly data: Data;
-  /** How many more times it may be passed on: by us if we received it, by our subscribers if we sent it. */
+  /** The remaining hops: how often this node may forward a received rumor, or its subscribers a rumor that it sent. */
   readonly hops: number;
-  /** The peer that sent it to us, or ourselves if we published it. Not necessarily the author. */
+  /** The peer that sent the rumor, or this node if it published it. Not necessarily the author. */
   readonly src: PeerId;
-  /** The device that wrote a `signed` message, proven. */
+  /** The device that wrote a `signed` message, proven by its signature. */
   readonly by?: PeerId;
-  /** The owner of that device, as in `heard.person`. Only on `received$`. */
+  /** The owner of the device `by`, as in `heard.person`. Only on `received$`. */
   readonly person?: PeerId;
 }
 
-/** The peers that got a message directly from us when we published it. Nobody knows how far it travels from there. */
+/**
+ * The direct recipients of a message at the time of its publication. The node cannot know how far the message travels
+ * from there.
+ */
 export interface Publication {
-  /** Subscribers whose links carry it now. */
+  /** Subscribers to which the message has been sent. */
   readonly sent: readonly PeerId[];
   /**
-   * Subscribers that did not get it, and why. `owed`: it follows when the link has room again.
-   * `gossip-forbidden`: this pal asked to hear us, but `tell` does not allow it.
+   * Subscribers that did not receive the message, with the reason. `owed`: the link is congested, and the message
+   * follows later. `gossip-forbidden`: this pal subscribed, but `tell` does not allow it.
    */
   readonly refused: readonly { readonly peer: PeerId; readonly reason: string }[];
-  /** It goes to a proxy first, so no subscriber has it yet. */
+  /** The message goes to a proxy first, so no subscriber has it yet. */
   readonly passed: boolean;
-  /** The app has published or received the same data before. They are the same message, so nobody gets it twice. */
+  /**
+   * The app has published or received the same data before. Equal data are the same message, so nobody gets it twice.
+   */
   readonly known: boolean;
 }
 
 /**
- * Something worth knowing about an agent, from `app.events$`. The names are stable, and docs/agents.md lists them. The
- * other fields explain.
+ * A diagnostic event of an agent, from `app.events$`. The names are stable, and docs/agents.md lists them. The other
+ * fields give details.
  */
 export interface AgentEvent {
-  /** Such as `failed`, `lagged`, `bad-rumor` or `watch-refused`. */
+  /** The kind of event, such as `failed`, `lagged`, `bad-rumor` or `watch-refused`. */
   readonly name: string;
   readonly peer?: PeerId;
   readonly reason?: string;
-  /** How many, if the event counts something. */
+  /** The number of items, for events that count something. */
   readonly count?: number;
   readonly error?: Error;
   readonly detail?: unknown;
 }
 
 /**
- * A function that makes the effects when their turn comes, with the context of that moment. Useful in an Observable,
- * whose emissions queue like other events.
+ * A function that makes effects when the agent processes the emission, with the context of that moment. Useful in an
+ * Observable, whose emissions queue like other events.
  * @example
- * onInit: () => prices$.pipe(map((price) => ({ saved }) => save('highest', Math.max(price, Number(saved.get('highest')
- * ?? 0)))))
+ * onInit: () => prices$.pipe(
+ *   map((price) => ({ saved }) => save('highest', Math.max(price, Number(saved.get('highest') ?? 0)))),
+ * )
  */
 export type Deferred = (bowl: Bowl) => Effect | readonly Effect[] | undefined | void;
 /** Nothing, one effect, several, or a function that makes them. */
 export type Emission = Effect | readonly Effect[] | Deferred | undefined | void;
 /**
  * The result of a handler. The agent gets no other event until a promise settles, for `limits.handlerTimeoutMs` at
- * most. An Observable does not hold it up: each emission is an event of its own.
+ * most. An Observable does not block the agent: each emission is an event of its own.
  */
 export type Effects = Emission | Promise<Emission> | Observable<Emission>;
 
 /**
- * An app, as an object of handlers. All are optional. The node calls them one event at a time, and does what they
- * return.
+ * An app, as an object of handlers. All are optional. The node calls them one event at a time, and performs the effects
+ * that they return.
  * @example
  * const counter: Agent = {
  *   onPoke: (_command, { saved }) => save('count', Number(saved.get('count') ?? 0) + 1),
@@ -353,29 +376,31 @@ export type Effects = Emission | Promise<Emission> | Observable<Emission>;
  * app.peek('/'); // 1
  */
 export interface Agent {
-  /** The very first start under this name in this directory. */
+  /** Called at the very first start under this name in this directory. */
   readonly onInit?: (bowl: Bowl) => Effects;
-  /** Every later start. Saved values and timers are still there, but subscriptions are not: make them again here. */
+  /**
+   * Called at every later start. Saved values and timers survive a restart, but subscriptions do not: renew them here.
+   */
   readonly onLoad?: (bowl: Bowl) => Effects;
   /**
-   * A command: from our own `app.poke`, or from a peer if `open.pokes` lists its mark. Return `refuse(reason)` to turn
-   * it down.
+   * Handles a command from the local `app.poke`, or from a peer if `open.pokes` lists its mark. Return `refuse(reason)`
+   * to reject it.
    */
   readonly onPoke?: (command: MarkedData, bowl: Bowl) => Effects;
   /**
-   * Somebody subscribes to a path. Return `fact([], mark, data)` to send the newcomer what it missed, or
-   * `refuse(reason)` to turn it away.
+   * Called when a peer or a local agent subscribes to a path. Return `fact([], mark, data)` to send the new subscriber
+   * what it missed, or `refuse(reason)` to reject it.
    */
   readonly onWatch?: (path: Path, bowl: Bowl) => Effects;
-  /** A subscriber left, or its link was lost. */
+  /** Called when a subscriber has left, or its link was lost. */
   readonly onLeave?: (path: Path, bowl: Bowl) => Effects;
-  /** Data from a subscription of ours, or the answer to a request. `wire` is the label that we gave it. */
+  /** Handles data from one of this agent's subscriptions, or the answer to a request. `wire` is the request's label. */
   readonly onAgent?: (wire: Wire, sign: Sign, bowl: Bowl) => Effects;
-  /** A timer that we set with `wait` is due. */
+  /** Called when a timer that was set with `wait` is due. */
   readonly onWake?: (wire: Wire, bowl: Bowl) => Effects;
-  /** Somebody reads with `app.peek(path)`. Return the value, or `undefined` if there is nothing at this path. */
+  /** Answers `app.peek(path)`. Return the value, or `undefined` if there is nothing at this path. */
   readonly onPeek?: (path: Path, bowl: Bowl) => unknown;
-  /** A handler of ours failed, and its effects were dropped. */
+  /** Called after another handler of this agent has failed, and its effects were dropped. */
   readonly onFail?: (error: Error, bowl: Bowl) => Effects;
   /**
    * For wrappers: a run is over, because the agent stops or restarts. Must not throw.
@@ -383,12 +408,12 @@ export interface Agent {
    */
   readonly onStop?: (run: object) => void;
   /**
-   * For wrappers that gossip: reads a new rumor, in the turn it came in. Changes nothing, and may be asked again after
-   * a restart.
-   * @returns why it is none, if it is none
+   * For wrappers that gossip: decodes a new rumor, in the event-loop turn in which it arrived. Must have no side
+   * effects, and may be called again after a restart.
+   * @returns the decoded rumor, or the reason why the bytes are not a rumor
    */
   readonly readRumor?: (rumor: RawRumor, bowl: Bowl) => ReadRumor | string;
-  /** For wrappers that gossip: the turn of a rumor that `readRumor` read. */
+  /** For wrappers that gossip: handles a rumor that `readRumor` has decoded. */
   readonly onRumor?: (rumor: ReadRumor, bowl: Bowl) => Effects;
   /**
    * For wrappers that gossip. With `false`, rumors only reach peers that are connected now, and leave nothing on disk.
@@ -396,22 +421,23 @@ export interface Agent {
    */
   readonly keepsRumors?: boolean;
   /**
-   * For wrappers that gossip. With `true`, we offer relayed rumors of any size, and send them to those who ask. Fits
-   * apps whose users mostly hear the author: a copy then costs 24 bytes. But each hop takes a round trip more.
-   * @defaultValue false: only rumors from `limits.offerFromBytes` on
+   * For wrappers that gossip. With `true`, the node uses lazy push for forwarded rumors of any size: it offers their
+   * ids, and sends the body on request. This suits apps whose users mostly receive from the author: a duplicate then
+   * costs 24 bytes, but each hop takes one more round trip.
+   * @defaultValue false: only rumors of at least `limits.offerFromBytes` are offered
    */
   readonly offersRumors?: boolean;
-  /** For `withGossip`: set if the agent stands for an object, whose app then has `call`. */
+  /** For `withGossip`: set if the agent wraps an object. Its app then has `call`. */
   readonly wrapped?: WrappedObject;
   /** Pokes and paths that are open to other peers. By default none is. A path opens itself and everything below it. */
   readonly open?: { readonly pokes?: readonly Mark[]; readonly paths?: readonly Path[] };
 }
 
-/** What an app needs to know of the object that its agent stands for. */
+/** The app's view of the object that its agent wraps. */
 export interface WrappedObject {
   /** The shared methods. A poke with one of these names as its mark calls it. */
   readonly methods: readonly Mark[];
-  /** Whether one of them is on the stack. */
+  /** Whether a shared method is currently executing. */
   isInside(): boolean;
   /** Takes the method's argument out of the data of a rumor. */
   argumentOf(data: unknown): unknown;
@@ -431,7 +457,7 @@ export function kick(paths: readonly Path[], peer?: PeerId, reason?: string): Ef
 }
 
 /**
- * Sends a command to an agent of another peer, or of our own node. The answer reaches `onAgent` on `wire`, as a
+ * Sends a command to an agent of another peer, or of this node. The answer reaches `onAgent` on `wire`, as a
  * `poke-ack`.
  * @example poke('/invite/bob', bob, 'chat', 'invite', { room: 'kitchen' })
  */
@@ -448,7 +474,7 @@ export function watch(wire: Wire, peer: PeerId, agent: string, path: Path): Effe
   return { type: 'watch', wire, peer, agent, path };
 }
 
-/** Ends our own subscription. Nothing more arrives on `wire`. */
+/** Ends one of this agent's subscriptions. Nothing more arrives on `wire`. */
 export function leave(wire: Wire, peer: PeerId, agent: string): Effect {
   return { type: 'leave', wire, peer, agent };
 }
@@ -479,7 +505,7 @@ export function forget(key: string): Effect {
 }
 
 /**
- * Turns down the poke or the subscription that a handler is answering: `refuse('full')`. Drops the other effects of the
+ * Rejects the poke or the subscription that a handler is answering: `refuse('full')`. Drops the other effects of the
  * event.
  */
 export function refuse(reason: RefusalReason): Effect {

@@ -1,10 +1,12 @@
 /**
- * Type checks for the arguments of public functions, since JavaScript callers have no compiler. Pure. Each throws a
- * HearsayError `HEARSAY_BAD_CONFIG`. test/arguments holds every public method to them.
+ * Runtime type checks for the arguments of public functions, since JavaScript callers have no compiler. Each throws a
+ * HearsayError `HEARSAY_BAD_CONFIG`. The test suite verifies that every public method checks its arguments. Sans-I/O.
  */
 import { expect } from './errors.ts';
 
-/** An array or a promise has none of the expected fields, so it would silently select all defaults. */
+/**
+ * Requires an object. An array or a promise has none of the expected fields, and would silently select all defaults.
+ */
 export function expectObject(field: string, value: unknown): void {
   const isPromise = typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then === 'function';
   expect(!isPromise, field, 'to be an object. Did you forget `await`?', 'a promise');
@@ -34,7 +36,7 @@ export function expectText(field: string, value: unknown): void {
   expect(typeof value === 'string', field, 'to be a string', value);
 }
 
-/** For names that only serve as keys, where programs also use numbers. */
+/** Requires a string or a number. For names that only serve as keys, where programs also use numbers. */
 export function expectKey(field: string, value: unknown): void {
   if (typeof value !== 'number') expectText(field, value);
 }

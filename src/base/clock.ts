@@ -1,4 +1,4 @@
-/** A node's only clock and timers. Tests and the simulator bring their own. */
+/** The clock abstraction: a node's only source of time and timers. Tests and the simulator inject their own. */
 import { onWake } from '#platform';
 
 /** Wall time and timers. */
@@ -15,14 +15,14 @@ export interface Clock {
 /** The longest delay of a Node timer. Longer ones would fire at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** Shorter delays are over before a wake is noticed. */
+/** Delays up to this length end before a wake from sleep would be detected, so they do not listen for one. */
 const SHORT_MS = 5_000;
 
-/** The machine's own clock. The time that the computer sleeps counts for a delay, too. */
+/** The system clock. Time that the computer spends asleep counts towards a delay. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   after(delayMs, run) {
-    // Timers stand still with the second clock. The first one may be set back.
+    // Two deadlines: the wall clock may be set back, and the monotonic clock stops during sleep, as timers do.
     const [dueMs, dueAwakeMs] = [Date.now() + delayMs, performance.now() + delayMs];
     const begin = (): ReturnType<typeof setTimeout> => {
       const leftMs = Math.min(dueMs - Date.now(), dueAwakeMs - performance.now());
@@ -45,7 +45,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** @returns a clock of ms since this call. It never goes back, though the wall clock may */
+/** Returns a clock that counts ms since this call. It never goes back, even if the wall clock does. */
 export function monotonicClock(clock: Pick<Clock, 'now'>): () => number {
   let [lastMs, elapsedMs] = [clock.now(), 0];
   return () => {

@@ -1,12 +1,12 @@
-/** What an app can learn about the way of a message. Types only. */
+/** Public types that describe the route of a message: traces, and the result of `app.explain`. Sans-I/O. */
 import type { PeerId } from './ids.ts';
 
 /**
- * One step of a message through this node. `idStart`: the first 32 digits of its id, since nodes tell each other no
- * more.
+ * One step of a message through this node. `idStart` is the first 32 hex digits of its id, since nodes exchange only
+ * that half.
  */
 export type Trace =
-  /** A peer brought it. `hops`: how much further we may pass it on. `isCopy`: we had it. */
+  /** The message arrived from `peer`. `hops`: how far this node may forward it. `isCopy`: it was a duplicate. */
   | {
       readonly type: 'came';
       readonly idStart: string;
@@ -15,41 +15,45 @@ export type Trace =
       readonly isCopy: boolean;
     }
   /**
-   * We sent or offered it to a peer, or told it that the message may go further. `hops`: how much further that peer may
-   * pass it on.
+   * This node sent or offered the message to `peer`, or raised its hop count there. `hops`: how far `peer` may forward
+   * it.
    */
   | { readonly type: 'went'; readonly idStart: string; readonly peer: PeerId; readonly hops: number }
-  /** It is on that peer's disk. */
+  /** `peer` has acknowledged that the message is on its disk. */
   | { readonly type: 'arrived'; readonly idStart: string; readonly peer: PeerId };
 
-/** The way of one message through this node, from `app.explain(id)`. */
+/** The route of one message through this node, from `app.explain(id)`. */
 export interface Explanation {
   /**
-   * The peer that brought it first; ourselves if we published it. `undefined`: no longer known, or hidden by `pass`.
+   * The peer that first sent the message, or this node if it published it. `undefined` if that is no longer known, or
+   * is hidden by `pass`.
    */
   readonly from: PeerId | undefined;
-  /** When we got or published it: ms since 1970, to the second. `undefined`: not yet, since it waits for a proxy. */
+  /**
+   * When this node received or published the message, in ms since 1970, to the second. `undefined` while the message
+   * waits for a proxy.
+   */
   readonly at: number | undefined;
-  /** How many hops it may still go from here. */
+  /** The number of hops that the message may still travel from this node. */
   readonly hops: number;
-  /** Our pals, the peers that listen to this app, and all others that we have a link to. */
+  /** The message's state at each pal, each subscriber of this app, and every other peer with an open link. */
   readonly peers: readonly PeerExplanation[];
 }
 
 /**
- * Whether a peer has a message.
+ * The delivery state of a message at one peer.
  *
- * - `had`: it told us of the message.
- * - `has`: it got the message from us, and has it on disk.
- * - `sent`: the message is on its way.
- * - `waiting`: it gets the message soon.
- * - `away`: it gets the message when it is back.
- * - `refused`: it does not get the message from us. `reason` says why.
+ * - `had`: the peer sent or offered the message to this node.
+ * - `has`: the peer received the message from this node, and has it on disk.
+ * - `sent`: the message is in flight.
+ * - `waiting`: the message will be sent soon.
+ * - `away`: the message will be sent when the peer reconnects.
+ * - `refused`: this node will not send the message to the peer. `reason` says why.
  */
 export interface PeerExplanation {
   readonly peer: PeerId;
   readonly state: 'had' | 'has' | 'sent' | 'waiting' | 'away' | 'refused';
-  /** How much further that peer may pass it on, as far as we know. */
+  /** The number of hops that the peer may forward the message, as far as this node knows. */
   readonly hops?: number;
   readonly reason?: WhyNot;
 }
@@ -57,21 +61,21 @@ export interface PeerExplanation {
 /**
  * Why a peer does not have a message.
  *
- * While it is `waiting`:
+ * In the state `waiting`:
  * - `no-room`: the peer reads too slowly.
  * - `passing`: with `pass`, messages wait a little, or for a proxy. `sent` with this reason: that peer is the proxy.
  *
- * When it is `refused`:
- * - `no-hops`: the message may go no further than here.
- * - `silent`: our `hops` is 0, so nothing leaves this node.
- * - `invalid`: the app's schema refuses the data, so they stay here.
- * - `not-a-pal`: our `tell` only allows pals, and we have not added that peer.
- * - `not-mutual`: our `tell` only allows mutuals, and that peer has not added us.
- * - `no-label`: our `tell` names a label that the peer does not have.
- * - `blocked`: our user has blocked that person.
- * - `not-listening`: it does not run the app, or its `hear` does not allow us.
- * - `offline`: it is away, and did not listen when it left.
- * - `came-later`: it began to listen after the message.
+ * In the state `refused`:
+ * - `no-hops`: the message has no hops left.
+ * - `silent`: this node's `hops` is 0, so it sends nothing.
+ * - `invalid`: the app's schema rejects the data, so they are not forwarded.
+ * - `not-a-pal`: `tell` only allows pals, and this node has not added the peer.
+ * - `not-mutual`: `tell` only allows mutuals, and the peer has not added this node.
+ * - `no-label`: `tell` names a label that the peer does not have.
+ * - `blocked`: the user has blocked the peer's owner.
+ * - `not-listening`: the peer does not run the app, or its `hear` excludes this node.
+ * - `offline`: the peer is offline, and was not subscribed when it left.
+ * - `came-later`: the peer subscribed after the message was published.
  */
 export type WhyNot =
   | 'no-room'

@@ -1,6 +1,6 @@
 /**
- * The one error class, with a closed union of codes. Pure.
- * Codes are stable API; messages are not. A message never contains a payload or a key.
+ * `HearsayError`, the package's only error class, and assertion helpers. Its codes are a closed union and stable API;
+ * its messages are not stable. A message never contains a payload or a key. Sans-I/O.
  */
 import { isBytes } from './util/is-bytes.ts';
 
@@ -40,20 +40,20 @@ export type ErrorCode =
   | 'HEARSAY_UNKNOWN_MARK'
   | 'HEARSAY_UNREACHABLE';
 
-/** An argument that breaks a rule, or a sentence about anything else. */
+/** The details of an error: either the rule that an argument broke, or a complete message. */
 export type ErrorDetails = {
-  /** The option, argument, agent or part of the node that this is about. */
+  /** The option, argument, agent or component that the error concerns. */
   readonly field: string;
-  /** Printed in at most 80 characters. */
+  /** The offending value. The message shows at most 80 characters of it. */
   readonly value?: unknown;
   readonly cause?: unknown;
 } & (
   | {
-      /** For arguments, the end of "Expected `field` …, got `value`": "to be an integer from 0 to 15". */
+      /** For a bad argument: the middle of "Expected `field` …, got `value`": "to be an integer from 0 to 15". */
       readonly rule: string;
     }
   | {
-      /** For everything else: what happened, and what to do about it. "The node is closed." */
+      /** For all other errors: says what happened, and what to do about it, as in "The node is closed." */
       readonly message: string;
     }
 );
@@ -81,7 +81,7 @@ export class HearsayError extends Error {
   }
 }
 
-/** Checks what a user gave. @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/** Validates user input. @throws HearsayError `HEARSAY_BAD_CONFIG` unless `holds` */
 export function expect(holds: boolean, field: string, rule: string, value: unknown): asserts holds {
   if (!holds) throw new HearsayError('HEARSAY_BAD_CONFIG', { field, rule, value });
 }
@@ -95,7 +95,7 @@ export function assert(condition: boolean, invariant: string): asserts condition
     });
 }
 
-/** Makes a `switch` over a union complete at compile time. */
+/** Makes a `switch` over a union exhaustive at compile time. */
 export function assertNever(value: never): never {
   throw new HearsayError('HEARSAY_INVARIANT', { field: 'case', rule: 'to be one of the union', value });
 }

@@ -1,10 +1,10 @@
 /**
- * Tells apart the forms in which a handler may return effects. By shape: an app may bring its own copy of rxjs, or
- * promises from another realm.
+ * Type guards for the forms in which an agent's handler may return effects. They test by shape, because an app may
+ * bring its own copy of RxJS, or promises from another realm.
  */
 import type { Deferred, Effect, Effects, Emission } from './agent.ts';
 
-/** The Observable among the forms. */
+/** The Observable form of a handler's result. */
 export type Stream = Extract<Effects, { subscribe: unknown }>;
 
 export function isPromise(effects: Effects): effects is Promise<Emission> {
@@ -17,7 +17,7 @@ export function isStream(effects: Effects): effects is Stream {
   );
 }
 
-/** Nothing, one effect or several, as a list. Does not check them. */
+/** Normalises nothing, one effect or several to a list. Does not validate the effects. */
 export function listOf(emission: Exclude<Emission, Deferred>): readonly Effect[] {
   if (emission === undefined || emission === null) return [];
   return Array.isArray(emission) ? (emission as readonly Effect[]) : [emission as Effect];

@@ -1,4 +1,7 @@
-/** Ids of peers and rumors. Pure. They are branded strings, so that the compiler tells them from other text. */
+/**
+ * Peer ids and rumor ids, and their hex encoding. Ids are branded strings, so that the compiler tells them from other
+ * text. Sans-I/O.
+ */
 import { HearsayError } from './errors.ts';
 
 declare const brand: unique symbol;
@@ -10,14 +13,15 @@ export type PeerId = Branded<'PeerId'>;
 /** The id of a rumor: SHA-256 over domain tag, topic, mark and payload bytes, as 64 lower-case hex digits. */
 export type RumorId = Branded<'RumorId'>;
 
-/** Bytes of an id. */
+/** The length of a peer id or a rumor id, in bytes. */
 export const ID_BYTES = 32;
-/** Frames, logs and the journal only have the first half of a rumor's id. */
+/** Frames, rumor logs and the journal identify a rumor by the first half of its id. */
 export const HALF_ID_BYTES = 16;
 const ID_DIGITS: number = 2 * ID_BYTES;
 const DIGITS = '0123456789abcdef';
 
-// The last valid ids. One event names the same ids many times, and comparing is much cheaper than checking.
+// A one-entry cache of each validation. One event names the same ids many times, and comparing is cheaper than
+// checking.
 let lastPeer: string | undefined;
 let lastRumor: string | undefined;
 
@@ -39,14 +43,14 @@ export function isRumorId(value: unknown): value is RumorId {
   return true;
 }
 
-/** Brands a hash that we computed ourselves, without checking it: 64 lower-case hex digits. */
+/** Brands a locally computed hash of 64 lower-case hex digits as a rumor id, without validating it. */
 export function uncheckedRumorId(hash: string): RumorId {
   lastRumor = hash;
   return hash as RumorId;
 }
 
 /**
- * Reads a peer id that a person typed. Capitals are fine.
+ * Reads a peer id that a person typed. Accepts upper case.
  * @throws HearsayError `HEARSAY_BAD_PEER_ID` unless it is 64 hex digits
  */
 export function peerId(value: string): PeerId {
@@ -55,15 +59,15 @@ export function peerId(value: string): PeerId {
   throw new HearsayError('HEARSAY_BAD_PEER_ID', { field: 'peer', rule: 'to be 64 hex digits', value });
 }
 
-/** Writes the bytes of an id, or its first `count` ones. Works for any 32 bytes in hex. */
+/** Decodes the first `count` bytes of lower-case hex into `into`, at offset `at`. By default, a whole id. */
 export function writeHex(hex: string, into: Uint8Array, at: number, count: number = ID_BYTES): void {
   for (let i = 0; i < count; i += 1) into[at + i] = byteOf(hex, i);
 }
 
-/** Each digit is an argument of one call, and too many overflow the stack. */
+/** The most bytes per call of `String.fromCharCode`: each digit is an argument, and too many overflow the stack. */
 const MAX_HEX_BYTES = 1_024;
 
-/** Reads an id, or `count` bytes, as hex. */
+/** Encodes `count` bytes at offset `at` as lower-case hex. By default, a whole id. */
 export function readHex(bytes: Uint8Array, at: number, count: number = ID_BYTES): string {
   if (count > MAX_HEX_BYTES)
     return readHex(bytes, at, count >> 1) + readHex(bytes, at + (count >> 1), count - (count >> 1));
@@ -95,8 +99,8 @@ export function hexDigit(code: number): number {
 }
 
 /**
- * Has no branch per digit, because a processor cannot predict random digits. Measured: 110 ns, against 410 with
- * branches and 730 for a regular expression.
+ * Whether `value` is 64 lower-case hex digits. Has no branch per digit, because a processor cannot predict random
+ * digits. Measured: 110 ns, against 410 with branches and 730 for a regular expression.
  */
 function isHex(value: string): boolean {
   if (value.length !== ID_DIGITS) return false;

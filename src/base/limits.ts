@@ -1,6 +1,6 @@
 /**
- * How much a node holds, accepts and waits for. Users set the bounds in {@link Limits}; the others are fixed, and only
- * tests change them. Pure.
+ * Resource limits and timeouts of a node. Users set those in {@link Limits}; the others are fixed, and only tests
+ * change them. The docstrings of the fields are the source of docs/limits.md. Sans-I/O.
  */
 import { expectObject } from './argument-checks.ts';
 import { expect } from './errors.ts';
@@ -11,16 +11,16 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
-/** The bounds that `createNode({ limits })` takes. Our choices, unless a field names a source. */
+/** The limits that `createNode({ limits })` accepts. The defaults are our choices, unless a field names a source. */
 export interface Limits {
   /**
-   * Largest message outside of groups, 1 MiB at most. A larger one of a peer is dropped.
+   * Largest message outside of groups, 1 MiB at most. A larger message from a peer is dropped.
    * @defaultValue 64 KiB
    */
   readonly maxPayloadBytes: number;
   /**
-   * Open links. Past it, a new one is refused, or replaces an unused one of the busiest address range. Friends always
-   * get one.
+   * Open links. At the limit, a new link is refused, or evicts an idle link of the address range with the most. Friends
+   * are always admitted.
    * @defaultValue 256
    */
   readonly maxLinks: number;
@@ -30,17 +30,19 @@ export interface Limits {
    */
   readonly maxPals: number;
   /**
-   * Events that wait for one agent, which then refuses pokes. Gossip waits on disk.
+   * Events queued for one agent. At the limit, the agent refuses pokes. Gossip waits on disk instead.
    * @defaultValue 10,000
    */
   readonly maxQueuedEvents: number;
   /**
-   * The same in bytes. Also the facts that wait for one slow peer, whose subscription then ends.
+   * Bytes of the events queued for one agent. Also bounds the facts queued for one slow peer, whose subscription then
+   * ends.
    * @defaultValue 16 MiB
    */
   readonly maxQueuedBytes: number;
   /**
-   * Everything that one agent or group has saved, also in RAM. An event that saves more fails.
+   * Total size of the values that one agent or group has saved, which are also held in RAM. An event that exceeds it
+   * fails.
    * @defaultValue 64 MiB
    */
   readonly maxSavedBytes: number;
@@ -51,27 +53,30 @@ export interface Limits {
    * @defaultValue 30,000 (Urbit's time for a proxy)
    */
   readonly pokeTimeoutMs: number;
-  /** How long closing waits for accepted events. @defaultValue 3,000 */
+  /** How long `close` waits for events that were already accepted. @defaultValue 3,000 */
   readonly closeTimeoutMs: number;
   /**
-   * Messages that the node knows again, over all agents. Others may arrive twice.
+   * Message ids retained for deduplication, over all agents. A message whose id was evicted may be delivered again.
    * @defaultValue 1,000,000
    */
   readonly maxSeen: number;
-  /** How long it knows them. @defaultValue 14 days */
+  /** How long message ids are retained for deduplication. @defaultValue 14 days */
   readonly seenRetentionMs: number;
   /**
-   * The newest messages in the journal, which takes up to twice as much disk, plus what arrives during one sync of the
-   * database. Each app keeps a sixteenth of it for friends who are away.
+   * Bytes of the newest messages retained in the write-ahead log. The log takes up to twice as much disk, plus the data
+   * that arrive during one sync of the database. Each app retains a sixteenth of this size for offline friends.
    * @defaultValue 64 MiB
    */
   readonly maxPayloadWindowBytes: number;
-  /** Data that one peer has not read. After that, gossip waits on disk, the rest in RAM. @defaultValue 1 MiB */
+  /**
+   * Unsent bytes buffered for one peer before backpressure applies. Further gossip waits on disk, other data in RAM.
+   * @defaultValue 1 MiB
+   */
   readonly maxBufferedBytes: number;
-  /** Unread messages of one reader of a topic, which then loses the oldest. @defaultValue 1,000 */
+  /** Unread messages of one reader of a topic. Past the limit, the oldest are dropped. @defaultValue 1,000 */
   readonly maxUnread: number;
   /**
-   * Speed of each link that the node carries, each way.
+   * Bandwidth of each link that this node relays, per direction.
    * @defaultValue 128 KiB (our choice: a tenth of a slow home upload)
    */
   readonly maxCarriedBytesPerSecond: number;
@@ -97,66 +102,68 @@ export const DEFAULT_LIMITS: Limits = Object.freeze({
 });
 
 const FIXED_LIMITS = {
-  /** Missing pals. With more, each is dialled less often. */
+  /** Disconnected pals that are redialled at the full rate. With more of them, each is dialled less often. */
   maxMissingPals: 128,
-  /** Messages with unknown marks that one agent keeps. The oldest go first. */
+  /** Messages with unknown marks that one agent quarantines. The oldest are evicted first. */
   maxQuarantined: 1_000,
   maxQuarantinedBytes: 4_194_304,
-  /** Messages that one agent holds for passing. Past it, it publishes the oldest. */
+  /** Messages that one agent holds for proxy passing. Past the limit, it publishes the oldest. */
   maxHeld: 1_000,
   maxHeldBytes: 16_777_216,
-  /** Relays offer larger messages first. Smaller ones cost less than the round trip. */
+  /**
+   * Size from which a forwarded message is offered by id first (lazy push). Smaller ones cost less than the round trip.
+   */
   offerFromBytes: 8_192,
-  /** Subscriptions of one peer at our agents (our choice: 200 topics of five paths). */
+  /** Subscriptions of one peer to this node's agents (our choice: 200 topics of five paths). */
   maxWatchesPerPeer: 1_000,
-  /** Pokes to one peer, and from one, that wait for an answer. */
+  /** Unanswered pokes to one peer, and from one peer. */
   maxPendingPokes: 1_000,
   maxUnreadBytes: 8_388_608,
   /** How long a publication waits for the first neighbour (our choice: one dial that fails and one that succeeds). */
   neighborTimeoutMs: 10_000,
-  /** Timers of one agent, and its open Observables. */
+  /** Timers of one agent. The same limit applies to its open Observables. */
   maxTimers: 10_000,
-  /** Strangers in the address book. */
+  /** Address records of strangers in the address book. */
   maxAddressRecords: 500,
-  /** Members of one topic that the node remembers. */
+  /** Members of one topic whose addresses the node remembers. */
   maxTopicRecords: 64,
-  /** Dials a minute of one host that strangers named. */
+  /** Dials per minute to one host whose address came from strangers. */
   maxDialsPerHost: 3,
   /**
-   * Messages about neighbours from one peer in ten seconds. With each hundred topics, a node takes as many more (our
+   * HyParView messages from one peer in ten seconds. The limit grows by this much with every hundred topics (our
    * choice: a friend who joins all of them at once sends five for each).
    */
   maxOverlayMessages: 500,
-  /** Handshakes under way. */
+  /** Handshakes in progress. */
   maxHalfOpen: 64,
-  /** Handshakes under way with one IPv4 address or one IPv6 /64. */
+  /** Handshakes in progress with one IPv4 address or one IPv6 /64. */
   maxHalfOpenPerPrefix: 8,
   handshakeTimeoutMs: 5_000,
-  /** Unread bytes that close a link: at least four times `maxBufferedBytes`. */
+  /** Unsent bytes at which a link counts as stalled: at least four times `maxBufferedBytes`. */
   maxStalledBytes: 4_194_304,
-  /** How long a peer may leave so many. */
+  /** How long a link may stay stalled before it is closed. */
   stalledMs: 10_000,
   /**
-   * Silence after which a peer is pinged (our choice: half the 30 s after which home routers begin to forget a
+   * Idle time after which a peer is pinged (our choice: half the 30 s after which home routers begin to forget a
    * connection).
    */
   heartbeatMs: 15_000,
   /**
-   * How long a carried link rests before we try a direct one (our choice: most tries take 1 s, and 5 s in all is soon
-   * enough).
+   * Delay before the first attempt at hole punching on a relayed link (our choice: most attempts take 1 s, and 5 s in
+   * all is soon enough).
    */
   directAfterMs: 1_000,
-  /** Friends whose links the node carries. */
+  /** Relay reservations that this node grants to friends. */
   maxCarried: 16,
-  /** The same with `relay: 'anybody'`. Friends come first. */
+  /** Relay reservations that this node grants with `relay: 'anybody'`. Friends have priority. */
   maxCarriedStrangers: 256,
-  /** Links that it carries at once. Past it, the busiest address range gives one up. */
+  /** Links that this node relays at once. At the limit, the address range with the most loses one. */
   maxCalls: 64,
-  /** Those to one friend. */
+  /** Links that this node relays to one reservation holder at once. */
   maxCallsPerCallee: 8,
-  /** Bytes that such a link may send at full speed after a silence. */
+  /** Bytes that a relayed link may send at full speed after being idle. */
   maxCarriedBurstBytes: 1_048_576,
-  /** Bytes that wait for a slow end of such a link. */
+  /** Bytes that a relay buffers for the slow end of a relayed link. */
   maxCarriedBufferedBytes: 262_144,
   /** Longest wait before the first redial of a lost link. */
   redialFirstMs: 200,
@@ -164,7 +171,7 @@ const FIXED_LIMITS = {
   redialMaxMs: 600_000,
 };
 
-/** Every bound of a node, set or fixed. */
+/** All limits of a node, configurable or fixed. */
 export type NodeLimits = Limits & Readonly<typeof FIXED_LIMITS>;
 
 /** The defaults of {@link NodeLimits}. */
@@ -173,11 +180,11 @@ export const DEFAULT_NODE_LIMITS: NodeLimits = Object.freeze({ ...DEFAULT_LIMITS
 /** The most hops any app can have (our choice: ten reach 10,000 strangers in the simulator). */
 export const MAX_HOPS = 15;
 
-/** No payload is ever larger than this. */
+/** The upper bound of every payload, whatever `maxPayloadBytes` is. */
 export const HARD_MAX_PAYLOAD_BYTES: number = MIB;
 
 /**
- * Checks what a user gives and fills in the rest.
+ * Validates the user's limits and fills in the defaults.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value.
  */
 export function limits(given: Partial<Limits> = {}): NodeLimits {
@@ -194,7 +201,7 @@ export function limits(given: Partial<Limits> = {}): NodeLimits {
   return nodeLimits({ ...given, maxStalledBytes: Math.max(maxStalledBytes, 4 * (given.maxBufferedBytes ?? 0)) });
 }
 
-/** The defaults with some replaced, unchecked. */
+/** The default limits with `given` applied, without validation. */
 export function nodeLimits(given: Partial<NodeLimits> = {}): NodeLimits {
   const set = Object.entries(given).filter(([, value]) => value !== undefined);
   return Object.freeze({ ...DEFAULT_NODE_LIMITS, ...Object.fromEntries(set) });

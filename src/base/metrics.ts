@@ -1,40 +1,40 @@
-/** A node in numbers. Types only. */
+/** Public types of a node's metrics and link statistics. Sans-I/O. */
 import type { PeerId } from './ids.ts';
 
 /** A link to a peer. */
 export interface Link {
   readonly peer: PeerId;
-  /** A friend carries it, because neither end can dial the other. */
+  /** Whether a friend relays the link, because neither end can dial the other. */
   readonly isCarried: boolean;
-  /** The friend who carries it, if we know who that is. */
+  /** The friend who relays the link, if known. */
   readonly via: PeerId | undefined;
-  /** The address that we dialled; `undefined` if the peer dialled us, or the link moved to a direct connection. */
+  /** The address that this node dialled. `undefined` if the peer dialled, or the link moved to a direct connection. */
   readonly address: string | undefined;
-  /** Over the connection that carries the link now. */
+  /** Bytes sent over the link's current connection. `receivedBytes` has the same scope. */
   readonly sentBytes: number;
   readonly receivedBytes: number;
-  /** The latest round trip. Each call of `links()` measures it again, for the next one. */
+  /** The latest round-trip time. Each call of `links()` starts a new measurement, which the next call reports. */
   readonly rttMs: number | undefined;
   /** The newest version of the protocol that the peer speaks. */
   readonly version: number;
 }
 
-/** Counters begin at 0 with the node. */
+/** Counters and gauges of a node. Counters start at 0 when the node starts. */
 export interface NodeMetrics {
-  /** Open links. */
+  /** The number of open links. */
   readonly links: number;
-  /** Over all links, also those that have ended. */
+  /** Bytes sent over all links, including closed ones. `receivedBytes` has the same scope. */
   readonly sentBytes: number;
   readonly receivedBytes: number;
-  /** Dials that failed. */
+  /** The number of failed dials. */
   readonly failedDials: number;
-  /** Connections that we refused. */
+  /** The number of connections that this node refused. */
   readonly refused: number;
-  /** Messages that pals were to get, and that are gone. */
+  /** Messages that were pending for pals, and were dropped before delivery. */
   readonly lost: number;
-  /** Messages that the node remembers. */
+  /** The number of message ids in the seen-set. */
   readonly seen: number;
-  /** All running apps that gossip. */
+  /** The metrics of each running app that gossips. */
   readonly apps: readonly AppMetrics[];
 }
 
@@ -43,21 +43,21 @@ export interface AppMetrics {
   readonly published: number;
   readonly received: number;
   readonly relayed: number;
-  /** The peers that listen to the app, those it listens to, and pals that are owed messages. */
+  /** The app's subscribers, the peers that it subscribes to, and pals with pending messages. */
   readonly peers: readonly PeerMetrics[];
 }
 
-/** What one app and one peer told each other. */
+/** The traffic between one app and one peer. */
 export interface PeerMetrics {
   readonly peer: PeerId;
-  /** Messages that we sent or offered. */
+  /** Messages that this node sent or offered to the peer. */
   readonly told: number;
-  /** Messages that the peer brought first. */
+  /** Messages that this node first received from the peer. */
   readonly heard: number;
-  /** Messages that the peer brought when we had them. */
+  /** Duplicates that the peer sent. */
   readonly copies: number;
-  /** Messages that we did not have to send, since the peer had them. */
+  /** Messages that this node did not send, because the peer already had them. */
   readonly spared: number;
-  /** Messages that the peer has yet to get, now or when it is back. */
+  /** Messages pending for the peer, whether it is online or not. */
   readonly waiting: number;
 }

@@ -1,9 +1,9 @@
 /**
- * Seeded random numbers for the cores, so that a run can be repeated. Pure. Never use them for keys or nonces.
- * The generator is xoshiro128** (Blackman and Vigna, 2018), seeded by splitmix32.
+ * A seeded PRNG, which makes runs of the state machines reproducible. Never use it for keys or nonces. The generator is
+ * xoshiro128** (Blackman and Vigna, 2018), seeded by splitmix32. Sans-I/O.
  */
 
-// Looked up once, because a test runner's sandbox makes globals slow.
+// `imul` is looked up once, because a test runner's sandbox makes globals slow.
 const { imul } = Math;
 
 /** A stream of random numbers. A node has one, and `fork` gives each of its parts an independent one. */
@@ -33,7 +33,7 @@ class Xoshiro implements Random {
   }
 
   below(bound: number): number {
-    // Rejection keeps all numbers equally likely; at most one draw in two is rejected.
+    // Rejection sampling keeps all numbers equally likely; at most one draw in two is rejected.
     const limit = 0x1_0000_0000 - (0x1_0000_0000 % bound);
     for (;;) {
       const drawn = this.#next();
@@ -63,7 +63,7 @@ function rotl(x: number, k: number): number {
   return ((x << k) | (x >>> (32 - k))) >>> 0;
 }
 
-/** Scrambles 32 bits, so that near numbers give unrelated ones. */
+/** The finaliser of splitmix32: scrambles 32 bits, so that close inputs give unrelated outputs. */
 export function mix32(x: number): number {
   let z = x >>> 0;
   z = imul(z ^ (z >>> 16), 0x21f0aaad);

@@ -1,19 +1,23 @@
 /**
  * Trust settings as a state-based CRDT (Shapiro et al., 2011): a map of registers, each with a version vector. A write
- * replaces the writes that its device had seen. Of concurrent writes, the one that trusts less wins. Pure.
+ * replaces the writes that its device had seen. Of concurrent writes, the one that trusts less wins. Sans-I/O.
  */
 
-/** A count for each device that has written the register, by the start of its id. */
+/** A version vector: a counter for each device that has written the register, keyed by a prefix of the device's id. */
 export type RegisterVersion = Readonly<Record<string, number>>;
 export type Register = readonly [value: unknown, version: RegisterVersion];
 export type Registers = Readonly<Record<string, Register>>;
-/** How far a value of that key opens. Only the order matters. */
+/** Ranks a register's value by how much trust it grants. Only the order of the ranks matters. */
 export type Permissiveness = (key: string, value: unknown) => number;
 
-/** Hex digits that tell one person's devices apart. */
+/** The length of the id prefix, in hex digits, that tells one person's devices apart. */
 const DEVICE_DIGITS = 8;
 
-/** @param least keeps the count rising on a device whose directory was replaced by an older copy: give the time */
+/**
+ * Increments the device's counter.
+ * @param least a lower bound for the counter. Pass the time, so that it still rises after the device's directory was
+ *   restored from an older copy
+ */
 export function nextVersion(before: RegisterVersion | undefined, device: string, least: number): RegisterVersion {
   const key = device.slice(0, DEVICE_DIGITS);
   return { ...before, [key]: Math.max((before?.[key] ?? 0) + 1, least) };

@@ -1,6 +1,6 @@
 /**
- * The cryptography of this process. `#primitives` in package.json picks node.ts on Node and noble.ts elsewhere, so only
- * one is loaded.
+ * Access to the platform's cryptographic primitives. `#primitives` in package.json picks node.ts on Node and noble.ts
+ * elsewhere, so only one implementation is loaded.
  */
 import { makePrimitives } from '#primitives';
 import type { Primitives } from './primitives.ts';

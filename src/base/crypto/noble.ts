@@ -1,4 +1,7 @@
-/** The primitives from the noble packages, for browsers: plain JavaScript, without Node modules or WebAssembly. */
+/**
+ * The cryptographic primitives from the noble packages, for browsers: plain JavaScript, without Node modules or
+ * WebAssembly.
+ */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { pow } from '@noble/curves/abstract/modular.js';
 import { montgomery } from '@noble/curves/abstract/montgomery.js';
@@ -28,7 +31,7 @@ const x25519 = /* @__PURE__ */ montgomery({
   },
 });
 
-/** Also gives @noble/ed25519 its SHA-512, which that package expects from its user. */
+/** Also installs SHA-512 in @noble/ed25519, which that package requires of its user. */
 export function makePrimitives(): Primitives {
   ed25519.hashes.sha512 = sha512;
   const preverifier = new Preverifier();
@@ -54,7 +57,7 @@ export function makePrimitives(): Primitives {
     },
     seal: (key, nonce, plaintext, associated) => chacha20poly1305(key, nonce, associated).encrypt(plaintext),
     open(key, nonce, sealed, associated) {
-      assert(key.length === 32, 'a cipher key has 32 bytes'); // Otherwise it would throw below, like a wrong tag.
+      assert(key.length === 32, 'a cipher key has 32 bytes'); // A bad key must not pass for a bad tag in the `catch`.
       const cipher = chacha20poly1305(key, nonce, associated);
       try {
         return cipher.decrypt(sealed);
@@ -67,7 +70,7 @@ export function makePrimitives(): Primitives {
 
 /**
  * Verifies as OpenSSL does (RFC 8032, section 5.1.7): computes R from S and k, and compares it as bytes with the R in
- * the signature. noble's own `verify` multiplies by the cofactor first. So it accepts some forged edge cases, with a
+ * the signature. noble's own `verify` multiplies by the cofactor first. So noble accepts some forged edge cases, with a
  * key or an R of mixed order, that node:crypto refuses. All peers must agree on what is valid, wherever they run.
  */
 function verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {

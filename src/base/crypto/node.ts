@@ -1,4 +1,4 @@
-/** The primitives from node:crypto. Timings in comments were measured with Node 20. */
+/** The cryptographic primitives from node:crypto. Timings in comments were measured with Node 20. */
 import crypto, {
   createCipheriv,
   createDecipheriv,
@@ -22,10 +22,10 @@ import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
 
 type Curve = 'Ed25519' | 'X25519';
 
-// Not imported by name: an old Node lacks it, and has to get as far as the error in base/platform/node.ts.
+// `hash` is not imported by name: unsupported versions of Node lack it, and must reach the error in platform/node.ts.
 const { hash } = crypto;
 
-/** Ed25519 public keys cached as `KeyObject`s: as many as a group has devices. */
+/** The number of Ed25519 public keys that are cached as `KeyObject`s: as many as a group has devices. */
 const MAX_CACHED_KEYS = 256;
 /** Up to this size, copying two parts together is faster than a `Hash` object. At 16 KiB both take 12 µs. */
 const MAX_JOINED_BYTES: number = 16 * 1024;
@@ -36,7 +36,7 @@ const AEAD = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
 
-/** These return the same bytes as those of noble.ts. */
+/** Creates the primitives. Their results are byte for byte those of noble.ts. */
 export function makePrimitives(): Primitives {
   return { isSame, ...digests(), ...signatures(), ...agreement(), ...aead() };
 }
@@ -53,7 +53,7 @@ function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'h
     hmacSha256: (key, data) => createHmac('sha256', key).update(data).digest(),
     randomBytes: batchedRandomBytes(),
     scrypt: (password, salt, log2Cost) => {
-      // It needs a little more than 2^10 N bytes. Node's default limit is 2^25.
+      // scrypt needs a little more than 2^10 N bytes. Node's default limit is 2^25.
       const options = { N: 2 ** log2Cost, r: 8, p: 1, maxmem: 2 ** (log2Cost + 11) };
       return new Promise((resolve, reject) =>
         scrypt(password, salt, 32, options, (error, key) => (error === null ? resolve(key) : reject(error))),
@@ -71,7 +71,7 @@ function joinedHashes(): Primitives['sha256HexOf'] {
     joined.set(head);
     joined.set(rest, head.length);
     const digest = hash('sha256', joined, 'hex');
-    joined.fill(0); // A part may be a secret.
+    joined.fill(0); // Either input may be a secret.
     return digest;
   };
 }
@@ -163,7 +163,7 @@ function importPublic(crv: Curve, bytes: Uint8Array): KeyObject {
   return createPublicKey({ key: { kty: 'OKP', crv, x: base64Url(bytes) }, format: 'jwk' });
 }
 
-/** The bytes before the 32 of a secret key in PKCS #8 (RFC 8410, section 7). */
+/** The PKCS #8 header that precedes the 32 bytes of a secret key (RFC 8410, section 7). */
 const PKCS8_HEADS: Readonly<Record<Curve, Uint8Array>> = {
   Ed25519: Buffer.from('302e020100300506032b657004220420', 'hex'),
   X25519: Buffer.from('302e020100300506032b656e04220420', 'hex'),
@@ -180,7 +180,7 @@ function secretKeys(crv: Curve): (secret: Uint8Array) => KeyObject {
     const digest = hash('sha256', secret, 'hex');
     const known = kept.get(secret);
     if (known?.digest === digest) return known.key; // The digest differs if the array was overwritten.
-    // Not as JWK, which has to name the public key, too. We do not know it yet.
+    // Imports as DER, because a JWK must include the public key, which is not known yet.
     const der = Buffer.concat([PKCS8_HEADS[crv], secret]);
     const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
     der.fill(0);

@@ -9,7 +9,7 @@ import { isWeakEd25519Key } from './weak-keys.ts';
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
 
-/** Imported keys, and cached successes: as many as a group has devices. */
+/** The capacity of both caches, of imported keys and of successes: as many entries as a group has devices. */
 const MAX_CACHED = 256;
 /** A success is cached with its message, so this bounds the cache at 8 MiB (our choice). */
 const MAX_MESSAGE_BYTES: number = 32 * 1_024;

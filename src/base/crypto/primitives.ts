@@ -1,9 +1,13 @@
 /**
- * The cryptographic primitives that hearsay uses. Shell.
- * They come from node:crypto on Node, which is 10 to 30 times faster, and from noble elsewhere.
+ * The interface of the cryptographic primitives: SHA-256, HMAC, scrypt, Ed25519 (RFC 8032), X25519 (RFC 7748) and
+ * ChaCha20-Poly1305 (RFC 8439). They come from node:crypto on Node, which is 10 to 30 times faster, and from noble
+ * elsewhere. I/O adapter.
  */
 
-/** All calls but one are synchronous. Lengths are in bytes. A wrong length throws: only a bug of ours can cause it. */
+/**
+ * All methods but `scrypt` and `ed25519Preverify` are synchronous. Lengths are in bytes. A wrong length throws, since
+ * only a bug in hearsay can cause one.
+ */
 export interface Primitives {
   /** Whether two byte strings are equal. Not in constant time, so not for secrets. */
   isSame(a: Uint8Array, b: Uint8Array): boolean;
@@ -11,22 +15,23 @@ export interface Primitives {
   sha256(data: Uint8Array): Uint8Array;
   /** @returns 64 lower-case hex digits */
   sha256Hex(data: Uint8Array): string;
-  /** The hash of two parts as if joined. It saves the caller an array for both. */
+  /** SHA-256 of `head` followed by `rest`, in hex. Saves the caller a concatenation. */
   sha256HexOf(head: Uint8Array, rest: Uint8Array): string;
   /** HMAC-SHA-256. @returns 32 bytes */
   hmacSha256(key: Uint8Array, data: Uint8Array): Uint8Array;
-  /** From the system's secure source. */
+  /** Draws bytes from the system's CSPRNG. */
   randomBytes(length: number): Uint8Array;
   /**
-   * scrypt with r = 8 and p = 1. Others go on meanwhile.
-   * @param log2Cost with 15, it takes 32 MiB and a tenth of a second, and each step doubles both @returns 32 bytes
+   * scrypt with r = 8 and p = 1. Does not block the event loop.
+   * @param log2Cost log2 of N. At 15, a call takes 32 MiB and a tenth of a second; each step doubles both
+   * @returns 32 bytes
    */
   scrypt(password: Uint8Array, salt: Uint8Array, log2Cost: number): Promise<Uint8Array>;
   /** @param seed 32 bytes. @returns 32 bytes */
   ed25519PublicKey(seed: Uint8Array): Uint8Array;
   /** @returns 64 bytes */
   ed25519Sign(seed: Uint8Array, message: Uint8Array): Uint8Array;
-  /** RFC 8032, strict: refuses non-canonical encodings, S >= L and small-order keys. Never throws. */
+  /** Strict verification by RFC 8032: refuses non-canonical encodings, S >= L and small-order keys. Never throws. */
   ed25519Verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
   /**
    * Pre-verifies a signature with WebCrypto, so that the next {@link ed25519Verify} of the same arguments returns from
@@ -38,7 +43,7 @@ export interface Primitives {
   /** @returns 32 bytes, or `undefined` for a public key of small order (an all-zero result). */
   x25519(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined;
   /**
-   * ChaCha20-Poly1305, RFC 8439.
+   * Encrypts with ChaCha20-Poly1305 (RFC 8439).
    * @param nonce 12 bytes
    * @param scratch if the result fits, it may be a view of these bytes
    * @returns ciphertext and tag, plaintext + 16 bytes
@@ -50,6 +55,6 @@ export interface Primitives {
     associated: Uint8Array,
     scratch?: Uint8Array,
   ): Uint8Array;
-  /** @returns the plaintext, or `undefined` if the tag does not fit. Never throws. */
+  /** Decrypts the output of {@link seal}. Never throws. @returns `undefined` if authentication fails */
   open(key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array, associated: Uint8Array): Uint8Array | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Random numbers for decisions that a peer must not predict: which proxy a rumor takes, and when it leaves.
- * `seededRandom` will not do: after a few numbers a peer could find its seed by trying all 2^32.
+ * A cryptographically secure `Random`, for decisions that a peer must not predict: which proxy a rumor takes, and when
+ * it leaves. `seededRandom` is unsuitable: after a few outputs, a peer could find its seed by trying all 2^32.
  */
 import type { Random } from '../random.ts';
 import { primitives } from './index.ts';
@@ -12,10 +12,10 @@ const SIZE = 0x1_0000_0000;
 let drawn = new Uint32Array(0);
 let used = 0;
 
-/** The system's secure source. A fork is the same stream, because there is no seed to separate. */
+/** Draws from the system's CSPRNG. `fork` returns the same stream, because there is no seed to derive from. */
 export const secureRandom: Random = {
   below(bound) {
-    // Rejection keeps all numbers equally likely; at most one draw in two is rejected.
+    // Rejection sampling keeps all numbers equally likely; at most one draw in two is rejected.
     const limit = SIZE - (SIZE % bound);
     for (;;) {
       const number = next();

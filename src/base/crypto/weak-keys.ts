@@ -1,7 +1,7 @@
 /**
- * Recognises the public keys that we refuse before any arithmetic, with node:crypto and noble alike. Pure. With a key
- * of small order, its sender can predict the shared secret, or make any signature pass. OpenSSL, for example, verifies
- * any message under the Ed25519 key 01 00 … 00.
+ * Detects small-order and non-canonical public keys, which are rejected before any arithmetic, with node:crypto and
+ * noble alike. The sender of a small-order key can predict the shared secret, or make any signature pass. OpenSSL, for
+ * example, verifies any message under the Ed25519 key 01 00 … 00. Sans-I/O.
  */
 
 /** The field prime of Curve25519 and edwards25519 (RFC 7748, section 4.1). */

@@ -61,7 +61,9 @@ function textOf(units: Uint8Array | Uint16Array): string {
   return text;
 }
 
-/** Never throws, as in Node: hex ends at the first invalid pair, and base64 skips invalid characters. */
+/**
+ * Decodes text to bytes. Never throws, as in Node: hex ends at the first invalid pair, and base64 skips bad characters.
+ */
 function bytesOf(text: string, encoding: Encoding = 'utf8'): ArrayLike<number> {
   if (encoding === 'utf8') return encoder.encode(text);
   if (encoding === 'utf16le') return new Uint8Array(Uint16Array.from(unitsOf(text)).buffer);

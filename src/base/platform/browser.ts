@@ -1,4 +1,4 @@
-/** What a node needs from its machine, as browsers have it, in a tab or a worker. The same names as in node.ts. */
+/** The platform layer for browsers, in a tab or a worker. It exports the same names as node.ts. */
 import { HearsayError } from '../errors.ts';
 import { IndexedDbLevel } from './indexed-db-level.ts';
 
@@ -13,7 +13,10 @@ const turns: Turn[] = [];
 const { port1, port2 } = new MessageChannel();
 port1.onmessage = () => turns.shift()!.run();
 
-/** Not with a timer: those of a hidden tab fire once a second, and later once a minute. */
+/**
+ * Schedules `run` through a MessageChannel. Timers are unsuitable: in a hidden tab they fire once a second, and later
+ * once a minute.
+ */
 export function nextTurn(run: () => void): Turn {
   const turn = { run };
   turns.push(turn);
@@ -25,7 +28,7 @@ export function cancelTurn(turn: Turn | undefined): void {
   if (turn !== undefined) turn.run = () => undefined;
 }
 
-/** Browsers open no files to load code. */
+/** Does nothing: browsers need no file descriptors to load code. */
 export function expectFileDescriptors(): void {
   return undefined;
 }
@@ -33,7 +36,7 @@ export function expectFileDescriptors(): void {
 /** A page downloads its on-demand code. */
 export const isCodeLocal = false;
 
-/** Leaves the network to the requests that a page needs first (our choice). */
+/** Delays the prefetch, so that it does not compete with the page's first requests (our choice). */
 const PREFETCH_AFTER_MS = 2_000;
 let isPrefetchPlanned = false;
 
@@ -50,14 +53,14 @@ export function prefetch(load: () => unknown): void {
   }, PREFETCH_AFTER_MS);
 }
 
-/** A tab ends with all its timers. */
+/** Does nothing: timers never keep a tab alive. */
 export function unref(timer: number): number {
   return timer;
 }
 
 /**
- * Calls `run` when the browser is online again, when the user comes back to the tab, and when a frozen tab goes on.
- * @returns ends that
+ * Calls `run` when the browser is online again, when the tab becomes visible, and when a frozen tab resumes.
+ * @returns a function that unsubscribes
  */
 export function onWake(run: () => void): () => void {
   const end = new AbortController();
@@ -71,19 +74,19 @@ export function onWake(run: () => void): () => void {
   return () => end.abort();
 }
 
-/** A page cannot listen. */
+/** Always empty: a page cannot listen for connections. */
 export function localHosts(): readonly string[] {
   return [];
 }
 
-/** Where this page comes from. Chrome asks the user before a page of the web may dial this computer or its network. */
+/** The host of this page. Chrome asks the user before a public page may dial this computer or its local network. */
 export function pageHost(): string | undefined {
   return location.hostname;
 }
 
 /**
- * Whether the browser would ask the user now before this page may dial this computer or its network. Chrome does so
- * for pages of the web. Others do not know the permission.
+ * Whether the browser would now prompt the user before this page may dial this computer or its local network. Chrome
+ * does so for public pages. Other browsers do not know the permission.
  */
 export async function needsLocalNetworkPermission(): Promise<boolean> {
   if (isLocalPage() || !('permissions' in navigator)) return false;
@@ -114,14 +117,14 @@ const SYSTEMS: typeof BROWSERS = [
   [/Linux/, 'Linux'],
 ];
 
-/** What this device is called among those of its user, such as `Firefox on Android`. */
+/** The default name of this device in its user's device list, such as `Firefox on Android`. */
 export function deviceName(): string {
   const nameIn = (names: typeof BROWSERS, other: string): string =>
     names.find(([sign]) => sign.test(navigator.userAgent))?.[1] ?? other;
   return `${nameIn(BROWSERS, 'Browser')} on ${nameIn(SYSTEMS, 'a device')}`;
 }
 
-/** A page cannot ask the router. */
+/** Does nothing: a page cannot ask the router for a port mapping. */
 export function openPort(
   _port: number,
   _kinds: readonly ('tcp' | 'udp')[],
@@ -153,15 +156,17 @@ export function crc32(bytes: Uint8Array, start: number = 0): number {
   return ~crc >>> 0;
 }
 
-/** The only key there, in ASCII. */
+/** The only key of the identity database: `seed` in ASCII. */
 const SEED_KEY: Uint8Array = Uint8Array.from([0x73, 0x65, 0x65, 0x64]);
 /** The seeds of this page's nodes, by `dir`. */
 const seeds = new Map<string, Uint8Array>();
 
-/** Tabs close, and browsers delete their data. */
+/** A browser is a poor keeper of other people's data: tabs close, and browsers evict their storage. */
 export const hasDurableStorage = false;
 
-/** The seed of a node's identity. It has a database of its own, so that it stays when the other one is damaged. */
+/**
+ * Reads the seed of a node's identity. The seed has its own database, so that it survives corruption of the main one.
+ */
 export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
   const seed = await inSeedDatabase(dir, (db) => db.get(SEED_KEY));
   if (seed !== undefined) seeds.set(dir, seed);

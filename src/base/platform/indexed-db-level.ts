@@ -1,6 +1,6 @@
 /**
- * The part of `abstract-level` that a node in a browser needs, with bytes as keys and values, on IndexedDB. It stores
- * them as the package `browser-level` does, which opens them, too. With that package, a page loads 14 KB more.
+ * The subset of `abstract-level` that a node in a browser needs, on IndexedDB, with bytes as keys and values. The
+ * stored format is that of the package `browser-level`, which would add 14 KB to a page.
  */
 
 export type IndexedDbOperation =
@@ -13,13 +13,13 @@ interface Range {
   readonly lt?: Uint8Array;
   readonly lte?: Uint8Array;
   readonly reverse?: boolean;
-  /** Counts for `all` only. */
+  /** The maximum number of entries. Only `all()` honours it. */
   readonly limit?: number;
 }
 
 type Entry = [key: Uint8Array, value: Uint8Array];
 
-/** Entries that an iteration reads at the same time. */
+/** The number of entries that an async iteration fetches per transaction. */
 const READ_AHEAD = 100;
 
 export class IndexedDbLevel {
@@ -44,7 +44,7 @@ export class IndexedDbLevel {
     this.#db = await resultOf(request);
   }
 
-  /** What is being written is written. */
+  /** Closes the database. Transactions in progress still complete. */
   close(): Promise<void> {
     this.#db?.close();
     this.#db = undefined;
@@ -68,7 +68,7 @@ export class IndexedDbLevel {
     return this.batch([{ type: 'del', key }]);
   }
 
-  /** All of them, or none. */
+  /** Applies the operations atomically. */
   batch(operations: readonly IndexedDbOperation[]): Promise<void> {
     return this.#write((store) => {
       for (const operation of operations)
@@ -127,7 +127,7 @@ export class IndexedDbLevel {
   }
 }
 
-/** Reads parts of a range, one after the other. */
+/** Iterates over a key range, with one transaction for each batch of entries. */
 class IndexedDbIterator implements AsyncIterable<Entry> {
   readonly #read: (from: Range, count: number | undefined) => Promise<Entry[]>;
   readonly #limit: number | undefined;
@@ -188,7 +188,7 @@ function lastOf(request: IDBRequest<IDBCursorWithValue | null>, count: number): 
   });
 }
 
-/** @returns `null` for all keys, `undefined` for none: then IndexedDB throws */
+/** Converts a range. @returns `null` for all keys, and `undefined` for an empty range, on which IndexedDB throws */
 function keyRange({ gt, gte, lt, lte }: Range): IDBKeyRange | null | undefined {
   const [lower, upper] = [gt ?? gte, lt ?? lte];
   if (lower === undefined && upper === undefined) return null;
@@ -199,7 +199,7 @@ function keyRange({ gt, gte, lt, lte }: Range): IDBKeyRange | null | undefined {
   return IDBKeyRange.bound(lower, upper, gt !== undefined, lt !== undefined);
 }
 
-/** A browser would store the whole buffer that the bytes are in. */
+/** Copies a view into its own buffer, because IndexedDB would store the whole underlying buffer. */
 function ownBytes(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return (bytes.byteLength === bytes.buffer.byteLength ? bytes : bytes.slice()) as Uint8Array<ArrayBuffer>;
 }

@@ -1,8 +1,8 @@
-/** The networks that this computer is in, and its address in each. */
+/** Lists this computer's network interfaces, and ranks their addresses by how likely peers can dial them. */
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
 
-/** This computer in one of its networks. */
+/** This computer's address on one interface. */
 export interface OwnAddress {
   readonly host: string;
   readonly netmask: string;
@@ -11,12 +11,12 @@ export interface OwnAddress {
   readonly network: string;
 }
 
-/** The last answer of the system. */
+/** The result of the last successful `os.networkInterfaces()`. */
 let known: readonly OwnAddress[] = [];
 
 /**
- * All addresses but loopback, in the system's order. The system refuses without a free file descriptor, always on
- * Android, and in some services. Then this is its last answer, or empty.
+ * All addresses except loopback, in the system's order. The system call fails without a free file descriptor, always on
+ * Android, and in some services. The last successful result is then returned, or an empty list.
  */
 export function ownAddresses(): readonly OwnAddress[] {
   try {
@@ -26,20 +26,20 @@ export function ownAddresses(): readonly OwnAddress[] {
         .map(({ address, netmask, family }) => ({ host: address, netmask, isIpv4: family === 'IPv4', network })),
     );
   } catch {
-    // The last answer is better than none.
+    // Falls back to the last successful result.
   }
   return known;
 }
 
 /**
- * This computer's addresses, IPv4 first, and of each kind the likeliest first: where others in the same network can
- * dial it.
+ * The addresses at which peers in the same network can dial this computer: IPv4 before IPv6, and within each family the
+ * most likely first.
  */
 export function localHosts(): readonly string[] {
   const outward = defaultRouteInterfaces();
   const all = ownAddresses();
-  // The system names its networks in the order in which they came. Of those in this computer, the latest is the
-  // likeliest to be another kind, say a cable that was just plugged in.
+  // The system lists interfaces in the order of their creation. Among those that look virtual, the newest is the most
+  // likely to be a real one, such as a cable that was just plugged in.
   const likeliest = [
     ...all.filter((own) => !hasFirstHostAddress(own)),
     ...all.filter(hasFirstHostAddress).toReversed(),
@@ -50,25 +50,27 @@ export function localHosts(): readonly string[] {
   ).map(({ host }) => host);
 }
 
-/** The same items, in the same order, but those that pass the test come first. */
+/** A stable partition: the items that pass the test come first. */
 function moveToFront<Item>(items: readonly Item[], test: (item: Item) => boolean): readonly Item[] {
   return [...items.filter(test), ...items.filter((item) => !test(item))];
 }
 
 /**
- * Whether we have the first address of the network, as routers do. Then it is most likely a network of containers or
- * virtual machines in this computer.
+ * Whether this computer has the first address of its subnet, as routers do. Such a subnet most likely belongs to
+ * containers or virtual machines on this computer.
  */
 function hasFirstHostAddress({ host, netmask, isIpv4 }: OwnAddress): boolean {
   return isIpv4 ? (ipv4ToNumber(host) & ~ipv4ToNumber(netmask)) === 1 : host.endsWith('::1');
 }
 
-/** An IPv4 address as a number. */
 export function ipv4ToNumber(ipv4: string): number {
   return ipv4.split('.').reduce((number, part) => number * 256 + Number(part), 0);
 }
 
-/** The interfaces that lead to the rest of the world. Only Linux says which, and only Linux has many others. */
+/**
+ * The interfaces that have a default route. Only Linux exposes this, and only Linux tends to have many other
+ * interfaces.
+ */
 function defaultRouteInterfaces(): ReadonlySet<string> {
   const ipv4 = rowsOf('/proc/net/route').filter(([, to, , , , , , mask]) => to === '00000000' && mask === '00000000');
   const ipv6 = rowsOf('/proc/net/ipv6_route').filter(([to = '', bits]) => /^0{32}$/.test(to) && bits === '00');

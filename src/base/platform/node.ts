@@ -1,7 +1,4 @@
-/**
- * What a node needs from its machine, as Node has it. `#platform` in package.json picks this file on Node and
- * browser.ts elsewhere.
- */
+/** The platform layer for Node. `#platform` in package.json picks this file on Node and browser.ts elsewhere. */
 import { Resolver } from 'node:dns/promises';
 import { closeSync, openSync } from 'node:fs';
 import { devNull, hostname } from 'node:os';
@@ -14,7 +11,7 @@ export { openPort } from './port-mapping.ts';
 export { localHosts } from './network-interfaces.ts';
 export { onWake } from './wake-detector.ts';
 
-// Imported by name, it would end an old Node with a SyntaxError that explains nothing.
+// `crc32` is not imported by name: an unsupported version of Node would then fail with an unhelpful SyntaxError.
 export const crc32: typeof zlib.crc32 = zlib.crc32;
 if (typeof crc32 !== 'function')
   throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
@@ -22,7 +19,7 @@ if (typeof crc32 !== 'function')
     message: `hearsay needs Node 20.19 or newer, and this is ${process.version}. Update Node.`,
   });
 
-/** Whether a node here is a good place for what others want to keep. */
+/** Whether this platform retains data reliably enough to store them for friends by default. */
 export const hasDurableStorage = true;
 
 /** Whether on-demand code comes from this machine, so that loading it early costs no download. */
@@ -35,25 +32,25 @@ export type Turn = NodeJS.Immediate;
 export const nextTurn: (run: () => void) => Turn = setImmediate;
 export const cancelTurn: (turn: Turn | undefined) => void = clearImmediate;
 
-/** What this device is called among those of its user. */
+/** The default name of this device in its user's device list. */
 export function deviceName(): string {
   return hostname();
 }
 
-/** This is no web page. */
+/** Always `undefined`: a Node process is not a web page. */
 export function pageHost(): string | undefined {
   return undefined;
 }
 
-/** Nobody is asked before a dial. */
+/** Always `false`: only browsers prompt the user before a dial. */
 export function needsLocalNetworkPermission(): Promise<boolean> {
   return Promise.resolve(false);
 }
 
-/** What Node opens at once while it loads the code of a node (measured: between 96 and 128). */
+/** The file descriptors that Node opens at once while it loads hearsay's code (measured: between 96 and 128). */
 const LOADER_FILE_DESCRIPTORS = 128;
 
-/** @throws NodeJS.ErrnoException if the system has no room for the files of code that is to be loaded */
+/** Checks that enough file descriptors are free to load code. @throws NodeJS.ErrnoException `EMFILE` or `ENFILE` */
 export function expectFileDescriptors(): void {
   const files: number[] = [];
   try {
@@ -75,7 +72,10 @@ export function unref(timer: NodeJS.Timeout): NodeJS.Timeout {
   return timer.unref();
 }
 
-/** The TXT records of a name, each in pieces. Rejects if there are none. @param timeoutMs for one of two attempts */
+/**
+ * Resolves the TXT records of a name, each as its chunks. Rejects if there are none.
+ * @param timeoutMs the timeout of each of two attempts
+ */
 export async function resolveTxt(
   name: string,
   signal: AbortSignal,

@@ -1,22 +1,22 @@
-/** Asks the home router to forward a port to this computer, by NAT-PMP, and keeps it open. */
+/** A NAT-PMP client (RFC 6886): asks the home router to map a port to this computer, and renews the mapping. */
 import { createSocket } from 'node:dgram';
 import { addressRequest, mapRequest, readAddress, readMapped } from './nat-pmp.ts';
 import type { Mapped, PortKind } from './nat-pmp.ts';
 import { ipv4ToNumber, ownAddresses } from './network-interfaces.ts';
 import { onWake } from './wake-detector.ts';
 
-/** The port of NAT-PMP. */
+/** The UDP port on which routers serve NAT-PMP. */
 const ROUTER_PORT = 5_351;
-/** Where routers tell everybody in the network that they have started, or have another address (RFC 6886, 3.2.1). */
+/** The port and multicast group on which routers announce a restart or a new address (RFC 6886, section 3.2.1). */
 const ANNOUNCE_PORT = 5_350;
 const ANNOUNCE_GROUP = '224.0.0.1';
-/** RFC 6886 recommends two hours, and to renew it after half of that. */
+/** The requested lifetime of a mapping. RFC 6886 recommends two hours, with a renewal after half of that. */
 const LIFETIME_S = 7_200;
-/** Renewals, however short a lifetime the router grants. */
+/** The minimum interval between renewals, however short a lifetime the router grants. */
 const MIN_RENEW_MS = 500;
-/** A router that did not answer is asked again, in case another one took its place. */
+/** The delay before asking again when no router answered, in case the router has been replaced. */
 const RETRY_MS = 3_600_000;
-/** How long to wait for each of three answers. RFC 6886 begins like this, and goes on for a minute. */
+/** The timeouts of three attempts. RFC 6886 starts with the same values, and continues for a minute. */
 const WAITS_MS = [250, 500, 1_000];
 
 export interface Endpoint {
@@ -24,14 +24,14 @@ export interface Endpoint {
   readonly port: number;
 }
 
-/** Where others can dial the port, or `undefined` if the router opened none. */
+/** The external endpoint of a mapping, or `undefined` if no router mapped the port. */
 export type OpenPort = Endpoint | undefined;
 
 /**
- * Opens a port until the result is called.
- * @param kinds the first one has to be opened. The others may fail
- * @param changed called after each question to the router
- * @param routers by default, those that are likely in our networks
+ * Maps a port, and renews the mapping until the returned function is called.
+ * @param kinds the protocols to map. The first must succeed; the others may fail
+ * @param changed called with the result of each request or renewal
+ * @param routers by default, the likely routers of this computer's networks
  */
 export function openPort(
   port: number,
@@ -41,7 +41,7 @@ export function openPort(
 ): () => Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   let isClosed = false;
-  /** Those that opened it: one in each network, at most. */
+  /** The routers that granted the mapping: at most one in each network. */
   let openers: readonly Endpoint[] = [];
   let last = Promise.resolve();
   let isWaiting = false;
@@ -81,7 +81,7 @@ export function openPort(
   };
 }
 
-/** Calls back when a router has news. @returns ends that */
+/** Calls back when a router announces its address. @returns a function that stops listening */
 function listenForAnnouncements(onAnnouncement: () => void): () => void {
   const socket = createSocket({ type: 'udp4', reuseAddr: true });
   socket.on('error', () => undefined);
@@ -90,7 +90,7 @@ function listenForAnnouncements(onAnnouncement: () => void): () => void {
     try {
       socket.addMembership(ANNOUNCE_GROUP);
     } catch {
-      // Most systems are in this group by themselves.
+      // Most systems join the all-hosts multicast group by themselves.
     }
   });
   socket.unref();
@@ -111,7 +111,7 @@ async function askRouter(
   return { router, open: { host, port: mapped.externalPort }, lifetimeS: mapped.lifetimeS };
 }
 
-/** Sends a request until there is an answer. @returns `undefined` if there is none */
+/** Retransmits a request until a valid answer arrives. @returns `undefined` if none does */
 function exchange<T>(
   { host, port }: Endpoint,
   request: Uint8Array,
@@ -135,19 +135,22 @@ function exchange<T>(
       socket.send(request);
       timer = setTimeout(() => send(tries + 1), waitMs);
     };
-    // Nothing listens there, or we are offline.
+    // An error means that nothing listens at that address, or that this computer is offline.
     socket.on('error', () => end(undefined));
     socket.on('message', (message) => {
       const answer = read(message);
       if (answer !== undefined) end(answer);
     });
-    // Only the router can answer on a connected socket. Given a callback, Node would call it with the error, too.
+    // A connected socket accepts answers only from the router. A callback of `connect` would also be called on errors.
     socket.once('connect', () => send(0));
     socket.connect(port, host);
   });
 }
 
-/** Node does not know the router. In most homes it has the first or the last address of the network. */
+/**
+ * Guesses the routers, since Node does not expose the gateway. Most home routers have the first or the last address of
+ * their subnet.
+ */
 function likelyRouters(): readonly Endpoint[] {
   const networks = ownAddresses().filter(({ isIpv4 }) => isIpv4);
   const hosts = networks.flatMap(({ host, netmask }) => {

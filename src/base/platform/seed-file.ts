@@ -1,4 +1,4 @@
-/** Keeps the seed of a node's identity in the file `identity` of its directory. */
+/** Stores the seed of a node's Ed25519 identity in the file `identity` of its directory. */
 import { Buffer } from 'node:buffer';
 import { fsync } from 'node:fs';
 import { appendFile, open, readFile, rename, rm } from 'node:fs/promises';
@@ -14,15 +14,15 @@ const FILE_NAME = 'identity';
 const FILE_TAG = 'hearsay-identity-1';
 const FILE_FORM = /^hearsay-identity-1 ([0-9a-f]{64})\n$/;
 /**
- * Many apps keep `dir` among their sources, where a "git add ." would publish the key. No pattern is wider than our
- * files, since `dir` may hold those of others.
+ * The entries for the directory's `.gitignore`. Many apps have `dir` among their sources, where a "git add ." would
+ * publish the key. The patterns match only hearsay's files, since `dir` may hold others.
  */
 const GIT_IGNORES: readonly string[] = ['/identity', '/identity.new', '/db/', '/db.damaged-*', '/files/'];
-/** The mode's bits for everybody but the owner. */
+/** The permission bits of group and others. */
 const OTHERS = 0o077;
 const FILE_BYTES = FILE_TAG.length + 1 + 64 + 1;
 
-/** @returns `undefined` if there is none @throws HearsayError `HEARSAY_BAD_IDENTITY` */
+/** Reads the seed. @returns `undefined` if the file does not exist @throws HearsayError `HEARSAY_BAD_IDENTITY` */
 export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
   const path = join(dir, FILE_NAME);
   const text = await readIdentityFile(path);
@@ -34,17 +34,17 @@ export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
 }
 
 /**
- * Makes the directory, too. The seed is safely on disk before this resolves.
+ * Writes the seed, and creates the directory if needed. The seed is synced to disk before this resolves.
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
   const path = join(dir, FILE_NAME);
-  // Renamed when it is complete, so that there is a whole file or none.
+  // The seed goes to a temporary file that is then renamed, so that the write is atomic.
   const beside = `${path}.new`;
   try {
     await makeDirectory(dir);
-    await keepOutOfGit(dir).catch(() => undefined); // The user may have made it read-only.
-    await rm(beside, { force: true }); // Left by a process that died here. Its identity was never used.
+    await keepOutOfGit(dir).catch(() => undefined); // The user may have made `.gitignore` read-only.
+    await rm(beside, { force: true }); // A crash may have left this file. Its identity was never used.
     await withFile(beside, 'wx', async (file) => {
       await file.writeFile(`${FILE_TAG} ${Buffer.from(seed).toString('hex')}\n`);
       await sync(file.fd);
@@ -62,7 +62,7 @@ export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
   }
 }
 
-/** Adds our files to the `.gitignore` of the directory, at its end, where no other line can take them back. */
+/** Appends hearsay's files to the directory's `.gitignore`. At the end of the file, no other line can negate them. */
 async function keepOutOfGit(dir: string): Promise<void> {
   const path = join(dir, '.gitignore');
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
@@ -77,8 +77,8 @@ async function keepOutOfGit(dir: string): Promise<void> {
 }
 
 /**
- * @returns the text, or `undefined` if there is no such file. Reads one byte too many, so that a longer file does not
- *   pass.
+ * Reads the identity file, plus one byte so that a longer file fails validation.
+ * @returns `undefined` if the file does not exist
  */
 async function readIdentityFile(path: string): Promise<string | undefined> {
   try {
@@ -99,14 +99,14 @@ async function readIdentityFile(path: string): Promise<string | undefined> {
   } catch (cause) {
     if (cause instanceof HearsayError) throw cause;
     const code = (cause as NodeJS.ErrnoException).code;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined; // If something is in the way, writing a new one reports it.
+    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined; // If a file blocks the path, `writeSeed` reports it.
     const message = `Cannot read ${path} (${code}). Check that it is a file, and its owner and permissions.`;
     throw new HearsayError('HEARSAY_BAD_IDENTITY', { field: 'identity', message, value: code, cause });
   }
 }
 
 /**
- * Whether the file system can keep a file from others. FAT cannot, and neither can many network disks.
+ * Whether the file system supports permission bits. FAT does not, and neither do many network disks.
  * @param trial a file that may be overwritten
  */
 async function supportsModes(trial: string): Promise<boolean> {
@@ -120,13 +120,15 @@ async function supportsModes(trial: string): Promise<boolean> {
   }
 }
 
-/** Makes the new name survive a power cut. Windows cannot open a directory, and does not need this. */
+/**
+ * Syncs the directory, so that a rename survives a power cut. Windows cannot open a directory, and does not need this.
+ */
 async function syncDirectory(dir: string): Promise<void> {
   if (process.platform === 'win32') return;
   await withFile(dir, 'r', ({ fd }) => sync(fd));
 }
 
-/** Closes the file in the end. The files of Yarn know neither `await using` nor `sync()`. */
+/** Runs `work` on an open file, and closes it. Yarn's file handles support neither `await using` nor `sync()`. */
 async function withFile<T>(path: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
   const file = await open(path, flags, 0o600);
   try {

@@ -1,9 +1,12 @@
-/** Notices that this computer was asleep, is in another network, or has another time. Node does not say, so we look. */
+/**
+ * Detects a wake from sleep, a change of network, and a jump of the wall clock. Node has no event for these, so this
+ * module polls.
+ */
 import { ownAddresses } from './network-interfaces.ts';
 
-/** How often (our choice: a laptop that moved is then linked again within 5 s). */
+/** The polling interval (our choice: a laptop that changed networks then reconnects within 5 s). */
 const POLL_MS = 2_000;
-/** A look that comes this late, or early, means that the computer was asleep, or this process, or its clock was set. */
+/** A poll that is this late or early means that the computer slept, the process was suspended, or the clock was set. */
 const LATE_MS = 3_000;
 
 const listeners = new Set<() => void>();
@@ -11,7 +14,7 @@ let timer: NodeJS.Timeout | undefined;
 let hosts = '';
 let polledMs = 0;
 
-/** Calls `run` whenever this computer was asleep, or its addresses or its clock changed. @returns ends that */
+/** Calls `run` after each sleep, and each change of addresses or of the clock. @returns a function that unsubscribes */
 export function onWake(run: () => void): () => void {
   const listener = (): void => run();
   listeners.add(listener);
@@ -25,7 +28,10 @@ export function onWake(run: () => void): () => void {
   };
 }
 
-/** Drops all listeners and the interval that they share. Test files in one process call it, to start alike. */
+/**
+ * Drops all listeners and the interval that they share. Test files in one process call it, to start from the same
+ * state.
+ */
 export function resetWake(): void {
   listeners.clear();
   clearInterval(timer);
@@ -43,6 +49,6 @@ function takeSnapshot(): void {
   hosts = ownAddresses()
     .map(({ host }) => host)
     .join(' ');
-  // The wall clock, because the others stop while the computer sleeps.
+  // Uses the wall clock, because monotonic clocks stop while the computer sleeps.
   polledMs = Date.now();
 }

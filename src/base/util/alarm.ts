@@ -1,4 +1,4 @@
-/** One timer for many times: it rings at the earliest. */
+/** A single timer for many deadlines: it fires at the earliest one. */
 import type { Clock } from '../clock.ts';
 
 export class Alarm {
@@ -12,7 +12,7 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** @param atMs ms since 1970. Does nothing if it rings before */
+  /** Sets a deadline, in ms since 1970. Does nothing if an earlier one is pending. */
   set(atMs: number): void {
     if (atMs >= this.#atMs) return;
     this.#cancel();
@@ -23,13 +23,13 @@ export class Alarm {
     });
   }
 
-  /** It does not ring until it is set again. */
+  /** Cancels the pending deadline. The alarm can be set again. */
   clear(): void {
     this.#cancel();
     if (this.#atMs !== -Infinity) this.#atMs = Infinity;
   }
 
-  /** It never rings again, whatever is set. */
+  /** Cancels the alarm permanently: later calls of `set` do nothing. */
   stop(): void {
     this.#cancel();
     this.#atMs = -Infinity;

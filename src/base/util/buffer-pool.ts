@@ -1,20 +1,20 @@
 /**
- * Large buffers that are used again. Memory outside V8's heap makes it collect all garbage, again and again: of a node
- * that sent messages of 16 KiB, that took half of the CPU.
+ * A reference-counted pool of large buffers. Allocations outside V8's heap trigger repeated full garbage collections,
+ * which took half of the CPU on a node that sent messages of 16 KiB.
  *
- * Each user of a buffer gives it back once. One that never does leaves it to the garbage collection.
+ * Each holder of a buffer gives it back once. A buffer that is never given back is left to the garbage collector.
  */
 
 interface Pool {
   readonly bytes: number;
-  /** Our choice: one process keeps 8 MiB at most. */
+  /** The maximum number of spare buffers. Our choice: all pools together retain about 8 MiB at most. */
   readonly most: number;
   readonly spare: ArrayBuffer[];
 }
 
 /**
- * For a message of 16 KiB; a sealed frame, of which the largest rumor needs 17; a part of a log; the largest rumor.
- * Each with the heads around it.
+ * The size classes, each with space for headers: a message of 16 KiB; an encrypted frame, of which the largest rumor
+ * needs 17; a part of a rumor log; the largest rumor.
  */
 const POOLS: readonly Pool[] = [
   { bytes: 20 * 1024, most: 16, spare: [] },
@@ -24,13 +24,13 @@ const POOLS: readonly Pool[] = [
 ];
 /** Buffers up to this size are not pooled, because they are cheap. */
 export const MAX_UNPOOLED_BYTES: number = 8 * 1024;
-/** How many use each buffer that is lent. */
+/** The reference count of each lent buffer. */
 const refCounts = new WeakMap<ArrayBufferLike, { count: number }>();
 
-/** Tests fill returned buffers with rubbish here, so that whoever still reads one notices. */
+/** A test hook. Tests overwrite returned buffers with garbage, to expose any use after release. */
 export const lending: { returned: (buffer: ArrayBuffer) => void } = { returned: () => undefined };
 
-/** @returns at least that many bytes, of any content, for one user */
+/** Lends an uninitialised buffer of at least `leastBytes`, with a reference count of 1. */
 export function lend(leastBytes: number): ArrayBuffer {
   const pool = leastBytes <= MAX_UNPOOLED_BYTES ? undefined : POOLS.find(({ bytes }) => bytes >= leastBytes);
   const buffer = pool?.spare.pop() ?? new ArrayBuffer(pool?.bytes ?? leastBytes);
@@ -38,12 +38,12 @@ export function lend(leastBytes: number): ArrayBuffer {
   return buffer;
 }
 
-/** One more uses a buffer that is lent. */
+/** Increments the reference count of a lent buffer. */
 export function share(buffer: ArrayBuffer): void {
   refCounts.get(buffer)!.count += 1;
 }
 
-/** Does nothing for a buffer that is not lent. */
+/** Decrements the reference count, and recycles the buffer at 0. Does nothing for a buffer that is not lent. */
 export function giveBack(buffer: ArrayBufferLike): void {
   const use = refCounts.get(buffer);
   if (use === undefined || (use.count -= 1) > 0) return;

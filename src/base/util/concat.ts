@@ -1,4 +1,4 @@
-/** Copies the parts into one array. */
+/** Concatenates byte arrays into a new one. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   const result = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let offset = 0;

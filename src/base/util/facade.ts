@@ -1,10 +1,12 @@
-/** Shows of an object only what its type names. Whatever else a room needs of it stays out of an app's way. */
+/**
+ * Facades: objects that expose only the members of a public type, so that apps cannot reach an object's internal API.
+ */
 const facades = new WeakMap<object, object>();
 const implementations = new WeakMap<object, object>();
 
 /**
+ * Returns the facade of `implementation`, which is the same object at each call.
  * @param names all members of the type, which the compiler checks
- * @returns always the same object for `inside`
  */
 export function facadeOf<Type extends object>(implementation: Type, names: Readonly<Record<keyof Type, true>>): Type {
   const facade = (facades.get(implementation) ?? {}) as Type;
@@ -24,14 +26,14 @@ export function facadeOf<Type extends object>(implementation: Type, names: Reado
   return facade;
 }
 
-/** @returns another face of the same inside, with these members in place of its own */
+/** Returns another facade of the same implementation, with `members` overridden. */
 export function variantOf<Type extends object>(facade: Type, members: Partial<Type>): Type {
   const variant = Object.defineProperties({}, Object.getOwnPropertyDescriptors(facade)) as Type;
   implementations.set(variant, implementationOf(facade));
   return Object.assign(variant, members);
 }
 
-/** @returns what is behind a face, or the object itself if it has none */
+/** Returns the implementation behind a facade, or the object itself if it is not a facade. */
 export function implementationOf(facade: object): object {
   return implementations.get(facade) ?? facade;
 }

@@ -1,6 +1,6 @@
 /**
- * Whether a value is a Uint8Array, also one of another realm: those of a frame are no `instanceof` ours, and in jsdom
- * those of Node are not.
+ * Whether a value is a Uint8Array, including one of another realm. `instanceof` fails for the arrays of an iframe, and
+ * for Node's arrays under jsdom. Sans-I/O.
  */
 export function isBytes(value: unknown): value is Uint8Array {
   return (

@@ -1,8 +1,8 @@
-/** Bounds a Map or a Set by age. Pure. */
+/** FIFO eviction for a Map or a Set. Sans-I/O. */
 
 /**
- * Drops the oldest entries until `max` are left. Setting an existing key does not make it younger; deleting it first
- * does.
+ * Drops the oldest entries until `max` are left. Setting an existing key does not refresh its age; delete it first for
+ * LRU behaviour.
  */
 export function keepNewest<Key>(
   entries: { readonly size: number; keys(): Iterable<Key>; delete(key: Key): boolean },

@@ -1,12 +1,13 @@
+/** Lazy loading of code-splitting chunks, with retry and prefetch. */
 import { expectFileDescriptors, prefetch } from '#platform';
 
-/** Every on-demand part that the modules loaded so far declare. */
+/** The loader of every chunk that the modules loaded so far declare. */
 const parts: (() => Promise<unknown>)[] = [];
 
 /**
- * Loads code with the first call. If that fails, the next call tries again. Node remembers a failed `import()` for
- * good, so none begins while the system has no room for its files. Call it only at the top of a module: the part is
- * never released.
+ * Returns a loader that imports a chunk at its first call, and retries at the next call after a failure. Node caches a
+ * failed `import()` permanently, so no import starts while file descriptors are short. Call `lazily` only at the top
+ * level of a module: its loader is never released.
  */
 export function lazily<Code>(load: () => Promise<Code>): () => Promise<Code> {
   let loading: Promise<Code> | undefined;
@@ -25,8 +26,8 @@ export function lazily<Code>(load: () => Promise<Code>): () => Promise<Code> {
 }
 
 /**
- * Loads every on-demand part, including those that a loaded part declares. Never rejects: a part that fails reports
- * its error to the call that needs it.
+ * Loads every chunk, including those that a loaded chunk declares. Never rejects: a chunk that fails reports its error
+ * to the call that needs it.
  */
 export async function loadAll(): Promise<void> {
   for (const part of parts) await part().catch(() => undefined);

@@ -1,11 +1,11 @@
 /**
- * Makes directories. Shell. Node's recursive `mkdir` will not do: below Linux's /proc it retries for ever, in a thread
- * of its own that keeps the process alive.
+ * Recursive directory creation. Node's recursive `mkdir` is unsuitable: below Linux's /proc it retries forever, in a
+ * thread that keeps the process alive. I/O adapter.
  */
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** Makes a directory and its missing parents, for their owner only. It may exist already. @throws the system's error */
+/** Creates a directory and its missing parents, with mode 0700. It may exist already. @throws the system's error */
 export async function makeDirectory(dir: string): Promise<void> {
   const missing = await make(dir);
   if (missing === undefined) return;
@@ -16,14 +16,14 @@ export async function makeDirectory(dir: string): Promise<void> {
   if (stillMissing !== undefined) throw stillMissing;
 }
 
-/** @returns the error if the system says that the parent is missing */
+/** Creates one directory. @returns the `ENOENT` error if its parent is missing */
 async function make(dir: string): Promise<Error | undefined> {
   try {
     await mkdir(dir, { mode: 0o700 });
     return undefined;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return error as Error;
-    // An existing directory is not always EEXIST: a root or a read-only disk may say something else.
+    // An existing directory does not always give EEXIST: a root or a read-only disk may report another error.
     if (await isDirectory(dir)) return undefined;
     throw error;
   }

@@ -1,13 +1,13 @@
 /**
- * Turns any payload into JSON or text, for the page, the command and the control socket. Never throws for what a peer
- * can send, and takes time in proportion to its size.
+ * Turns any payload into JSON or text, for the page, the command and the control socket. Never throws for data that a
+ * peer can send, and takes linear time.
  */
 import { Buffer } from '#platform';
 import { isBytes } from './is-bytes.ts';
 
-/** JSON has neither, so a `bigint` becomes a string of digits, and bytes become `{ "base64": "…" }`. */
+/** Serialises a payload as JSON. A `bigint` becomes a string of digits, and bytes become `{ "base64": "…" }`. */
 export function jsonOf(value: unknown, space?: number): string {
-  // Not the second argument: a Buffer's `toJSON` has made an array of that.
+  // Reads `this[key]` instead of `member`, because a Buffer's `toJSON` has already converted the latter.
   function replace(this: Readonly<Record<string, unknown>>, key: string, member: unknown): unknown {
     const given = this[key];
     if (isBytes(given)) return { base64: Buffer.from(given).toString('base64') };
@@ -16,13 +16,13 @@ export function jsonOf(value: unknown, space?: number): string {
   return JSON.stringify(value, replace, space) ?? 'null';
 }
 
-/** The text that a person wrote: the payload itself or its field `text`. `undefined` for other payloads. */
+/** The payload if it is a string, or else its string field `text`. `undefined` for other payloads. */
 export function plainTextOf(data: unknown): string | undefined {
   const text = typeof data === 'object' && data !== null && 'text' in data ? data.text : data;
   return typeof text === 'string' ? text : undefined;
 }
 
-/** What a person wrote, or else the payload as JSON. */
+/** The plain text of a payload if it has one, or else the payload as JSON. */
 export function payloadText(data: unknown): string {
   return plainTextOf(data) ?? jsonOf(data);
 }

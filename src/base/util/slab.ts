@@ -1,10 +1,10 @@
 /**
- * Allocates small byte arrays as views of a large one. At 300 bytes a view takes 60 ns and a new array 600 ns, and each
- * rumor needs several. Pure.
+ * A bump allocator: small byte arrays are views of a large slab. At 300 bytes a view takes 60 ns and a new array 600
+ * ns, and each rumor needs several. Sans-I/O.
  */
 
 const SLAB_BYTES: number = 64 * 1024;
-/** Longer arrays are allocated on their own, which then takes less time than filling them. */
+/** Longer arrays get their own buffer, since allocating one then takes less time than filling it. */
 export const MAX_SHARED_BYTES: number = 4 * 1024;
 
 /**
@@ -15,7 +15,7 @@ export class Slab {
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(0);
   #used = 0;
 
-  /** @returns that many zeros */
+  /** Allocates `length` zeroed bytes. */
   take(length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
     if (this.#used + length > this.#bytes.length) {

@@ -1,13 +1,15 @@
-/** Counts what others can cause by the thousand, so that it does not fill logs. Pure. */
+/** Bounded counters for events that peers can cause in bulk, so that such events do not flood the logs. Sans-I/O. */
 import { keepNewest } from './keep-newest.ts';
 
-/** Keys that are counted, the newest (our choice: more than a node has links, with a few reasons each). */
+/**
+ * The number of most recent keys that are counted (our choice: more than a node has links, with a few reasons each).
+ */
 const MAX_KEYS = 1_000;
 
 export class Tally {
   readonly #counts = new Map<string, number>();
 
-  /** @returns how often it has happened */
+  /** Increments the counter of `key`. @returns the new count */
   add(key: string, more = 1): number {
     const count = (this.#counts.get(key) ?? 0) + more;
     this.#counts.delete(key);
@@ -17,7 +19,7 @@ export class Tally {
   }
 }
 
-/** Whether to report it this time: the 1st, 2nd, 4th, 8th … */
+/** Exponential sampling: whether to report the occurrence with this count. True for 1, 2, 4, 8 and so on. */
 export function shouldReport(count: number): boolean {
   return Number.isInteger(Math.log2(count));
 }

@@ -1,4 +1,4 @@
-/** Limits a rate, and lets a burst through. Pure. */
+/** A token bucket rate limiter. It starts full, and may be overdrawn. Sans-I/O. */
 export class TokenBucket {
   readonly #perSecond: number;
   readonly #capacity: number;

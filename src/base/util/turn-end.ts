@@ -1,30 +1,34 @@
 /**
- * Links collect messages until a turn of the event loop ends. The host's work is the last of a turn, so its messages
- * need not wait for another one. Shell.
+ * Flush scheduling for links, which batch their messages until the end of an event-loop turn. The agent host's work is
+ * the last of a turn, so links flush right after it instead of waiting for another turn. I/O adapter.
  */
 import { nextTurn } from '#platform';
 
 /** Counts the calls of {@link takeTurn}. */
 let taken = 0;
-/** The running turn ends with the work of this number. Each node of this process has its own. */
+/**
+ * The number of the {@link takeTurn} call whose work ends the current turn. Each node in this process makes its own.
+ */
 let last = 0;
-/** The calls that wait for that. `undefined` between turns. */
+/** The callbacks that wait for the end of the current turn. `undefined` between turns. */
 let waiting: (() => void)[] | undefined;
-/** Whether they wait for one more turn. */
+/** Whether the waiting callbacks are deferred by one more turn. */
 let isPostponed = false;
 
-/** Calls `run` when the work of {@link takeTurn} is done. If none is running, with the next turn of the event loop. */
+/** Calls `run` when the work of {@link takeTurn} is done, or in the next event-loop turn if no such work is running. */
 export function atTurnEnd(run: () => void): void {
   if (waiting === undefined) nextTurn(run);
   else waiting.push(run);
 }
 
-/** The running turn has caused work whose messages have to leave together with its own. */
+/**
+ * Defers the flush by one turn, because the current turn has caused work whose messages must leave in the same batch.
+ */
 export function postponeTurnEnd(): void {
   isPostponed = waiting !== undefined;
 }
 
-/** Calls `work` with the next turn of the event loop. */
+/** Calls `work` in the next event-loop turn. The callbacks of {@link atTurnEnd} run after that turn's last `work`. */
 export function takeTurn(work: () => void): void {
   const number = (taken += 1);
   nextTurn(() => {

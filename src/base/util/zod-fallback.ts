@@ -1,4 +1,4 @@
-/** A schema for a field whose damage must not invalidate the message around it. */
+/** A zod schema with a fallback value, for a field whose corruption must not invalidate the message around it. */
 import * as z from 'zod/mini';
 
 /**

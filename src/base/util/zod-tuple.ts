@@ -1,4 +1,4 @@
-/** A schema for an array of a fixed length. */
+/** A zod schema for a tuple, with less code than `z.tuple`. */
 import * as z from 'zod/mini';
 
 /** Parses as `z.tuple(items)` does. Use this instead: `z.tuple` costs each page 0.5 KB with gzip. */
