@@ -1,14 +1,17 @@
-/** Compares two outputs of a schema, including objects of classes, by what they show of themselves. */
+/** Structural comparison of two outputs of a schema. Class instances are compared by their observable state. */
 import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from './payload-encode.ts';
 
-/** `unknown`: they differ in nothing that we can see, but have functions, or objects that show nothing. */
+/** `unknown`: no difference is observable, but the outputs contain functions or opaque objects. */
 export type Comparison = 'same' | 'different' | 'unknown';
 
-/** Twice the depth of a payload. Ends the descent into getters that make new objects for ever. */
+/** Twice the depth of a payload. Bounds the recursion into getters that create new objects forever. */
 const MAX_DEPTH = 32;
 
-/** @param before another output for the data of `one`. What differs there does not depend on the data. */
+/**
+ * Compares `one` with `other`, ignoring nondeterministic values.
+ * @param before a second output for the same input as `one`. A value that differs there does not depend on the input
+ */
 export function compareOutputs(one: unknown, other: unknown, before: unknown): Comparison {
   const visited = new Map<object, unknown>();
   let isUnknown = false;
@@ -27,7 +30,7 @@ export function compareOutputs(one: unknown, other: unknown, before: unknown): C
   return differs(one, other, before, 0) ? 'different' : isUnknown ? 'unknown' : 'same';
 }
 
-/** An object's own properties, and what the getters, `toJSON` and `toString` of its class say. */
+/** The observable state of an object: its own properties, and the results of its getters, `toJSON` and `toString`. */
 function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
   if (value instanceof Date) return new Map([['time', value.getTime()]]);
   if (Array.isArray(value) || isBytes(value) || value instanceof Map || value instanceof Set) {
@@ -38,7 +41,7 @@ function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
   const view = new Map<PropertyKey, unknown>();
   for (let owner: object = value; Object.getPrototypeOf(owner) !== null; owner = Object.getPrototypeOf(owner) as object)
     for (const key of Object.getOwnPropertyNames(owner)) {
-      // The stack of an error says where the schema ran, which differs between our tries.
+      // An error's stack records where the schema ran, which differs between runs.
       if (view.has(key) || (key === 'stack' && value instanceof Error)) continue;
       const isMethod = key === 'toJSON' || key === 'toString';
       const isState = owner === value || Object.getOwnPropertyDescriptor(owner, key)?.get !== undefined;
@@ -47,7 +50,9 @@ function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
   return view;
 }
 
-/** Objects of classes from getters are left out: a getter such as `inverse` makes a new one each time. */
+/**
+ * Reads one member. Omits class instances from getters, since a getter such as `inverse` creates a new one each time.
+ */
 function shown(value: object, key: string, isMethod: boolean, isOwn: boolean): unknown {
   try {
     const member: unknown = Reflect.get(value, key);

@@ -19,18 +19,18 @@ export type Poked<P> = { readonly [M in keyof P]: { readonly mark: M; readonly d
 export interface AgentDefinition<P, R> extends Omit<Agent, 'onPoke' | 'onPeek'> {
   readonly pokes?: P;
   readonly peeks?: R & PeekReaders;
-  /** Gets only declared pokes whose data fit their schema, from our own app or from a peer. */
+  /** Receives only declared pokes whose data match their schema, from the local app or from a peer. */
   readonly onPoke?: (command: Poked<P>, bowl: Bowl) => Effects;
 }
 
 declare const declared: unique symbol;
 
-/** An agent from {@link defineAgent}. Only its type has the declarations. */
+/** An agent from {@link defineAgent}. The declarations exist only in its type, not at run time. */
 export interface DeclaredAgent<P, R> extends Agent {
   readonly [declared]: { readonly pokes: P; readonly peeks: R };
 }
 
-/** A last argument, which may be left out if it may be `undefined`. */
+/** A final parameter that is optional if its type includes `undefined`. */
 export type Argument<Data> = undefined extends Data ? [data?: Data] : [data: Data];
 
 /** `poke` and `peek` of a declared agent's app. */
@@ -58,7 +58,7 @@ export function defineAgent<P extends PokeSchemas = Record<never, never>, R = Re
   const { pokes = {}, peeks = {}, onPoke, ...handlers } = definition;
   expectObject('pokes', pokes);
   expectObject('peeks', peeks);
-  // Maps, because a peer's mark may be called `constructor`.
+  // These are Maps, because a peer's mark may be called `constructor`.
   const schemas = new Map<Mark, Schema>(Object.entries(pokes));
   const readers = new Map<Path, PeekReaders[Path]>(Object.entries(peeks));
   for (const [mark, schema] of schemas)
@@ -71,7 +71,7 @@ export function defineAgent<P extends PokeSchemas = Record<never, never>, R = Re
     onPoke: ({ mark, data }, bowl) => {
       const command = checked(schemas, mark, data);
       if (!(command instanceof HearsayError)) return onPoke?.(command as Poked<P>, bowl);
-      // A peer's mistake is no failure of this agent.
+      // A peer's invalid poke is refused, and does not count as a failure of this agent.
       if (bowl.src !== bowl.our) return refuse('bad-form');
       throw command;
     },

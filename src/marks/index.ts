@@ -1,3 +1,3 @@
-/** The functions of marks that the package exports. */
+/** The package's exports from `marks`. */
 export { defineAgent } from './define-agent.ts';
 export { defineMarks } from './define-marks.ts';

@@ -1,4 +1,4 @@
-/** Rules for the names of topics, agents, marks and lists. Pure. */
+/** Validation and sanitising of names: of topics, agents, marks, lists and people. Sans-I/O. */
 
 /** Longest name, in bytes of UTF-8. Part of the protocol: all nodes must agree. */
 export const MAX_NAME_BYTES = 64;
@@ -9,7 +9,7 @@ export const RESERVED_MARKS = 'gossip-';
 /** The mark under which an app gets messages that it cannot read. */
 export const GOSSIP_UNKNOWN = 'gossip-unknown';
 
-/** The mark under which an app in a group learns that a message no longer counts. */
+/** The mark under which an app in a group learns that a message was revoked. */
 export const GOSSIP_REVOKED = 'gossip-revoked';
 
 /** Whether `name` is 1 to 64 bytes of well-formed text. Fast for input of any length. */
@@ -19,20 +19,20 @@ export function isName(name: unknown): name is string {
 }
 
 /**
- * Control characters, halves of characters, ends of lines, and marks that turn the direction of whatever stands around
- * them. By number, since engines differ in what they know of younger characters, and all members have to agree.
+ * Control characters, lone surrogates, line separators, and bidirectional controls. The latter two are listed by code
+ * point, since engines support different Unicode versions, and all members must agree.
  */
 const UNSAFE = /[\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]/u;
 const ALL_UNSAFE = new RegExp(UNSAFE, 'gu');
-/** Characters without a shape: spaces and joiners. */
+/** Matches text that has only invisible characters, such as spaces and joiners. */
 const INVISIBLE = /^[\s\u00ad\u061c\u180e\u200b-\u200f\u2060-\u2064\ufeff]*$/;
 
-/** Whether people can be called that: 1 to 64 bytes on one line, with something to see. */
+/** Whether `value` is a valid display name: 1 to 64 bytes on one line, with at least one visible character. */
 export function isPersonName(value: unknown): value is string {
   return isName(value) && !UNSAFE.test(value) && !INVISIBLE.test(value);
 }
 
-/** Replaces what could act on a terminal, or on the text around it. Names that people can have stay whole. */
+/** Replaces characters that could control a terminal or reorder adjacent text. Valid display names stay unchanged. */
 export function oneLine(text: string, instead: string): string {
   return text.replace(ALL_UNSAFE, instead);
 }
@@ -42,7 +42,7 @@ export function isMark(mark: string): boolean {
   return isName(mark) && !mark.startsWith(RESERVED_MARKS);
 }
 
-/** Bytes of UTF-8. `Infinity` for a lone surrogate, which UTF-8 does not have. */
+/** The length of `text` in UTF-8. `Infinity` if it has a lone surrogate, which UTF-8 cannot encode. */
 export function utf8Length(text: string): number {
   let bytes = 0;
   for (let i = 0; i < text.length; i += 1) {

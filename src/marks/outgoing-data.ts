@@ -1,10 +1,10 @@
 /**
- * Decides which part of checked data leaves this node. Schemas may leave fields out, and people count on that to keep
- * the other columns of a row at home. But receivers run the schema, too, so they need its input and not its output.
+ * Strips from outgoing data the fields that their schema ignores. Schemas may drop fields, and users rely on that to
+ * keep the other columns of a row private. But receivers run the schema too, so they need its input, not its output.
  *
- * A part of the input is sent if the output holds that very value at that place, or if the schema needs it. A value
- * that the schema never reads is not needed. For the others, we run the schema without them. If we cannot tell, nothing
- * is sent.
+ * A part of the input is sent if the output has the same value at the same path, or if the schema needs it. A value
+ * that the schema never reads is not needed. For each other value, the schema is run again without it. If that is
+ * inconclusive, nothing is sent.
  */
 import { HearsayError } from '../base/errors.ts';
 import { compareOutputs } from './compare-outputs.ts';
@@ -21,40 +21,44 @@ export type CheckedToSend =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * How often we try to leave parts out (our choice: it decides on 512 fields that a transform needs, or finds dozens of
- * them among thousands). Each try runs the schema up to twice.
+ * The maximum number of trial removals (our choice: enough to decide on 512 fields that a transform needs, or to find
+ * dozens of them among thousands). Each trial runs the schema up to twice.
  */
 const MAX_TRIES = 1_024;
-/** Parts of one depth that we judge one by one (our choice). Each run costs as much as the data, so this is squared. */
+/**
+ * The most parts of one depth that are tested one by one (our choice). Each run is linear in the data, so the total is
+ * quadratic.
+ */
 const MAX_SINGLY = 64;
-/** Characters of a path that a reason shows. */
+/** The most characters of a path that an error shows. */
 const SHOWN_CHARACTERS = 80;
 const LEFT_OUT = Symbol();
 
-/** The input, or a field or an item in it. */
+/** A node in the tree of the input: the root, an object's field or an array's item. */
 interface Part {
   readonly key: string;
-  /** All items of an array share theirs. */
+  /** The dotted path without array indexes, so all items of an array share one path. */
   readonly path: string;
   readonly depth: number;
   readonly given: unknown;
-  /** Finds the same place in an output. */
+  /** Looks up this part's position in an output of the schema. */
   readonly at: (output: unknown) => unknown;
   /** The value at this path in the schema's output. */
   readonly made: unknown;
   /** True unless `made` holds all of `given`. */
   readonly isInDoubt: boolean;
   isRead?: true;
-  /** `given`, `null` or {@link LEFT_OUT}. */
+  /** The value to send: `given`, `null` or {@link LEFT_OUT}. */
   sent: unknown;
-  /** Listed on demand, since a field that nobody reads may be huge. */
+  /** The child parts. Listed on demand, since a field that the schema never reads may be huge. */
   members?: readonly Part[];
 }
 
 /**
- * Runs a schema on data to send.
- * @returns with `toSend`, the data without the fields that the schema leaves out. The schema makes the same of them.
- * @throws HearsayError `HEARSAY_BAD_DATA` if it needs more levels than a payload has, and as {@link validate}
+ * Validates outgoing data.
+ * @returns the schema's output, and in `toSend` the data without the fields that the schema drops. Both inputs give the
+ *   same output
+ * @throws HearsayError `HEARSAY_BAD_DATA` if the data nest deeper than a payload may, and as {@link validate}
  */
 export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
   const checked = validate(schema, given);
@@ -79,7 +83,7 @@ export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
   };
 }
 
-/** Sets `sent` of each part that the schema does not need. @returns a part on which we cannot decide */
+/** Clears `sent` of each part that the schema does not need. @returns a part that could not be decided, if any */
 function reduce(schema: Schema, root: Part): Part | undefined {
   const runWith = (parts: readonly Part[], other: (part: Part) => unknown): ReturnType<typeof validate> => {
     const before = parts.map(({ sent }) => sent);
@@ -92,19 +96,22 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
-    // The clock moves on between these two. So what it changes shows in the second one, too.
+    // A control run on the unchanged input. It comes last, so that any value that the clock changed differs in it too.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
     return comparison;
   };
-  /** Leaving a value out does not show this if a default happens to equal it, or the clock has a share in it. */
+  /**
+   * Whether perturbing the parts changes the output. Removal would miss that if a default happens to equal the value,
+   * or if the output depends on the clock.
+   */
   const isTransformed = (parts: readonly Part[]): boolean => {
     const again = runWith(parts, ({ given }) => (/^(str|num)/.test(typeof given) ? (given as number) + 1 : given));
     return !again.ok || parts.some(({ made, at }) => compareOutputs(made, at(again.value), made) !== 'same');
   };
   let tries = 0;
-  /** Finds by halves what the schema needs. A part that only has to be there goes as `null`. */
+  /** Bisects for the parts that the schema needs. A part that only has to be present is sent as `null`. */
   const leaveOut = (sets: readonly (readonly Part[])[]): Part | undefined => {
     if (sets.length === 0 || (tries += 1) > MAX_TRIES) return sets[0]?.[0];
     const comparison = replace(sets.flat(), LEFT_OUT);
@@ -132,12 +139,12 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   return undefined;
 }
 
-/** Whether the schema reads the part, and has something else at its place. */
+/** Whether the schema reads the part, and outputs another value at its position. */
 function isReplaced({ isRead, made }: Part): boolean {
   return isRead === true && made !== undefined;
 }
 
-/** The parts of a set share their fate: each part alone, or those that are alike in all items of an array. */
+/** Groups parts that are tested together: each part alone, or the corresponding parts of all items of an array. */
 function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
   const sets = new Map<unknown, Part[]>();
   for (const part of parts) {
@@ -147,13 +154,13 @@ function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] 
   return [...sets.values()];
 }
 
-/** Runs the schema on a copy that notes what is read. @returns the parts whose values cannot matter */
+/** Runs the schema on a copy whose getters record each read. @returns the parts whose values cannot matter */
 function unreadParts(schema: Schema, root: Part): readonly Part[] {
   const traced = validate(schema, traceOf(root));
   // The output may contain objects of the input. Comparing it reads their fields.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
-    // An output that shows nothing may hide an object of which no field was read.
+    // An opaque output may hold an input object of which no field has been read yet.
     comparison === 'same' || members.some(({ isRead }) => isRead)
       ? members.flatMap((part) => (part.isInDoubt && !part.isRead ? part : unreadIn(part)))
       : [];
@@ -175,7 +182,7 @@ function traceOf(part: Part): unknown {
 function membersOf(part: Part): readonly Part[] {
   const whole = part.given;
   if (!isContainer(whole)) return [];
-  // Ends the descent into data that contain themselves.
+  // Bounds the recursion into cyclic data.
   if (part.depth > MAX_DEPTH)
     throw new HearsayError('HEARSAY_BAD_DATA', {
       field: 'data',
@@ -191,7 +198,10 @@ function membersOf(part: Part): readonly Part[] {
   }));
 }
 
-/** Unchanged values are not copied. An item that is left out before others becomes `null`, so indexes stay. */
+/**
+ * Builds the data to send, without copying unchanged values. An omitted item before the end of an array becomes `null`,
+ * so that indexes are preserved.
+ */
 function toSend({ given, sent, members }: Part): unknown {
   if (sent !== given || members === undefined) return sent;
   const values = members.map(toSend);
@@ -202,7 +212,7 @@ function toSend({ given, sent, members }: Part): unknown {
     : Object.fromEntries(members.map(({ key }, i) => [key, values[i]] as const).filter(([, value]) => isSent(value)));
 }
 
-/** Whether the output has each value of the data at the same place. Nearly always it does. */
+/** Whether the output has each value of the data at the same path, which is the common case. */
 function isPreserved(data: unknown, output: unknown): boolean {
   if (data === undefined || Object.is(data, output)) return true;
   if (!isContainer(data) || typeof output !== 'object' || output === null) return false;

@@ -1,7 +1,7 @@
 /**
- * Decodes payloads, in the profile that payload.ts describes. The bytes come from peers, so the decoder never throws,
- * and allocates nothing for lengths that are only claimed. Every payload that it accepts encodes to the same bytes
- * again.
+ * The decoder for canonical CBOR, in the profile that payload.ts describes. The bytes come from peers, so the decoder
+ * never throws, and never allocates for a length that the input does not back. Every payload that it accepts encodes to
+ * the same bytes again.
  */
 import { TextCache } from './text-cache.ts';
 import { fromHalf, HALF_NAN, toHalf } from './payload-float.ts';
@@ -15,14 +15,11 @@ export type PayloadReason =
   /** A length or count that exceeds the remaining bytes. */
   | 'claims-too-much'
   | 'duplicate-key'
-  /** A value whose length is not given at the start. */
+  /** An indefinite-length item. */
   | 'indefinite'
   /** Not CBOR: a reserved head. */
   | 'malformed'
-  /**
-   * Valid CBOR, but not the one encoding of its value: an overlong integer, length or float, unsorted keys, another
-   * NaN.
-   */
+  /** Valid CBOR, but not canonical: an overlong integer, length or float, unsorted keys, or a non-canonical NaN. */
   | 'not-canonical'
   | 'tag'
   | 'too-deep'
@@ -32,7 +29,7 @@ export type PayloadReason =
   /** `undefined` or another simple value outside the profile. */
   | 'unsupported';
 
-/** Byte strings in `value` are copies, and objects are plain. */
+/** The result of decoding. Byte strings in `value` are copies, and objects are plain. */
 export type DecodedPayload =
   { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: PayloadReason };
 
@@ -43,7 +40,7 @@ export function decodePayload(bytes: Uint8Array): DecodedPayload {
   return value === undefined ? { ok: false, reason: reader.reason } : { ok: true, value };
 }
 
-/** If a payload is a single byte string, returns a view of its content. @param from where the payload begins */
+/** If a payload is a single byte string, returns a view of its content. @param from the offset of the payload */
 export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | undefined {
   const first = bytes[from] ?? 0;
   if ((first & 0xe0) !== MAJOR.bytes) return undefined;
@@ -54,7 +51,7 @@ export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | und
   let length = width === 0 ? info : 0;
   for (let at = from + 1; at < start; at += 1) length = length * 256 + bytes[at]!;
   const isShortest = width === 0 || length >= LEAST_ARGUMENT[info - 24]!;
-  // Takes two thirds of the time of `subarray`.
+  // The constructor takes two thirds of the time of `subarray`.
   return isShortest && length === bytes.length - start
     ? new Uint8Array(bytes.buffer, bytes.byteOffset + start, length)
     : undefined;
@@ -63,18 +60,21 @@ export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | und
 // `ignoreBOM: true` keeps a leading U+FEFF.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Up to this length a loop is faster than the decoder. Saves a fifth of the time for a typical payload. */
+/** Up to this length, a loop is faster than `TextDecoder`. This saves a fifth of the time for a typical payload. */
 const SHORT_TEXT_BYTES = 32;
-/** Up to this length, that of a hash, a loop copies faster than a view. */
+/** Up to this length, that of a hash, a loop copies faster than `set` with a view. */
 const SHORT_BYTES = 32;
 
-/** An app's objects have the same few keys. */
+/** A cache of map keys, since an app's objects repeat the same few. */
 const keys = /* @__PURE__ */ new TextCache(decodeText);
 
 /** The least argument that needs 1, 2, 4 or 8 bytes. Smaller ones have a shorter form. */
 const LEAST_ARGUMENT = [24, 2 ** 8, 2 ** 16, 2 ** 32] as const;
 
-/** Its methods return `undefined` for a failure and set `reason`. No value in a payload is `undefined`. */
+/**
+ * A recursive-descent reader. Its methods return `undefined` on failure and set `reason`; no payload value is
+ * `undefined`.
+ */
 class PayloadReader {
   reason: PayloadReason = 'malformed';
   readonly #bytes: Uint8Array;
@@ -117,7 +117,7 @@ class PayloadReader {
     return major === MAJOR.array ? this.#array(length, depth + 1) : this.#map(length, depth + 1);
   }
 
-  /** Reads the number in a head. Beyond the safe integers it is a bigint. */
+  /** Reads the argument of a CBOR head. Beyond the safe integers it is a bigint. */
   #argument(first: number): number | bigint | undefined {
     const info = first & 0x1f;
     if (info < 24) return info;
@@ -130,7 +130,7 @@ class PayloadReader {
   }
 
   #unsigned(at: number, width: number): number | bigint {
-    // Every message has a time of 8 bytes, which should cost neither a view nor a bigint.
+    // Every message has an 8-byte timestamp, so this path avoids both a DataView and a bigint.
     let value = 0;
     for (let i = 0; i < width; i += 1) value = value * 256 + this.#bytes[at + i]!;
     return value <= Number.MAX_SAFE_INTEGER ? value : this.#view.getBigUint64(at);
@@ -178,7 +178,7 @@ class PayloadReader {
       lastEnd = this.#at;
       const value = this.#item(depth);
       if (value === undefined) return undefined;
-      // An own key, even if Object.prototype has a setter of that name.
+      // Defines an own property, even if Object.prototype has a setter of that name.
       if (key in map) Object.defineProperty(map, key, { value, writable: true, enumerable: true, configurable: true });
       else map[key] = value;
     }
@@ -194,7 +194,7 @@ class PayloadReader {
     if (length === undefined) return undefined;
     if (length > this.#left()) return this.#fail('claims-too-much');
     const key = length <= SHORT_TEXT_BYTES ? this.#knownKey(Number(length)) : this.#text(Number(length));
-    // An `Object.assign` in the app would set a prototype with it.
+    // With this key, an `Object.assign` in the app would set a prototype.
     return key === '__proto__' ? this.#fail('bad-key') : key;
   }
 
@@ -253,7 +253,7 @@ class PayloadReader {
     return shortest && !Number.isSafeInteger(value) ? value : this.#fail('not-canonical');
   }
 
-  /** Skips the next bytes. @returns where they begin */
+  /** Consumes `bytes` bytes. @returns their offset */
   #take(bytes: number): number | undefined {
     if (this.#left() < bytes) return this.#fail('truncated');
     const at = this.#at;
@@ -300,7 +300,9 @@ function ascii(utf8: Uint8Array): string | undefined {
   return text;
 }
 
-/** The data in a payload, for those who need not know why it is none. @returns `undefined` then */
+/**
+ * Decodes a payload, for callers that need no reason for a failure. @returns `undefined` if it is missing or invalid
+ */
 export function dataIn(payload: Uint8Array | undefined): unknown {
   const decoded = payload && decodePayload(payload);
   return decoded?.ok === true ? decoded.value : undefined;

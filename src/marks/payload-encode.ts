@@ -1,4 +1,7 @@
-/** Encodes payloads, in the profile that payload.ts describes. The data come from our own app, so bad ones throw. */
+/**
+ * The encoder for canonical CBOR, in the profile that payload.ts describes. The data come from the local app, so
+ * invalid data throw.
+ */
 import { HearsayError } from '../base/errors.ts';
 import { keepNewest } from '../base/util/keep-newest.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
@@ -8,20 +11,22 @@ import { toHalf } from './payload-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-format.ts';
 import { MAX_SHARED_BYTES, Slab } from '../base/util/slab.ts';
 
-/** Size of the buffer that a writer reuses. Larger payloads are written into a lent one. */
+/** Size of the buffer that a writer reuses. Larger payloads are written into a pooled buffer. */
 const REUSED_BYTES = 32 * 1024;
 /** Longest text that is encoded without allocating, in UTF-16 units. */
 const SHORT_TEXT_UNITS = 4096;
-/** Characters of a key that an error shows. */
+/** The most characters of a key that an error shows. */
 const SHOWN_KEY_CHARACTERS = 40;
 const MAX_UINT64 = 2n ** 64n - 1n;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const encoder = new TextEncoder();
-/** Short keys in UTF-8: an app's objects have the same few. As many as decoding remembers. */
+/**
+ * A cache of short keys in UTF-8, since an app's objects repeat the same few. It is as large as the decoder's cache.
+ */
 const knownKeys = new Map<string, Uint8Array>();
 const MAX_KNOWN_KEYS = 64;
 const MAX_KNOWN_KEY_UNITS = 32;
-/** A UTF-16 unit takes up to three bytes. */
+/** The scratch buffer for short text. A UTF-16 unit takes up to three bytes. */
 const shortText = new Uint8Array(3 * SHORT_TEXT_UNITS);
 
 /**
@@ -49,15 +54,15 @@ const outgoing = new Slab();
 const published = new Slab();
 
 /**
- * Encodes a value to publish, behind `ahead` free bytes for its mark. They do not count against `maxBytes`. The memory
- * is lent: whoever has copied the result may give it back (lent-bytes.ts).
+ * Encodes a value to publish, after `headroom` free bytes for the rumor's header, which do not count against
+ * `maxBytes`. The result may be a pooled buffer: the caller that copies it may give it back (base/util/buffer-pool.ts).
  * @throws HearsayError as {@link encodePayload} does
  */
 export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: number): Uint8Array {
   return encodeWith(value, maxBytes, MAX_DEPTH, headroom, lentCopyOf);
 }
 
-/** @param take gets the result, valid until it returns. If it is lent, `take` may keep it */
+/** @param take receives the encoded bytes, which are valid until it returns. It may retain them only if `isLent` */
 function encodeWith(
   value: unknown,
   maxBytes: number,
@@ -68,7 +73,7 @@ function encodeWith(
   const writer = idleWriter ?? new Writer();
   idleWriter = undefined;
   const bytes = writer.encode(value, maxBytes, maxDepth, headroom, take);
-  // Not after an error, which leaves the writer in an undefined state.
+  // The writer is not reused after an error, which leaves it in an undefined state.
   idleWriter = writer;
   return bytes;
 }
@@ -81,7 +86,7 @@ function lentCopyOf(bytes: Uint8Array, isLent: boolean): Uint8Array {
   return copy;
 }
 
-/** Takes half the time of `slice`. */
+/** Copies the result out of the writer, in half the time of `slice`. */
 function copyOf(bytes: Uint8Array, isLent: boolean): Uint8Array {
   const copy = new Uint8Array(bytes.length);
   copy.set(bytes);
@@ -121,7 +126,7 @@ export function isPlain(value: object): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-/** A copy of data that {@link encodePayload} takes. */
+/** Deep-copies data that {@link encodePayload} accepts. */
 export function copyData(data: unknown): unknown {
   if (typeof data !== 'object' || data === null) return data;
   if (isBytes(data)) return new Uint8Array(data);
@@ -130,7 +135,7 @@ export function copyData(data: unknown): unknown {
   for (const key of Object.keys(data)) {
     const value = copyData((data as typeof copy)[key]);
     if (value === undefined) continue;
-    // An own key, even if Object.prototype has a setter of that name.
+    // Defines an own property, even if Object.prototype has a setter of that name.
     if (key in copy) Object.defineProperty(copy, key, { value, writable: true, enumerable: true, configurable: true });
     else copy[key] = value;
   }
@@ -143,13 +148,13 @@ class Writer {
   #view = this.#reused;
   #bytes = this.#reusedBytes;
   #length = 0;
-  /** Free bytes in front. */
+  /** The number of free bytes before the payload. */
   #headroom = 0;
   #maxBytes = 0;
   #maxDepth = 0;
   /** The containers around the current value. */
   readonly #ancestors: object[] = [];
-  /** The keys and indexes that lead to it. */
+  /** The keys and indexes that lead to the current value. */
   readonly #path: (string | number)[] = [];
 
   /** See {@link encodeWith}. */
@@ -274,9 +279,9 @@ class Writer {
     }
   }
 
-  /** The result is valid until the next call. */
+  /** Encodes text as UTF-8. The result is valid until the next call. */
   #utf8(text: string): Uint8Array {
-    // Checked before the work: text never has fewer bytes than UTF-16 units.
+    // Fails early, before encoding: text never has fewer bytes than UTF-16 units.
     if (text.length > this.#maxBytes - this.#length) this.#tooLarge(this.#length + text.length);
     const utf8 =
       text.length > SHORT_TEXT_UNITS
@@ -320,7 +325,7 @@ class Writer {
     }
   }
 
-  /** Makes room for more bytes. @returns where they begin */
+  /** Appends `bytes` uninitialised bytes, growing the buffer if needed. @returns their offset */
   #reserve(bytes: number): number {
     const at = this.#length;
     const needed = at + bytes;
@@ -336,7 +341,7 @@ class Writer {
     return at;
   }
 
-  /** We stop at the first byte too many, so the size is a lower bound. */
+  /** Encoding stops at the first byte too many, so the reported size is a lower bound. */
   #tooLarge(bytes: number): never {
     throw new HearsayError('HEARSAY_TOO_LARGE', {
       field: 'data',
@@ -366,7 +371,7 @@ interface Entry {
  */
 function compareEntries(a: Entry, b: Entry): number {
   if (a.utf8.length !== b.utf8.length) return a.utf8.length - b.utf8.length;
-  // Two keys of one object differ, and neither begins with the other if they are of one length.
+  // The loop ends: two keys of one object differ, and at equal length neither is a prefix of the other.
   let i = 0;
   while (a.key.charCodeAt(i) === b.key.charCodeAt(i)) i += 1;
   return a.key.codePointAt(i)! - b.key.codePointAt(i)!;

@@ -1,4 +1,4 @@
-/** Half-precision floats (IEEE 754 binary16), which Node 20 does not support. Pure. */
+/** Half-precision floats (IEEE 754 binary16), which Node 20 does not support. Sans-I/O. */
 
 const scratch = new DataView(new ArrayBuffer(4));
 
@@ -11,7 +11,7 @@ const LOST_BITS = 0x1fff;
 /** The exponent of a single is biased by 127, that of a half by 15. */
 const REBIAS = (127 - 15) << 10;
 
-/** The only NaN that we write and accept. */
+/** The canonical NaN: the only one that the codec writes and accepts. */
 export const HALF_NAN = 0x7e00;
 
 /** The 16 bits of the half that equals `value`, or `undefined` if there is none. Every NaN becomes {@link HALF_NAN}. */

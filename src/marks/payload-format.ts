@@ -1,4 +1,4 @@
-/** Constants of the payload format, for the encoder and the decoder. Pure. */
+/** Constants of the CBOR profile (RFC 8949), shared by the encoder and the decoder. Sans-I/O. */
 
 /** Containers may nest this deep. Our choice: far more than apps use, and safe for a recursive decoder. */
 export const MAX_DEPTH = 16;
@@ -15,5 +15,5 @@ export const MAJOR = {
   simple: 0xe0,
 } as const;
 
-/** First bytes of the simple values and floats that we support. */
+/** The initial bytes of the supported simple values and floats. */
 export const SIMPLE = { false: 0xf4, true: 0xf5, null: 0xf6, half: 0xf9, single: 0xfa, double: 0xfb } as const;

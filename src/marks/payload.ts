@@ -1,6 +1,6 @@
 /**
- * The payload codec: a strict profile of CBOR in which each value has exactly one encoding, so that equal data get
- * equal ids everywhere.
+ * The payload codec: canonical CBOR, a strict profile in which each value has exactly one encoding, so that equal data
+ * get equal ids everywhere.
  *
  * The profile is RFC 8949 section 4.2.1 (shortest heads, definite lengths, map keys sorted by their encoded bytes),
  * and:
@@ -14,8 +14,8 @@
  * - Containers nest at most 16 deep.
  *
  * Why not a library: cborg 6.1.5 writes most half-precision subnormals as singles and drops a leading U+FEFF when it
- * reads. Its strict mode accepts unsorted keys, overlong floats and unbounded depth. The tests compare our encoder with
- * it.
+ * reads. Its strict mode accepts unsorted keys, overlong floats and unbounded depth. The tests compare this encoder
+ * with cborg.
  */
 export { dataIn, decodePayload, viewBytes } from './payload-decode.ts';
 export type { DecodedPayload, PayloadReason } from './payload-decode.ts';

@@ -1,6 +1,7 @@
 /**
- * The bytes of a rumor: kind u8, length of the mark u8, the mark in UTF-8, and the rest is the payload.
- * All kinds share this layout, also future ones, so a rumor of an unknown kind can be kept for later code.
+ * The wire format of a rumor, and its content-derived id. The layout is: kind u8, length of the mark u8, the mark in
+ * UTF-8, then the payload. All kinds share it, including future ones, so a rumor of an unknown kind can be quarantined
+ * until an upgrade.
  *
  * Two rumors have the same id if their topic, mark and payload are the same: test/rules.md#same-data.
  */
@@ -15,9 +16,9 @@ import { keepNewest } from '../base/util/keep-newest.ts';
 import { TextCache } from './text-cache.ts';
 import { isMark, isName, MAX_NAME_BYTES } from './names.ts';
 
-/** The mark of pokes that carry a rumor to pass on. */
+/** The mark of pokes that hand a rumor to a proxy. */
 export const GOSSIP_RUMOR = 'gossip-rumor';
-/** The kinds that this code knows. */
+/** The kinds of rumors that this release can read. */
 export const KNOWN_KINDS: readonly number[] = [0];
 
 const MARK_LENGTH_AT = 1;
@@ -27,10 +28,10 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const known = new TextCache(decodeMark);
 
-/** `payload` is a view of `bytes`. Never change either. */
+/** A parsed rumor. `payload` is a view of `bytes`; neither may be modified. */
 export interface WireRumor {
   readonly bytes: Uint8Array;
-  /** 0 to 255. */
+  /** The rumor's first byte, 0 to 255. See {@link KNOWN_KINDS}. */
   readonly kind: number;
   readonly mark: Mark;
   readonly payload: Uint8Array;
@@ -39,14 +40,14 @@ export interface WireRumor {
 /** Why bytes are not a rumor. The names are stable: events and counters use them. */
 export type RumorFault = 'not-bytes' | 'truncated' | 'bad-mark' | 'too-large' | 'wrong-id';
 
-/** The last mark in UTF-8. Most apps send many messages of one kind. */
+/** A one-entry cache of the encoded mark, since most apps send many messages with the same mark. */
 let last: { readonly mark: Mark; readonly name: Uint8Array } = { mark: '', name: new Uint8Array(0) };
 
 export function encodeRumor(mark: Mark, payload: Uint8Array): WireRumor {
   return encodeRumorInPlace(mark, (headroom) => concat([new Uint8Array(headroom), payload]));
 }
 
-/** @param encode returns the payload behind that many free bytes, so that it need not be copied */
+/** Builds a rumor without copying its payload. @param encode returns the payload after `headroom` free bytes */
 export function encodeRumorInPlace(mark: Mark, encode: (headroom: number) => Uint8Array): WireRumor {
   if (last.mark !== mark) last = { mark, name: encoder.encode(mark) };
   const { name } = last;
@@ -59,7 +60,7 @@ export function encodeRumorInPlace(mark: Mark, encode: (headroom: number) => Uin
   return { bytes, kind: 0, mark, payload };
 }
 
-/** Reads what a peer sent. Never throws. @returns the rumor, or why the bytes are not one */
+/** Parses a peer's bytes. Never throws. @returns the rumor, or why the bytes are not one */
 export function parseRumor(bytes: Uint8Array, maxPayloadBytes: number): WireRumor | RumorFault {
   const kind = bytes[0];
   const markLength = bytes[MARK_LENGTH_AT];
@@ -69,7 +70,7 @@ export function parseRumor(bytes: Uint8Array, maxPayloadBytes: number): WireRumo
   return mark === undefined ? 'bad-mark' : { bytes, kind, mark, payload: bytes.subarray(MARK_AT + markLength) };
 }
 
-/** A rumor to pass on: how much further its receivers may pass it, u8, and the rumor. */
+/** Encodes a rumor for proxy passing: the remaining hops as a u8, then the rumor. */
 export function passedRumor(rumor: Uint8Array, hops: number): Uint8Array {
   const bytes = new Uint8Array(1 + rumor.length);
   bytes[0] = hops;
@@ -77,7 +78,7 @@ export function passedRumor(rumor: Uint8Array, hops: number): Uint8Array {
   return bytes;
 }
 
-/** Reads {@link passedRumor} back. Never throws. */
+/** Parses the output of {@link passedRumor}. Never throws. */
 export function parsePassed(
   data: unknown,
   maxPayloadBytes: number,
@@ -96,17 +97,17 @@ function decodeMark(utf8: Uint8Array): Mark | undefined {
   }
 }
 
-/** Separates these hashes from all other uses of SHA-256. */
+/** The domain-separation tag of rumor ids. */
 const DOMAIN = encoder.encode('hearsay/1 datum');
 
-/** Our choice: more topics, and more marks of one topic, than a typical node has. */
+/** The capacity of each level of the prefix cache. Our choice: more topics, and marks per topic, than is typical. */
 const MAX_KNOWN = 64;
 
-/** The bytes before the payload, by topic and mark. */
+/** A cache of the hashed bytes that precede the payload, by topic and mark. */
 const prefixes = new Map<string, Map<string, Uint8Array>>();
 
 /**
- * SHA-256 of the domain tag, the topic and the mark, each with its length, and the payload.
+ * Computes a rumor's id: SHA-256 of the domain tag, the topic and the mark, each with its length, and the payload.
  * @param topic 1 to 64 bytes of UTF-8.
  * @param mark 1 to 64 bytes of UTF-8. Check a peer's mark with `isMark` first.
  * @throws HearsayError `HEARSAY_BAD_DATA` for any other topic or mark.

@@ -1,13 +1,13 @@
-/** The saved form of the config that a user chose, which the wrapper and `node.me` both read. Pure. */
+/** The saved form of the gossip config that a user chose, which both the wrapper and `node.me` read. Sans-I/O. */
 import type { PeerId } from '../base/ids.ts';
 import { nextVersion } from '../base/register-crdt.ts';
 import type { Permissiveness, Registers, RegisterVersion } from '../base/register-crdt.ts';
 import { CONFIG_PATH } from './reserved-paths.ts';
 
-/** The key of the version vector of each field that is saved under {@link CONFIG_PATH}. */
+/** The key under which the version vectors of the fields in {@link CONFIG_PATH} are saved. */
 export const VERSIONS_KEY = '/~/gossip/versions';
 
-/** Reads the wrapper's `toSaved` back. If an older version has changed `hops` since, that change counts. */
+/** The inverse of the wrapper's `toSaved`. If a release without labels has changed `hops` since, that change wins. */
 export function fromSaved(saved: unknown): unknown {
   const { hopsBesideLabel, hops, ...rest } = Object(saved) as Readonly<Record<string, unknown>>;
   if (hopsBesideLabel === undefined) return saved;
@@ -15,13 +15,16 @@ export function fromSaved(saved: unknown): unknown {
   return chosen === null ? rest : { ...rest, hops: chosen };
 }
 
-/** From narrow to wide. A label, and a value of a later version, come before all of these. */
+/** Config values from least to most permissive. Labels, and values from newer releases, rank below all of these. */
 const BY_PERMISSIVENESS: readonly unknown[] = ['stem', true, false, 'mutuals', 'targets', 'pals', 'anybody'];
 
 export const configPermissiveness: Permissiveness = (_field, value) =>
   typeof value === 'number' ? value : BY_PERMISSIVENESS.indexOf(value);
 
-/** @param read gives a saved value of the app. A field without a version counts as this device's first write. */
+/**
+ * Reads the user's config as CRDT registers. A field without a version counts as this device's first write.
+ * @param read returns a saved value of the app
+ */
 export function choicesIn(read: (key: string) => unknown, our: PeerId): Registers {
   const versions = (read(VERSIONS_KEY) ?? {}) as Readonly<Record<string, RegisterVersion>>;
   const chosen = Object.entries(Object(fromSaved(read(CONFIG_PATH))) as object).filter(isConfigField);

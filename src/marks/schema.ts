@@ -9,7 +9,7 @@ import { oneLine } from './names.ts';
  */
 export type Check = (value: unknown) => unknown;
 
-/** Checks data and gives them a type. It must answer at once, not with a promise. */
+/** Validates data and gives them a type. It must be synchronous. */
 export type Schema = StandardSchemaV1 | Check;
 
 /** The type of the data that you publish: the schema's input. For a function, its return type. */
@@ -30,9 +30,9 @@ export type OutputOf<S> = S extends StandardSchemaV1
 export type Validated =
   { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: string };
 
-/** Our choice: a line of a log. */
+/** The longest reason for a failed validation. Our choice: one line of a log. */
 const MAX_REASON_CHARACTERS = 200;
-/** What `safeParse` of zod 3 and 4 throws if a check is asynchronous. */
+/** Matches the error that `safeParse` of zod 3 and 4 throws if a check is asynchronous. */
 const ASYNC_IN_ZOD = /encountered .*during synchronous parse/i;
 
 /** Whether `value` can serve as a schema. A function with `~standard`, as in arktype, is a Standard Schema. */
@@ -42,9 +42,9 @@ export function isSchema(value: unknown): value is Schema {
 
 /**
  * Runs a schema. If it throws, the value is invalid. The reason is the schema's first complaint with its path, in one
- * line of at most 200 characters. We add nothing of the value to it.
+ * line of at most 200 characters. hearsay adds no part of the value to it.
  * @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` if the schema answers with a promise. A peer's data can trigger this,
- *   so catch it when you check those.
+ *   so catch it when validating received data.
  */
 export function validate(schema: Schema, value: unknown): Validated {
   try {
@@ -53,7 +53,7 @@ export function validate(schema: Schema, value: unknown): Validated {
       return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : { ok: true, value: answer };
     // An unhandled rejection would end the process.
     Promise.resolve(answer).catch(() => undefined);
-    // When a check throws, zod tries again with a promise. Its own method throws the same again.
+    // When a check throws, zod retries asynchronously and returns a promise. `safeParse` rethrows the original error.
     if (isZod(schema)) schema.safeParse(value);
   } catch (error) {
     if (!ASYNC_IN_ZOD.test(messageOf(error))) return { ok: false, reason: reasonOf(messageOf(error)) };

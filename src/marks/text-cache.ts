@@ -1,17 +1,14 @@
 /**
- * A cache of decoded names. Without it, decoding and checking a mark of ten bytes takes longer than the rest of a
- * rumor. Pure.
+ * A direct-mapped cache of decoded UTF-8 strings. Without it, decoding and checking a mark of ten bytes takes longer
+ * than the rest of a rumor. Sans-I/O.
  */
 
-/** A power of two. Our choice: several times the marks and keys of a typical app. */
+/** The number of slots, a power of two. Our choice: several times the marks and keys of a typical app. */
 const SLOTS = 64;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
-/**
- * Reads short texts and remembers the last one of each slot. A peer that provokes collisions only makes us decode
- * again.
- */
+/** Decodes short strings, and caches the last one of each slot. A peer that provokes collisions only causes misses. */
 export class TextCache {
   readonly #decode: (utf8: Uint8Array) => string | undefined;
   readonly #known: ({ readonly utf8: Uint8Array; readonly text: string } | undefined)[] = new Array<undefined>(
@@ -23,7 +20,7 @@ export class TextCache {
     this.#decode = decode;
   }
 
-  /** Reads `length` bytes from `at`, which must exist. */
+  /** Decodes `length` bytes at offset `at`, which must be within `bytes`. */
   read(bytes: Uint8Array, at: number, length: number): string | undefined {
     const slot = slotOf(bytes, at, length);
     const known = this.#known[slot];
@@ -43,7 +40,7 @@ function slotOf(bytes: Uint8Array, at: number, length: number): number {
   return (key ^ (key >>> 15)) & (SLOTS - 1);
 }
 
-/** Whether `bytes` has `part` at that place. */
+/** Whether `bytes` contains `part` at offset `at`. */
 export function isAt(part: Uint8Array, bytes: Uint8Array, at: number): boolean {
   for (let i = 0; i < part.length; i += 1) if (part[i] !== bytes[at + i]) return false;
   return true;

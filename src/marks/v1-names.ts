@@ -1,11 +1,11 @@
 /**
- * What to call somebody for nodes of the first version. Those refuse every character that their engine does not know,
- * and joiners, which belong to many names. Pure, and the same on every engine.
+ * Reduces display names to characters that nodes of group protocol v1 accept. Those nodes reject every character that
+ * their engine does not know, and also joiners, which occur in many names. The result is the same on every engine.
  */
 
 /**
- * The visible characters of Unicode 10, which is older than any engine that runs hearsay. Pairs in base 36: how far a
- * range begins from the end of the last one, and how far it goes.
+ * The visible characters of Unicode 10, which predates every engine that runs hearsay. Each range is a pair in base 36:
+ * its distance from the end of the previous range, and the distance from its first to its last code point.
  */
 const RANGES: string = [
   'w-2m y-c 2-jt 3-5 5-6 2 2-j 2-b0 2-11 3-6 2-12 2-1 3-2 2-1i 9-q 6-4 i-l 3-5a 2-1b 3-1m 3-2s f-1m 6-19 3-e 2-r ',
@@ -26,15 +26,14 @@ const RANGES: string = [
   '2b-b 5-1a 2-c 4-r l-n 15 g-m 17e-wye 16-378 c-65 3-4g1 f-5rk 2e8-f1',
 ].join('');
 
-/** What would be left of an emoji whose first part is gone: its colour, or how it is drawn. */
+/** Variation selectors, keycaps and skin tones, which must be dropped together with the emoji that they modify. */
 const EMOJI_MODIFIER = /[\ufe0e\ufe0f\u20e3\u{1f3fb}-\u{1f3ff}]/u;
-/** First and last character of each range, one after the other. */
+/** The first and last code point of each range, as one sorted list. Decoded on first use. */
 let known: readonly number[] | undefined;
 
 /**
- * @param name of a person
- * @param fallback if nothing is left of it
- * @returns the same name if old nodes take it
+ * Strips from a display name the characters that v1 nodes reject. A name that they accept is returned unchanged.
+ * @param fallback the result if no character is left
  */
 export function v1NameOf(name: string, fallback: string): string {
   let plain = '';
@@ -59,7 +58,7 @@ function isKnown(point: number): boolean {
     if (known[middle]! < point) low = middle + 1;
     else high = middle;
   }
-  // It is the last one of a range or inside of it, or it is the first one.
+  // An odd index means that the code point is inside a range or at its end. Otherwise it must be a range's start.
   return low % 2 === 1 || known[low] === point;
 }
 
