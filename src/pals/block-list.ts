@@ -1,17 +1,20 @@
-/** The devices that our user has blocked, among the saved values of the pals agent. Peers are never told of a block. */
+/**
+ * The block list: the devices that the user has blocked, as saved values of the pals agent. Peers are never told of a
+ * block.
+ */
 import { forget, refuse, save } from '../base/agent.ts';
 import type { Bowl, Effect } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 
 const PREFIX = '/blocked/';
-/** Our choice: the default of `limits.maxPals`. */
+/** The most blocked devices. Our choice: the default of `limits.maxPals`. */
 export const MAX_BLOCKED = 10_000;
 
 export function isBlockedIn(saved: Bowl['saved'], device: PeerId): boolean {
   return saved.has(PREFIX + device);
 }
 
-/** Sorted. */
+/** All blocked devices, sorted. */
 export function blockedIn(saved: Bowl['saved']): readonly PeerId[] {
   const keys = [...saved.keys()].filter((key) => key.startsWith(PREFIX));
   return keys.map((key) => key.slice(PREFIX.length) as PeerId).sort();

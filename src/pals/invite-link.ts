@@ -1,12 +1,12 @@
 /**
- * Invites: links with the inviter's id and addresses, and a secret token.
+ * The format of invite links: a signed record of the inviter's id and addresses, and a secret bearer token.
  *
  *     hearsay:invite?v=1&i=<base64url of an Ed25519 signature of 64 bytes and the body>
  *
- * The body is a payload (see marks/payload.ts) with addresses, expiresMs, inviter (the public key), token, and perhaps
- * the inviter's name. From version 2 on, it says what the link is for. Nodes of the first version tell their users to
- * update, before such a link is used up. Base64url has only letters, digits, `-` and `_`, so chat programs do not break
- * the link. Anybody who reads the link can redeem it, so it is a secret until used.
+ * The body is canonical CBOR (marks/payload.ts) with addresses, expiresMs, inviter (the public key), token, and
+ * optionally the inviter's name. From link version 2 on, it also states the link's purpose. Nodes that read only
+ * version 1 tell their users to update, without using up the link. Base64url has only letters, digits, `-` and `_`, so
+ * chat programs do not break the link. Anybody who reads the link can redeem it, so it is a secret until used.
  */
 import { Buffer } from '#platform';
 import * as z from 'zod/mini';
@@ -22,12 +22,14 @@ import type { Identity } from '../transport/identity.ts';
 import { TOKEN_BYTES } from './messages.ts';
 import { findLinks } from './pasted-link.ts';
 
-/** The same as in an address record. */
+/** The most addresses in an invite: the same limit as in an address record. */
 const MAX_INVITE_ADDRESSES = 8;
 /** How long an invite is valid by default. Our choice. */
 export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 
-/** What a link of version 2 can be for. `guest`: a group, without friendship. `any-member`: see `groups/links`. */
+/**
+ * The purposes of a version 2 link. `guest`: a group, without friendship. `any-member`: see groups/invites/any-member.
+ */
 const PURPOSES = ['group', 'group-v3', 'device', 'guest', 'any-member'] as const;
 export type InvitePurpose = (typeof PURPOSES)[number];
 const VERSION = 2;
@@ -41,18 +43,18 @@ export interface Invite {
   readonly addresses: readonly string[];
   /** 16 random bytes. */
   readonly token: Uint8Array;
-  /** Ms since 1970. */
+  /** The expiry time, in ms since 1970. */
   readonly expiresMs: number;
-  /** What the inviter wants to be called, 1 to 64 bytes. Nobody checks it. */
+  /** The inviter's self-chosen display name, 1 to 64 bytes. It proves nothing. */
   readonly name?: string | undefined;
-  /** It leads into a group, and makes no friends. */
+  /** The link admits to a group without creating a friendship. */
   readonly isGuest?: true;
   /** Set if any member of a group can honour the link. `groups/invites/any-member/link-format.ts` reads it. */
   readonly group?: unknown;
 }
 
 const body = z.object({
-  // A later version may have other forms of addresses.
+  // Unknown forms of addresses are skipped, since a newer release may add some.
   addresses: z
     .pipe(
       z.array(z.string()).check(z.maxLength(MAX_INVITE_ADDRESSES)),
@@ -62,7 +64,7 @@ const body = z.object({
   expiresMs: z.int().check(z.minimum(0), z.maximum(MAX_DATE_MS)),
   inviter: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === 32)),
   token: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === TOKEN_BYTES)),
-  // It stands in error messages. Without it, the link is as good.
+  // The name appears in error messages, so an unsafe one is dropped. The link works without it.
   name: orElse(z.optional(z.string().check(z.refine(isPersonName))), undefined),
   for: z.optional(z.string()),
   group: z.optional(z.custom()),
@@ -70,9 +72,9 @@ const body = z.object({
 
 export interface InviteContent extends Pick<Invite, 'token' | 'expiresMs' | 'name' | 'group'> {
   readonly identity: Identity;
-  /** Best first. The invite has the first eight that can be dialled, so not 0.0.0.0 or port 0. */
+  /** The inviter's addresses, best first. The invite takes the first eight dialable ones, so not 0.0.0.0 or port 0. */
   readonly addresses: readonly string[];
-  /** Without it, nodes of the first version can use the link, too. */
+  /** The link's purpose. Without one, the link has version 1, which every release can redeem. */
   readonly for?: InvitePurpose | undefined;
 }
 
@@ -115,7 +117,7 @@ function domainOf(version: number, signed: Uint8Array): Uint8Array {
 
 /**
  * Reads the first whole link in a pasted text, such as a mail, a chat message or the address of a page.
- * @param wanted to read a link for a device of our own. By default, it is for friends
+ * @param wanted `device` to expect a link that adds one of the user's own devices. By default, such links are refused
  * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`
  */
 export function parseInvite(link: string, nowMs: number, wanted?: 'device'): Invite {
@@ -162,11 +164,11 @@ function readSigned(link: unknown): z.infer<typeof body> {
 
 /** @returns `undefined` unless the text is exactly a signature and the body that it signs */
 function verified(version: number, text: string): z.infer<typeof body> | undefined {
-  const bytes = Buffer.from(text, 'base64'); // Reads base64url, too.
+  const bytes = Buffer.from(text, 'base64'); // This decoder also accepts base64url.
   const signed = bytes.subarray(SIGNATURE_BYTES);
   const decoded = decodePayload(signed);
   const read = body.safeParse(decoded.ok ? decoded.value : undefined);
-  // Base64 can write the same bytes in two ways. We accept only one, so that any change to a link is noticed.
+  // Base64 has several spellings of the same bytes. Only one is accepted, so that any change to a link is detected.
   const isIntact =
     read.success &&
     base64url(bytes) === text &&
@@ -174,12 +176,12 @@ function verified(version: number, text: string): z.infer<typeof body> | undefin
   return isIntact ? read.data : undefined;
 }
 
-/** Browsers' Buffer does not write it. */
+/** Encodes base64url by hand, since the browser's Buffer substitute lacks that encoding. */
 function base64url(bytes: Buffer): string {
   return bytes.toString('base64').replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/** Never shows the link, which may still be valid. */
+/** Creates the error for a bad link. It never includes the link, which may still be valid. */
 function bad(message: string): HearsayError {
   return new HearsayError('HEARSAY_BAD_INVITE', { field: 'link', message });
 }

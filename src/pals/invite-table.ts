@@ -1,6 +1,6 @@
 /**
- * All our invites: for friends, for groups, and for devices of our own. The pals agent saves them by the hashes of
- * their tokens, so nobody can use one with a copy of the disk. Pure.
+ * The table of this node's invites: for friends, for groups, and for the user's own devices. The pals agent saves them
+ * under the hashes of their tokens, so a copy of the disk does not let anybody redeem one. Sans-I/O.
  */
 import { forget, save } from '../base/agent.ts';
 import type { Effect } from '../base/agent.ts';
@@ -11,43 +11,45 @@ import type { PeerId } from '../base/ids.ts';
 export type TokenRefusal = 'bad-invite' | 'invite-used' | 'invite-expired';
 
 export interface SavedInvite {
-  /** Our name for the group that it also leads to. `null`: we have left it since. */
+  /** The local name of the group to which the invite admits. `null` if this node has since left that group. */
   readonly group?: string | null | undefined;
-  /** It lets in a device of our own. */
+  /** The invite links another of the user's own devices. */
   readonly isOwn?: boolean | undefined;
-  /** It makes no friends. */
+  /** The invite admits to a group without creating a friendship. */
   readonly isGuest?: boolean | undefined;
-  /** The hash of its token, if any member can honour it. Then the group decides, and this entry only mirrors that. */
+  /**
+   * The token's hash, if any member can honour the invite. The group's state then decides, and this entry mirrors it.
+   */
   readonly link?: string | undefined;
   readonly expiresMs: number;
-  /** How many may use it. */
+  /** The number of people who may redeem the invite. */
   readonly people: number;
-  /** Those who did. Each may come again, if something went wrong. */
+  /** The peers that have redeemed the invite. Each may redeem it again, in case the first attempt failed. */
   readonly by: readonly PeerId[];
-  /** Those who came again. */
+  /** The peers that have redeemed the invite more than once. */
   readonly again?: readonly PeerId[] | undefined;
 }
 
-/** Invites that have all of this. */
+/** Selects the invites that match all given fields. */
 export interface InviteFilter {
   readonly token?: Uint8Array | undefined;
   readonly group?: string | undefined;
-  /** One of these peers has used it. */
+  /** Matches invites that one of these peers has redeemed. */
   readonly by?: readonly PeerId[] | undefined;
 }
 
-/** The form of the first versions, for friends alone. */
+/** The saved form that early releases wrote, for single-use invites of friends. */
 interface LegacyInvite {
   readonly expiresMs: number;
   readonly used: boolean;
 }
 
-/** People for one invite. As many as one person may let into a group. */
+/** The most people for one invite: as many as one person may admit to a group. */
 export const MAX_PEOPLE = 32;
 const PREFIX = '/invite/';
 /**
- * Our choice: a program that prints an invite at each start can start a thousand times before the first one stops
- * working.
+ * The most invites in the table. Our choice: a program that prints an invite at each start can start a thousand times
+ * before the first one stops working.
  */
 const MAX_INVITES = 1_000;
 const DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/1 invite token');
@@ -56,13 +58,16 @@ export function tokenHash(token: Uint8Array): string {
   return primitives().sha256HexOf(DOMAIN, token);
 }
 
-/** Another hash, by which members remember the link that let them in. Earlier versions of an inviter had it, too. */
+/**
+ * A second hash of the token, by which members remember the link that admitted them. Early releases also used it as the
+ * inviter's key for group invites.
+ */
 export function memberHash(token: Uint8Array): string {
   const text = `hearsay/1 group invite ${readHex(token, 0, token.length)}`;
   return primitives().sha256Hex(new TextEncoder().encode(text)).slice(0, 32);
 }
 
-/** All invites by their keys, also used and expired ones. */
+/** All invites by key, including used and expired ones. */
 export function invitesIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, SavedInvite> {
   return new Map(
     [...saved.keys()].filter((key) => key.startsWith(PREFIX)).map((key) => [key, readInvite(saved.get(key))]),
@@ -85,8 +90,8 @@ function readInvite(saved: unknown): SavedInvite {
 }
 
 /**
- * Adds invites, by their hashes. Past {@link MAX_INVITES}, those that expire first go. Used and expired ones stay until
- * then, so that a peer that comes too late learns why it fails.
+ * Adds invites, keyed by token hash. Past {@link MAX_INVITES}, those that expire first are evicted. Used and expired
+ * invites stay until then, so that a late peer learns why it fails.
  */
 export function addInvites(
   saved: ReadonlyMap<string, unknown>,
@@ -100,7 +105,7 @@ export function addInvites(
   ];
 }
 
-/** Why the peer cannot use it. */
+/** Why the peer cannot redeem the invite, or `undefined` if it can. */
 export function refusalOf(invite: SavedInvite | undefined, peer: PeerId, nowMs: number): TokenRefusal | undefined {
   if (invite === undefined || invite.link !== undefined) return 'bad-invite';
   if (invite.by.includes(peer)) return undefined;
@@ -108,7 +113,7 @@ export function refusalOf(invite: SavedInvite | undefined, peer: PeerId, nowMs: 
   return invite.expiresMs <= nowMs ? 'invite-expired' : undefined;
 }
 
-/** Notes that the peer uses it. Doing it again takes no other place. */
+/** Records a redemption. A repeated redemption by the same peer does not consume another use. */
 export function useInvite(
   saved: ReadonlyMap<string, unknown>,
   token: Uint8Array,
@@ -125,9 +130,9 @@ export function useInvite(
 }
 
 /**
- * Ends some invites.
- * @param isLeft We have left their group, and another one may have its name now. Whoever comes learns that. Otherwise
- *   we take them back, and know them no more.
+ * Ends the invites that match the filter.
+ * @param isLeft this node has left their group, whose name may now be reused. The invites stay, so that redeemers learn
+ *   this. Otherwise they are revoked and deleted
  */
 export function endInvites(
   saved: ReadonlyMap<string, unknown>,

@@ -1,4 +1,4 @@
-/** Makes invites and uses those of friends, on top of the pals agent. For `node.pals` and groups. */
+/** Creates, revokes and redeems invites, on top of the pals agent. Used by `node.pals` and by groups. */
 import { defer, filter, firstValueFrom, ignoreElements, map, merge, Observable, takeUntil, throwIfEmpty } from 'rxjs';
 import { systemClock } from '../base/clock.ts';
 import { primitives } from '../base/crypto/index.ts';
@@ -22,9 +22,9 @@ import type { PalsPort } from './pals-port.ts';
 /** The parts of the node that invites need. */
 export interface InvitePort {
   readonly identity: Identity;
-  /** What our user wants to be called. Invites show it. */
+  /** The user's display name, which invites include. */
   name?(): string | undefined;
-  /** Ms since 1970. */
+  /** Wall clock, ms since 1970. */
   now(): number;
   /** Where others can dial this node, best first. May wait for the first address. */
   addresses(): Promise<readonly string[]>;
@@ -39,19 +39,19 @@ export interface InvitePort {
   barrier(peer: PeerId): Promise<void>;
 }
 
-/** Our choice: as long as a gesture is retried. */
+/** The longest lifetime of an invite. Our choice: as long as a gesture is retransmitted. */
 const MAX_INVITE_LIFE_MS = RETRY_FOR_MS;
 
-/** In place of an invite that is not in the table. */
+/** Stands in for an invite that is not in the table. */
 const NONE: SavedInvite = { expiresMs: 0, people: 0, by: [] };
 
 export interface InviteOptions {
   /**
-   * How many people can use the link, 1 to 32. Each takes one place, also by opening it twice.
+   * How many people can use the link, 1 to 32. Opening it twice counts as one use.
    * @defaultValue 1
    */
   readonly people?: number | undefined;
-  /** How long it is valid, 1 ms to 30 days. @defaultValue 7 days */
+  /** How long the link is valid, 1 ms to 30 days. @defaultValue 7 days */
   readonly ttlMs?: number | undefined;
 }
 
@@ -59,9 +59,9 @@ export class Invites {
   readonly #app: PalsPort;
   readonly port: InvitePort;
   readonly #limits: NodeLimits;
-  /** Set by the node's groups, which have to end a link that any member can honour before the table forgets it. */
+  /** A hook for groups, which must revoke a link that any member can honour before the table deletes it. */
   beforeRevoke: ((which: InviteFilter) => Promise<void> | undefined) | undefined;
-  /** Set by the node's groups: whether our user has lost the right to invite people to that group. */
+  /** A hook for groups: whether the user has lost the right to invite people to a group. */
   isBarred: ((group: string) => boolean) | undefined;
 
   constructor(app: PalsPort, port: InvitePort, limits: NodeLimits) {
@@ -70,17 +70,17 @@ export class Invites {
     this.#limits = limits;
   }
 
-  /** All that we made, also used and expired ones. */
+  /** All invites of this node, including used and expired ones. */
   get all(): readonly SavedInvite[] {
     return this.#app.peek('/invites') as readonly SavedInvite[];
   }
 
-  /** @param token in hex */
+  /** Looks an invite up by its token, in hex. */
   of(token: string): SavedInvite | undefined {
     return this.#app.peek(`/invite/${token}`) as SavedInvite | undefined;
   }
 
-  /** @returns the link. See `node.pals.invite` */
+  /** Creates and saves an invite, as `node.pals.invite` describes. @returns its link */
   async make(
     options: InviteOptions & Pick<SavedInvite, 'group' | 'isOwn'> & { readonly for?: InvitePurpose | undefined },
   ): Promise<string> {
@@ -95,7 +95,7 @@ export class Invites {
     return link;
   }
 
-  /** Writes a link. By default, it leads to this node. */
+  /** Encodes and signs a link, without saving an invite. By default, the link has this node's addresses. */
   async write(
     link: Pick<InviteContent, 'token' | 'expiresMs' | 'for' | 'group'> & Partial<Pick<InviteContent, 'addresses'>>,
   ): Promise<string> {
@@ -104,12 +104,12 @@ export class Invites {
     return createInvite({ identity, name: this.port.name?.(), ...link, addresses });
   }
 
-  /** @param invites by the hashes of their tokens */
+  /** Saves invites, keyed by the hashes of their tokens. */
   add(invites: Readonly<Record<string, SavedInvite>>): Promise<void> {
     return this.command({ type: 'invite', invites });
   }
 
-  /** See `node.pals.placesLeft`. */
+  /** The remaining uses of a link. See `node.pals.placesLeft`. */
   placesLeft(link: string): number {
     const token = this.#ownToken(link);
     const { people, by, expiresMs, group, isOwn }: SavedInvite = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
@@ -117,14 +117,14 @@ export class Invites {
     return expiresMs > this.port.now() ? Math.max(0, people - by.length) : 0;
   }
 
-  /** See `node.pals.uninvite`. @param others the invites to take back without a link */
+  /** Revokes invites, as `node.pals.uninvite` describes. @param others selects the invites if `link` is `undefined` */
   async revoke(link: string | undefined, others: InviteFilter = {}): Promise<void> {
     const which = link === undefined ? others : { token: this.#ownToken(link) };
     await this.beforeRevoke?.(which);
     await this.#end(which, false);
   }
 
-  /** The invites to this group lead nowhere from now on. */
+  /** Invalidates the invites to a group that this node has left. */
   leave(group: string): Promise<void> {
     return this.#end({ group }, true);
   }
@@ -133,7 +133,9 @@ export class Invites {
     return this.command({ type: 'end', which, isLeft });
   }
 
-  /** @returns the token @throws HearsayError `HEARSAY_BAD_INVITE` for the link of another node */
+  /**
+   * Returns the token of a link that this node made. @throws HearsayError `HEARSAY_BAD_INVITE` for another node's link
+   */
   #ownToken(link: string): Uint8Array {
     const { inviter, token } = parseInvite(link, 0);
     if (inviter === this.port.identity.id) return token;
@@ -143,7 +145,7 @@ export class Invites {
     });
   }
 
-  /** See `node.pals.redeem`. @param isForGroup the caller joins the group, so the link may be for guests */
+  /** Implements `node.pals.redeem`. @param isForGroup the caller joins the group, so a guest link is acceptable */
   async redeem(link: string, isForGroup = false): Promise<PeerId> {
     const { inviter, addresses, token, isGuest = false, group } = parseInvite(link, this.port.now());
     if ((isGuest && !isForGroup) || group !== undefined)
@@ -182,8 +184,8 @@ export class Invites {
   }
 
   /**
-   * Waits for the inviter. The host answers each poke within `pokeTimeoutMs`. We allow the same again for events that
-   * are queued before ours.
+   * Waits for the inviter's first response. The host answers each poke within `pokeTimeoutMs`, and the deadline allows
+   * as much again for events that are queued ahead.
    */
   #first<T>(source: Observable<T>, message: string): Promise<T> {
     const boundMs = 2 * this.#limits.pokeTimeoutMs;
@@ -195,7 +197,7 @@ export class Invites {
     return firstValueFrom(source.pipe(takeUntil(deadline$), throwIfEmpty(ended)));
   }
 
-  /** For the friend graph, too. */
+  /** Sends a command to the pals agent. `PalsHandle` also uses this for changes of the friend graph. */
   command(command: PalsCommand): Promise<void> {
     return commandPals(this.#app, command, this.#limits);
   }
@@ -206,7 +208,7 @@ export function expectCount(field: string, value: unknown, max: number): void {
   expect(Number.isSafeInteger(value) && (value as number) >= 1 && (value as number) <= max, field, rule, value);
 }
 
-/** What each refusal of an inviter means. */
+/** The error code and message for each refusal by an inviter. */
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   'bad-invite': [
     'HEARSAY_BAD_INVITE',
@@ -217,9 +219,9 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   unreachable: ['HEARSAY_UNREACHABLE', 'The inviter did not answer. Try again when their node is online.'],
 };
 
-/** @param more what else it may mean */
+/** Converts an inviter's refusal to an error. @param more additional or overriding entries for {@link REFUSALS} */
 export function refusalError(reason: string, more: typeof REFUSALS = {}): HearsayError {
-  // A Map, because an inviter's reason may be `constructor`.
+  // This is a Map, because an inviter's reason may be `constructor`.
   const known = new Map(Object.entries({ ...REFUSALS, ...more }));
   const [code, message] = known.get(reason) ?? ['HEARSAY_REFUSED', `The inviter refused: ${reason}.`];
   return new HearsayError(code, { field: 'link', message, value: reason });

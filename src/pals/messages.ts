@@ -1,6 +1,6 @@
 /**
  * The messages that the pals agent receives, with their schemas: gestures, hellos and redemptions from peers, and
- * commands from our own process.
+ * commands from the local process.
  */
 import * as z from 'zod/mini';
 import { isPeerId } from '../base/ids.ts';
@@ -20,26 +20,26 @@ export const EFFECT = 'pals-effect';
 /** The mark of facts on `/redeems`, whose data are a {@link RedeemAnswer}. */
 export const REDEEM_ANSWER = 'pals-redeem-answer';
 
-/** Length of the token in an invite. Nobody can guess 128 bits. */
+/** The length of an invite's token: 128 bits, which cannot be guessed. */
 export const TOKEN_BYTES = 16;
 
-/** The inviter's answer when we redeemed an invite. */
+/** The inviter's answer to this node's redemption. */
 export interface RedeemAnswer {
   readonly peer: PeerId;
   /** The hash of the token, to tell several redemptions apart. */
   readonly hash: string;
-  /** The reason, or `null` if the inviter accepted. */
+  /** The reason for a refusal, or `null` if the inviter accepted. */
   readonly refused: string | null;
 }
 
 export type PalsCommand =
   | { readonly type: 'meet' | 'part'; readonly peer: PeerId; readonly lists: readonly string[] }
   | { readonly type: 'block' | 'unblock'; readonly devices: readonly PeerId[] }
-  /** Drops the people who have these devices. */
+  /** Drops all devices of the people who own these devices. */
   | { readonly type: 'unfriend'; readonly devices: readonly PeerId[] }
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
-  /** See `endInvites`. */
+  /** Revokes or invalidates invites. See `endInvites` in invite-table.ts. */
   | { readonly type: 'end'; readonly which: InviteFilter; readonly isLeft: boolean }
   | { readonly type: 'redeem' | 'redeem-as-guest'; readonly peer: PeerId; readonly token: Uint8Array };
 
@@ -56,7 +56,7 @@ const hello = z.object({
   held: z.nullable(natural),
 }) satisfies z.ZodMiniType<Hello, unknown>;
 const redeem = z.object({ token });
-/** Not `z.record`, which no other schema of a page needs: 0.7 KB with gzip. */
+/** Avoids `z.record`, which no other schema of a page needs, and which costs 0.7 KB with gzip. */
 const invites = z.custom<Record<string, SavedInvite>>((value) => typeof value === 'object' && value !== null);
 const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal(['meet', 'part']), peer, lists }),

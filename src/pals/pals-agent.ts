@@ -1,6 +1,7 @@
 /**
- * The agent `pals`, which runs the friend graph on every node. Peers reach it with pokes only: gestures, hellos and
- * redemptions. Agents of our own node can also watch it and read from it.
+ * The `pals` agent, after Urbit's `%pals`, which runs the friend graph on every node. Peers reach it only with pokes:
+ * gestures, hellos and redemptions. Local agents can also watch it and peek into it. The wire format is in
+ * docs/protocol/friends.md.
  */
 import { Buffer } from '#platform';
 import { fact, leave, poke, refuse, wait, watch } from '../base/agent.ts';
@@ -35,22 +36,22 @@ export interface PalsAgentOptions {
   readonly incarnation: string;
   readonly random: Random;
   readonly limits: NodeLimits;
-  /** All devices of whoever has that one. */
+  /** Returns all devices of the person who owns a device. */
   readonly devicesOf?: (peer: PeerId) => readonly PeerId[];
 }
 
 const LINKS = '/links';
-/** How long to wait before we watch the node's links again. They refuse a watch only if the node is overloaded. */
+/** The delay before watching the `links` agent again. It refuses a watch only if the node is overloaded. */
 const LINKS_RETRY_MS = 60_000;
-/** Reasons that mean that the inviter did not get our poke. */
+/** The refusal reasons that mean that the inviter did not process the poke. */
 const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
 
 /**
  * The agent, one per node.
  *
- * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>`,
- * `/lists`, `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, a map from peer to boolean from
- * `/receipts`, our invites from `/invites`, and one of them from `/invite/<token in hex>`.
+ * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>`, `/lists`,
+ * `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, a map from peer to boolean from `/receipts`, this
+ * node's invites from `/invites`, and one of them from `/invite/<token in hex>`.
  */
 export class PalsAgent implements Agent {
   readonly open: Required<Agent>['open'] = { pokes: [GESTURE, HELLO, REDEEM] };
@@ -151,7 +152,7 @@ export class PalsAgent implements Agent {
   }
 
   /**
-   * The effects of an event were lost. So the core starts again from its saved records, and learns again which links
+   * A failed event has lost its effects. So the core is rebuilt from its saved records, and learns again which links
    * are open.
    */
   onFail(_error: Error, bowl: Bowl): readonly Effect[] {
@@ -187,8 +188,8 @@ export class PalsAgent implements Agent {
   }
 
   /**
-   * Adds the inviter and sends it the token. The wire notes whether we had added the inviter before: if it refuses, we
-   * drop only a new one.
+   * Adds the inviter and sends it the token. The wire records whether the inviter was already a pal: after a refusal,
+   * only a newly added one is dropped again.
    */
   #redeem(inviter: PeerId, token: Uint8Array, bowl: Bowl): readonly Effect[] {
     if (inviter === bowl.our) return [refuse('bad-invite')];
@@ -205,12 +206,12 @@ export class PalsAgent implements Agent {
     return [...parted, fact(['/redeems'], REDEEM_ANSWER, answer)];
   }
 
-  /** A peer redeems our invite. One event notes that and adds the peer, so both happen or neither. */
+  /** Handles a peer's redemption. One event records it and adds the peer, so the two are atomic. */
   #onRedeem(token: Uint8Array, bowl: Bowl): readonly Effect[] {
     const { our, src, saved, now } = bowl;
     if (src === our) return [refuse('self')];
     const { by = [], isGuest = false } = inviteOf(saved, token) ?? {};
-    // We have dropped them since.
+    // A peer that was dropped after its redemption cannot come back with the same invite.
     if (by.includes(src) && !isGuest && !this.#graph(bowl).friends.isAdded(src)) return [refuse('invite-used')];
     const used = useInvite(saved, token, src, now);
     if (typeof used === 'string') return [refuse(used)];
@@ -236,7 +237,7 @@ export class PalsAgent implements Agent {
     }
   }
 
-  /** The core of this run. The first event after a start makes it from the saved records. */
+  /** Returns the state machine of this run. The first event after a start builds it from the saved records. */
   #graph(bowl: Bowl): PalsCore {
     if (this.#core === undefined || this.#run !== bowl.run) {
       const { incarnation, random, limits, devicesOf } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * Translates between the friend graph and the pals agent: its effects, and its records, which are saved under one key
- * per peer.
+ * Maps the effects of the friend graph's state machine to agent effects, and loads its records, which are saved under
+ * one key per peer.
  */
 import { fact, forget, poke, refuse, save, wait } from '../base/agent.ts';
 import type { Effect } from '../base/agent.ts';

@@ -10,11 +10,11 @@ import type { PalsEvent } from './core/types.ts';
 import type { InviteOptions, Invites } from './invites.ts';
 import type { PalsPort } from './pals-port.ts';
 
-/** A friend with all devices. */
+/** A friend: one person, with all their devices. */
 export interface Friend {
-  /** Of one of the devices, the same at each call. */
+  /** The id of one of the friend's devices, the same at each call. */
   readonly id: PeerId;
-  /** What the friend is called in a group that is open here. */
+  /** The friend's display name in a group that is open on this node. */
   readonly name: string | undefined;
   readonly devices: readonly PeerId[];
   /** Your labels for this friend. */
@@ -28,16 +28,16 @@ export interface BlockChange {
   readonly devices: readonly PeerId[];
 }
 
-/** What the rest of the node knows of friends. */
+/** Lookups from devices to people, which the rest of the node provides. */
 export interface PeopleLookup {
-  /** All devices of whoever has this one, as that person signed it. */
+  /** All devices of the person who owns `peer`, according to that person's signed statements. */
   devicesOf(peer: PeerId): readonly PeerId[];
-  /** The devices of a friend who has removed the first one, whose id still names the person. */
+  /** The remaining devices of a friend who has removed their first device, whose id still identifies the person. */
   heirsOf?(person: PeerId): readonly PeerId[];
-  /** Whether it is another device of our own user. */
+  /** Whether `peer` is another of the user's own devices. */
   isOurs(peer: PeerId): boolean;
   nameOf(peer: PeerId): string | undefined;
-  /** A block or a label has changed, and is saved. @param block whom our user has just blocked or unblocked */
+  /** Called once a change of blocks or labels is saved. @param block the devices that were just blocked or unblocked */
   trustChanged?(block?: BlockChange): void;
 }
 
@@ -70,8 +70,8 @@ export class PalsHandle {
     this.#invites = invites;
     this.#known = known;
     const once$ = merge(app.watch('/targets'), app.watch('/leeches')).pipe(map(({ data }) => data as PalsEvent));
-    // The agent ends its watches when it reloads after a failed write. Once the node has closed, it refuses new ones.
-    // The `repeat` of RxJS would add its schedulers to every page.
+    // The agent ends its watches when it reloads after a failed write. Once the node has closed, it refuses new
+    // watches. The `repeat` of RxJS would add its schedulers to every page.
     const again$ = new Observable<PalsEvent>((subscriber) => {
       const next = (change: PalsEvent): void => subscriber.next(change);
       const watch = (): void =>
@@ -83,12 +83,11 @@ export class PalsHandle {
 
   /**
    * Adds a peer, and puts it on these lists. Resolves once that is saved. The peer learns of it when the two nodes
-   * connect. If your node does not know the peer's address yet, use an {@link invite} instead.
-   * Our own id changes nothing.
+   * connect. If your node does not know the peer's address yet, use an {@link invite} instead. The node's own id
+   * changes nothing.
    * @param lists Private labels, such as `work`. They are added to those that the peer has.
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_BAD_DATA` for a label that is not 1 to 64 bytes long,
-   *   `HEARSAY_OVERLOADED` past
-   * `limits.maxPals` or 64 labels for one peer
+   *   `HEARSAY_OVERLOADED` past `limits.maxPals` or 64 labels for one peer
    */
   async meet(peer: PeerId, lists: readonly string[] = []): Promise<void> {
     await this.#invites.command({ type: 'meet', peer: peerId(peer), lists: checkedLists(lists) });
@@ -107,17 +106,17 @@ export class PalsHandle {
     if (lists.length > 0) this.#labelled.next();
   }
 
-  /** Drops one device, and not the friend who has lost it, or only takes it off these lists. @internal */
+  /** Drops a single device, such as one that a friend has lost, or only takes it off these lists. @internal */
   static async drop(pals: PalsHandle, device: PeerId, lists: readonly string[] = []): Promise<void> {
     await pals.#invites.command({ type: 'part', peer: device, lists });
     if (lists.length > 0) pals.#known.trustChanged?.();
   }
 
   /**
-   * Blocks a person with all devices, in all apps under `withGossip` and all topics of your devices. They are neither
-   * heard nor told, whatever the config says, and their signed messages are neither delivered nor relayed. Friendship
-   * and groups stay as they are. Resolves once that is saved.
-   * @param peer any of a friend's devices, or `heard.person`. Of a stranger, only this one is blocked
+   * Blocks a person with all devices, in all apps under `withGossip` and all topics of your devices. The node exchanges
+   * no gossip with them, whatever `hear` and `tell` say, and neither delivers nor forwards their signed messages.
+   * Friendship and groups stay as they are. Resolves once that is saved.
+   * @param peer any of a friend's devices, or `heard.person`. Of a stranger, only this device is blocked
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_REFUSED` for a device of your own, `HEARSAY_OVERLOADED` past
    *   10,000 blocked devices
    */
@@ -154,7 +153,7 @@ export class PalsHandle {
     return [...new Set([id, ...this.#known.devicesOf(id), ...(this.#known.heirsOf?.(id) ?? [])])];
   }
 
-  /** Emits when friends may be on other lists. @internal */
+  /** Emits when the labels of a friend may have changed. @internal */
   static labelled$(pals: PalsHandle): Observable<void> {
     return pals.#labelled.asObservable();
   }
@@ -209,8 +208,8 @@ export class PalsHandle {
   }
 
   /**
-   * Makes an invite: a link that you send to a friend. Whoever redeems it becomes your mutual, so keep it secret. It
-   * works once, or for as many `people` as you say. After a thousand newer ones it no longer works.
+   * Makes an invite: a link that you send to a friend. Anybody who redeems it becomes your mutual, so keep it secret.
+   * It works once, or for as many `people` as you say. A node retains its 1,000 invites that expire last.
    * @throws HearsayError `HEARSAY_NO_ADDRESS` if others cannot dial this node, `HEARSAY_BAD_CONFIG`
    * @example const link = await node.pals.invite({ ttlMs: 60 * 60 * 1000 }); // valid for an hour
    * @example const link = await node.pals.invite({ people: 10 }); // one link for the whole family
@@ -221,7 +220,7 @@ export class PalsHandle {
   }
 
   /**
-   * How many people can still use a link of this node, also one of a group. 0 if it expired or was taken back.
+   * How many people can still use a link of this node, including a group's link. 0 if it has expired or was revoked.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that another node made
    */
   placesLeft(link: string): number {
@@ -229,7 +228,7 @@ export class PalsHandle {
   }
 
   /**
-   * Takes back a link of this node, or all of them. Nobody else can use it. Those who have stay your friends.
+   * Revokes a link of this node, or all of its links. People who have already redeemed it stay your friends.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that another node made
    */
   uninvite(link?: string): Promise<void> {
@@ -237,13 +236,12 @@ export class PalsHandle {
   }
 
   /**
-   * Accepts an invite. Resolves with the inviter's id once you are mutuals and your apps hear each other.
+   * Accepts an invite. Resolves with the inviter's id once you are mutuals and your apps have subscribed to each other.
    *
-   * If the link to the inviter is lost on the way, it stays a target, and you can redeem the invite again.
+   * If the link to the inviter breaks meanwhile, the inviter stays a target, and you can redeem the invite again.
    * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`, `HEARSAY_INVITE_USED`, `HEARSAY_UNREACHABLE`,
-   *   `HEARSAY_OVERLOADED`,
-   * `HEARSAY_HANDSHAKE_FAILED` (another network, password or program), `HEARSAY_CLOCK_SKEW`, `HEARSAY_REFUSED`,
-   * `HEARSAY_TIMEOUT`
+   *   `HEARSAY_OVERLOADED`, `HEARSAY_HANDSHAKE_FAILED` (another network, password or program), `HEARSAY_CLOCK_SKEW`,
+   *   `HEARSAY_REFUSED`, `HEARSAY_TIMEOUT`
    * @example const ann = await node.pals.redeem('hearsay:invite?v=1&i=…');
    */
   redeem(link: string): Promise<PeerId> {

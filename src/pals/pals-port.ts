@@ -1,4 +1,4 @@
-/** Sends commands to the running pals agent, and explains its refusals. */
+/** Sends commands to the running pals agent, and converts its refusals to errors. */
 import type { Observable } from 'rxjs';
 import type { MarkedData } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
@@ -8,7 +8,7 @@ import { MAX_LISTS_PER_PAL } from './core/lists.ts';
 import { COMMAND } from './messages.ts';
 import type { PalsCommand } from './messages.ts';
 
-/** The running pals agent. An `App` fits. */
+/** The running pals agent, as seen by its callers. An `App` satisfies this interface. */
 export interface PalsPort {
   /** @throws HearsayError `HEARSAY_REFUSED` with the reason as its `value` */
   poke(mark: string, data: unknown): Promise<void>;

@@ -1,34 +1,34 @@
 /**
- * Finds an invite in text as mails and messengers hand it over: among other words, wrapped, quoted or escaped.
- * A line break inside a link looks like the space behind it, so only the signature can tell where the link ends.
+ * Finds an invite link in pasted text, where mail and chat programs may have wrapped, quoted or escaped it. A line
+ * break inside a link looks like the whitespace after it, so only the signature can tell where the link ends.
  */
 
 /** Longest link, in characters. Fits eight of the longest addresses. */
 const MAX_LINK_LENGTH = 6_000;
 /** Longest text that is searched (our choice: a long mail). */
 const MAX_TEXT_LENGTH = 100_000;
-/** Copies of links in one text that are tried (our choice). */
+/** The most links in one text that are tried (our choice). */
 const MAX_LINKS = 16;
 
-/** A line may break anywhere, also inside the beginning of a link. */
+/** Builds a pattern that allows whitespace after each character, since a line may break even inside a link's prefix. */
 const spaced = (text: string): string => [...text].map((character) => `[${character}]\\s*`).join('');
-/** The value is only looked ahead at, since it may run into the beginning of the next link. */
+/** Matches a link. The value of `i` is captured in a lookahead, since it may run into the prefix of the next link. */
 const LINK = /* @__PURE__ */ new RegExp(
   `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}(?=([\\w\\s-]*)(&?)))?`,
   'gi',
 );
 
 export interface FoundLink {
-  /** 0 if the link breaks off before its version. */
+  /** The link's version, or 0 if the link is cut off before it. */
   readonly version: number;
   /** The texts that may be the value of `i`, shortest first. */
   readonly candidates: Iterable<string>;
 }
 
-/** @returns all that begins like an invite, since a shortened copy may come before the whole link */
+/** Finds everything that begins like an invite, since a truncated copy may precede the whole link. */
 export function findLinks(pasted: unknown): readonly FoundLink[] {
   if (typeof pasted !== 'string' || pasted.length > MAX_TEXT_LENGTH) return [];
-  // Quoted-printable (RFC 2045) is a second reading: a plain link may have `=3D`, or a line break behind its `=`.
+  // Quoted-printable (RFC 2045) is tried as a second reading, since a plain link may contain `=3D` or break after `=`.
   const readings = new Set([pasted, pasted.replace(/=\r?\n/g, '').replaceAll('=3D', '=')]);
   const matches = [...readings].flatMap((text) => [...unescaped(text).matchAll(LINK)]);
   const whole = matches.filter((match) => match[1] !== undefined);
@@ -37,15 +37,15 @@ export function findLinks(pasted: unknown): readonly FoundLink[] {
 
 function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
-  // A link with one more parameter is not a link that we can read.
+  // A link with a further parameter is not supported, so the word before `&` is no candidate.
   if (parameter === '&') words.pop();
   return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }
 
-/** `_` and `-` occur in links, and also right behind one: in `_italics_`, or before a signature. */
+/** Splits before `_` and `-`, which occur both in links and right after them: in `_italics_`, or a mail signature. */
 const pieces = (word: string): readonly string[] => word.split(/(?=[_-])/);
 
-/** Takes out invisible characters and the marks of a reply, and undoes the escapes of Markdown, HTML and URLs. */
+/** Removes invisible characters and reply quoting, and undoes the escapes of Markdown, HTML and URLs. */
 function unescaped(text: string): string {
   return text
     .replace(/[\p{Cf}\\]/gu, '')

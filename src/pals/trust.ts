@@ -1,9 +1,12 @@
-/** Answers the wrapper's questions about blocks and labels, for people and not for single devices. */
+/** Implements `Trust`, the wrapper's view of blocks and labels. Each answer covers all devices of a person. */
 import type { Trust } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { PeopleLookup } from './pals-handle.ts';
 
-/** @param peek reads from the pals agent, and returns `undefined` while that does not run. Then nobody is trusted. */
+/**
+ * @param peek reads from the pals agent. It returns `undefined` while the agent is not running, and then nobody is
+ *   trusted
+ */
 export function trustOf(peek: (path: string) => unknown, known: Pick<PeopleLookup, 'devicesOf' | 'isOurs'>): Trust {
   const devicesOf = (peer: PeerId): readonly PeerId[] => [...new Set([peer, ...known.devicesOf(peer)])];
   const labelsOf = (device: PeerId): readonly string[] => (peek(`/labels/${device}`) as string[] | undefined) ?? [];

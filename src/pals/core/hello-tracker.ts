@@ -1,10 +1,10 @@
-/** Tracks on which links we have said hello. Pure. */
+/** Tracks the links on which this node has sent its hello, so that it sends one per link. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 
 export class HelloTracker {
   readonly #maxLinks: number;
-  /** Open links, oldest first, and whether we have said hello on them. */
+  /** Open links, oldest first, and whether the hello was sent on each. */
   readonly #links = new Map<PeerId, boolean>();
 
   constructor(maxLinks: number) {
@@ -15,7 +15,7 @@ export class HelloTracker {
     return this.#links.has(peer);
   }
 
-  /** A link opened, so we owe the peer a hello. Past the bound the oldest link is forgotten. */
+  /** Records a new link, whose hello is now pending. Past `maxLinks`, the oldest link is forgotten. */
   open(peer: PeerId): void {
     this.#links.delete(peer);
     this.#links.set(peer, false);
@@ -26,7 +26,7 @@ export class HelloTracker {
     this.#links.delete(peer);
   }
 
-  /** Whether we owe the peer a hello. Counts it as said. */
+  /** Whether a hello is pending for the peer. If so, marks it as sent. */
   take(peer: PeerId): boolean {
     if (this.#links.get(peer) !== false) return false;
     this.#links.set(peer, true);

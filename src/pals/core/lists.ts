@@ -1,15 +1,15 @@
-/** Lists: labels by which the user groups friends, such as `work`. They never leave the node. Pure. */
+/** Lists: labels by which the user groups friends, such as `work`. They never leave the node. Sans-I/O. */
 import { isName } from '../../marks/names.ts';
 
-/** Our choice. */
+/** The most labels for one pal (our choice). */
 export const MAX_LISTS_PER_PAL = 64;
 
-/** The first invalid label. A label is a name, as a mark is. */
+/** Returns the first invalid label, if any. Labels follow the same rule as other names: 1 to 64 bytes. */
 export function badList(lists: readonly string[]): string | undefined {
   return lists.find((list) => !isName(list));
 }
 
-/** The union of two lists, sorted. */
+/** The sorted union of two sets of labels. */
 export function mergeLists(some: readonly string[], others: readonly string[]): readonly string[] {
   return [...new Set([...some, ...others])].sort();
 }

@@ -1,4 +1,4 @@
-/** Functions on the record of a peer. Pure. */
+/** Predicates on a peer's `PalRecord`, and the choice of a record to evict. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import { RETRY_FOR_MS } from './gestures.ts';
 import type { Gesture } from './gestures.ts';
@@ -17,12 +17,12 @@ export function hasAddedUs({ theirs }: PalRecord): boolean {
   return theirs?.kind === 'hey';
 }
 
-/** Whether a gesture of ours is too old to be retried. */
+/** Whether an outgoing gesture is too old to be retransmitted. */
 export function isGivenUp(mine: Gesture, nowMs: number): boolean {
   return nowMs - mine.seq > RETRY_FOR_MS;
 }
 
-/** Finds the peer with the oldest last gesture among those that neither side has added. */
+/** Finds the evictable peer whose last gesture is oldest. */
 export function oldestEvictable(pals: ReadonlyMap<PeerId, PalRecord>, nowMs: number): PeerId | undefined {
   let oldest: PeerId | undefined;
   let oldestSeq = Infinity;
@@ -35,7 +35,7 @@ export function oldestEvictable(pals: ReadonlyMap<PeerId, PalRecord>, nowMs: num
   return oldest;
 }
 
-/** Whether neither side has added the other, and our `bye` has arrived or was given up. */
+/** Whether neither side has added the other, and this node's `bye` was acknowledged or abandoned. */
 function isEvictable(record: PalRecord, nowMs: number): boolean {
   const { lists, mine } = record;
   return lists === null && !hasAddedUs(record) && (mine === null || mine.acked || isGivenUp(mine, nowMs));

@@ -1,9 +1,9 @@
-/** The records of all peers, and queries on them. Pure. */
+/** The table of the friend graph: one record for each peer, with queries and dirty tracking. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import { hasAddedUs, oldestEvictable, STRANGER } from './pal-record.ts';
 import type { PalRecord } from './types.ts';
 
-/** The friend graph, for reading. All arrays are sorted. */
+/** A read-only view of the friend graph. All arrays are sorted. */
 export type Friends = Pick<PalTable, 'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'labelsOf' | 'lists' | 'receipts'>;
 
 /** Devices that a person may have, on average (our choice). */
@@ -14,7 +14,7 @@ export class PalTable {
   readonly #changed = new Set<PeerId>();
   readonly #devicesOf: (peer: PeerId) => readonly PeerId[];
 
-  /** @param devicesOf all devices of whoever has that one */
+  /** @param devicesOf returns all devices of the person who owns a device */
   constructor(
     saved: Iterable<readonly [PeerId, PalRecord]>,
     devicesOf: (peer: PeerId) => readonly PeerId[] = (peer) => [peer],
@@ -23,7 +23,7 @@ export class PalTable {
     this.#devicesOf = devicesOf;
   }
 
-  /** All that we added, or those of one list. */
+  /** The peers that this node has added, optionally only those on one list. */
   added(list?: string): PeerId[] {
     return this.#peersWhere(({ lists }) => lists !== null && (list === undefined || lists.includes(list)));
   }
@@ -32,7 +32,7 @@ export class PalTable {
     return this.#peersWhere(hasAddedUs);
   }
 
-  /** All that we added and that added us, or those of one list. */
+  /** The peers that this node has added and that have added it, optionally only those on one list. */
   mutuals(list?: string): PeerId[] {
     return this.added(list).filter((peer) => hasAddedUs(this.of(peer)));
   }
@@ -50,7 +50,10 @@ export class PalTable {
     return [...new Set([...this.#records.values()].flatMap(({ lists }) => lists ?? []))].sort();
   }
 
-  /** Whether each of them acknowledged (`true`) or refused (`false`) that we added it. Absent without an answer. */
+  /**
+   * Whether each added peer acknowledged (`true`) or refused (`false`) the `hey`. Peers that have not answered are
+   * absent.
+   */
   receipts(): Map<PeerId, boolean> {
     return new Map(
       [...this.#records].flatMap(([peer, { receipt }]) => (receipt === null ? [] : [[peer, receipt] as const])),
@@ -82,8 +85,8 @@ export class PalTable {
   }
 
   /**
-   * Makes room for a peer: at `bound` people it forgets the oldest peer that neither side has added.
-   * @returns whether there is room, and the forgotten peer
+   * Ensures capacity for a peer. At `bound` people, evicts the oldest peer that neither side has added.
+   * @returns whether the peer fits, and the evicted peer
    */
   makeRoom(peer: PeerId, bound: number, nowMs: number): { readonly ok: boolean; readonly forgotten?: PeerId } {
     const { size } = this.#records;

@@ -1,9 +1,9 @@
 /**
- * The friend graph of one node: the peers that we added, those that added us, and the gestures that
- * keep both sides in agreement. It follows test/rules.md#pals. Pure.
+ * The state machine of the friend graph, after Urbit's `%pals` (test/rules.md#pals): the peers that this node has
+ * added, those that have added it, and the gestures that keep both sides in agreement.
  *
- * The shell must call `step` for one input at a time and perform every effect, in order. Each `SetTimer` comes back as
- * `TimerFired`. The records of all `Save` effects go to the constructor at the next start.
+ * The caller must pass one input at a time to `step`, and perform every effect in order. Each `SetTimer` comes back as
+ * `TimerFired`. The records of all `Save` effects go to the constructor at the next start. Sans-I/O.
  */
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -18,7 +18,7 @@ import type { PalRecord, PalsEffect, PalsEvent, PalsInput, PalsNotice, PalsOptio
 
 /**
  * The part of `maxPals` that strangers can fill. Our choice: a flood of fake peers must leave room for the people whom
- * our user meets.
+ * the user adds.
  */
 const STRANGERS_SHARE = 3 / 4;
 
@@ -26,7 +26,7 @@ export class PalsCore {
   readonly #options: PalsOptions;
   readonly #table: PalTable;
   readonly #hellos: HelloTracker;
-  /** How often we sent each unacknowledged gesture. Not saved, so retries start quickly again after a restart. */
+  /** How often each unacknowledged gesture was sent. Not saved, so retries start quickly again after a restart. */
   readonly #attempts = new Map<PeerId, number>();
   #effects: PalsEffect[] = [];
   #nowMs = 0;
@@ -115,13 +115,13 @@ export class PalsCore {
     if (from === this.#options.self) return this.#refuse('self');
     const wasReset = this.#wasReset(from, incarnation);
     if (wasReset) this.#onReset(from);
-    // If we cannot accept `mine`, the peer learns why when it sends the same as a gesture.
+    // A refusal of `mine` is not reported here. The peer learns the reason when it resends `mine` as a gesture.
     if (mine !== null) this.#accept(from, { ...mine, incarnation }, false);
     if (this.#table.has(from) && this.#table.of(from).incarnation !== incarnation)
       this.#table.put(from, { ...this.#table.of(from), incarnation });
     if (wasReset) this.#resendAfterReset(from);
     else this.#compareHeld(from, held);
-    // The hello may arrive before our own `LinkUp`.
+    // The peer's hello may arrive before the local `LinkUp`.
     if (!this.#hellos.isOpen(from)) this.#hellos.open(from);
     this.#sendHello(from);
   }
@@ -139,24 +139,26 @@ export class PalsCore {
     if (hasAddedUs(before) || before.lists !== null) this.#notify('reset', peer);
   }
 
-  /** A peer that lost its data does not know our last gesture either. */
+  /** Repeats this node's last gesture to a peer that has lost its data. */
   #resendAfterReset(peer: PeerId): void {
     const { lists, mine } = this.#table.of(peer);
     if (lists === null) this.#compareHeld(peer, null);
     else this.#gesture(peer, 'hey', mine?.seq);
   }
 
-  /** Resends our last gesture if the peer does not have it. `held`: the `seq` of the one that it has. */
+  /**
+   * Resends this node's last gesture if the peer does not have it. `held`: the `seq` of the gesture that the peer has.
+   */
   #compareHeld(peer: PeerId, held: number | null): void {
     if (!this.#table.has(peer)) return;
     const record = this.#table.of(peer);
     const { mine, lists } = record;
     if (held !== null && held > (mine?.seq ?? -1) && isCredible(held, this.#nowMs)) {
-      // Our directory was restored from a backup. Our next gesture must outrank those that we forgot.
+      // This node was restored from a backup. Its next gesture must outrank those that it has forgotten.
       return this.#gesture(peer, lists === null ? 'bye' : 'hey', held);
     }
     if (mine === null) return;
-    // A peer without any gesture of ours needs no `bye`.
+    // A peer that holds no gesture from this node needs no `bye`.
     if (held === mine.seq || (held === null && mine.kind === 'bye')) return this.#acknowledged(peer);
     if (mine.acked) this.#table.put(peer, { ...record, receipt: null, mine: { ...mine, acked: false } });
     this.#sendMine(peer);
@@ -183,8 +185,7 @@ export class PalsCore {
   }
 
   /**
-   * Accepts a peer's gesture, or returns why not. `isReset`: the peer lost its data, so the gesture that we have from
-   * it is void.
+   * Accepts a peer's gesture, or returns why not. `isReset`: the peer has lost its data, so its stored gesture is void.
    */
   #accept(from: PeerId, { kind, seq, incarnation }: SentGesture, isReset: boolean): GestureRefusal | undefined {
     if (from === this.#options.self) return 'self';
@@ -204,7 +205,7 @@ export class PalsCore {
     return undefined;
   }
 
-  /** Makes a new gesture, and sends it until the peer acknowledges it. */
+  /** Creates a new gesture, and retransmits it until the peer acknowledges it. */
   #gesture(peer: PeerId, kind: Gesture['kind'], last: number | undefined): void {
     this.#table.put(peer, {
       ...this.#table.of(peer),
@@ -218,7 +219,7 @@ export class PalsCore {
   #sendMine(peer: PeerId): void {
     const { mine } = this.#table.of(peer);
     if (mine === null) return;
-    // Our clock was ahead when we made this gesture. Peers would refuse it, so make a new one.
+    // This node's clock was ahead when it made the gesture. Peers would refuse it, so it is replaced.
     if (!isCredible(mine.seq, this.#nowMs)) return this.#gesture(peer, mine.kind, undefined);
     const attempt = this.#attempts.get(peer) ?? 0;
     this.#attempts.set(peer, attempt + 1);
@@ -242,7 +243,7 @@ export class PalsCore {
     });
   }
 
-  /** Says hello, once per link. */
+  /** Sends the hello, at most once per link. */
   #sendHello(peer: PeerId): void {
     if (!this.#hellos.take(peer)) return;
     const { mine, theirs } = this.#table.of(peer);
@@ -254,7 +255,7 @@ export class PalsCore {
     this.#effects.push({ type: 'SendHello', to: peer, hello });
   }
 
-  /** Whether there is room for another peer. At `bound` it forgets the oldest peer that neither side has added. */
+  /** Whether another peer fits. At `bound`, evicts the oldest peer that neither side has added. */
   #makeRoom(peer: PeerId, bound: number): boolean {
     const { ok, forgotten } = this.#table.makeRoom(peer, bound, this.#nowMs);
     if (forgotten !== undefined) {

@@ -1,19 +1,19 @@
-/** The inputs, effects and records of the friend graph. Pure. */
+/** The inputs, effects and records of the friend graph. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
 import type { Gesture, GestureRefusal, Hello, SentGesture } from './gestures.ts';
 
-/** All that we know about one peer. Immutable: a change makes a new record. */
+/** The friendship state of one peer. Immutable: a change makes a new record. */
 export interface PalRecord {
-  /** Our labels for it, sorted. `null` if we have not added it. */
+  /** The user's labels for the peer, sorted. `null` if this node has not added the peer. */
   readonly lists: readonly string[] | null;
-  /** Whether it acknowledged that we added it. `null` without an answer. */
+  /** Whether the peer acknowledged or refused this node's `hey`. `null` without an answer. */
   readonly receipt: boolean | null;
-  /** Our last gesture to it: `hey` if we added it. */
+  /** This node's last gesture to the peer: `hey` if it has added the peer. */
   readonly mine: (Gesture & { readonly acked: boolean }) | null;
-  /** Its last gesture to us: `hey` if it added us. */
+  /** The peer's last gesture to this node: `hey` if it has added this node. */
   readonly theirs: Gesture | null;
-  /** The last one that it sent. See {@link SentGesture}. */
+  /** The last incarnation that the peer sent. See {@link SentGesture}. */
   readonly incarnation: string | null;
 }
 
@@ -23,8 +23,8 @@ export type PalsInput =
   | { readonly type: 'GestureReceived'; readonly from: PeerId; readonly gesture: SentGesture }
   | { readonly type: 'HelloReceived'; readonly from: PeerId; readonly hello: Hello }
   /**
-   * The answer to our gesture with that `seq`. `refused` has the reason if it was refused; `unreachable` and
-   * `overloaded` mean that it got no answer.
+   * The answer to this node's gesture `seq`. `refused` has the reason for a refusal; `unreachable` and `overloaded`
+   * mean that the peer did not process the gesture.
    */
   | { readonly type: 'GestureAnswered'; readonly peer: PeerId; readonly seq: number; readonly refused?: string }
   | { readonly type: 'LinkUp'; readonly peer: PeerId }
@@ -33,25 +33,25 @@ export type PalsInput =
 
 /** A change of the friend graph. */
 export interface PalsEvent {
-  /** `meet` and `part`: we added or dropped the peer. `near` and `away`: it added or dropped us. */
+  /** `meet` and `part`: this node added or dropped the peer. `near` and `away`: the peer added or dropped this node. */
   readonly type: 'meet' | 'part' | 'near' | 'away';
   readonly peer: PeerId;
 }
 
-/** News for the user: a peer added or dropped us. `reset`: it lost its data, and with them its friends. */
+/** A notification for the user: a peer added or dropped this node. `reset`: the peer lost its data and its friends. */
 export interface PalsNotice {
   readonly type: 'added' | 'dropped' | 'reset';
   readonly peer: PeerId;
 }
 
-/** Why an input was refused. It then changed nothing and has no other effect. */
+/** Why an input was refused. A refused input changes nothing and has no other effect. */
 export type PalsRefusal = GestureRefusal | 'bad-list' | 'too-many-lists';
 
-/** Something the shell must now do. */
+/** An action that the caller of `step` must perform. */
 export type PalsEffect =
   | { readonly type: 'SendGesture'; readonly to: PeerId; readonly gesture: SentGesture }
   | { readonly type: 'SendHello'; readonly to: PeerId; readonly hello: Hello }
-  /** Replaces the timer of that peer. */
+  /** Sets the peer's retransmission timer, replacing any earlier one. */
   | { readonly type: 'SetTimer'; readonly peer: PeerId; readonly delayMs: number }
   | { readonly type: 'Emit'; readonly event: PalsEvent }
   | { readonly type: 'Notify'; readonly notice: PalsNotice }
@@ -61,12 +61,12 @@ export type PalsEffect =
 
 export interface PalsOptions {
   readonly self: PeerId;
-  /** Identifies our own directory, in 32 hex digits. */
+  /** Identifies this node's directory, in 32 hex digits. */
   readonly incarnation: string;
   readonly random: Random;
-  /** The most people whom we remember, strangers included. */
+  /** The most people in the table, strangers included. */
   readonly maxPals: number;
-  /** All devices of whoever has that one. By default, everybody has one. */
+  /** Returns all devices of the person who owns a device. By default, each person has one. */
   readonly devicesOf?: ((peer: PeerId) => readonly PeerId[]) | undefined;
   readonly maxLinks: number;
 }
