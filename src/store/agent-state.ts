@@ -1,5 +1,6 @@
 /**
- * The state of agents on disk: reads that of one agent, and turns a batch's changes into operations.
+ * Persistence of agent state: reads the saved values and timers of an agent, and converts a batch's changes to database
+ * operations.
  */
 import { batchesOf, damage, double, checkedValue, readDouble, put, VIEW } from './database/database.ts';
 import { withChecksum } from './database/checksum.ts';
@@ -9,22 +10,22 @@ import { nameOf } from './journal/write-behind.ts';
 import type { SavedAgent } from './store.ts';
 
 const MAX_NUMBER = 255;
-/** Bytes that are fetched at once. Our choice: a thousand messages of a group. */
+/** The read-ahead of a range scan, in bytes. Our choice: a thousand messages of a group. */
 export const READ_BYTES: number = 1024 * 1024;
-/** Our choice: the most that one agent may save, by default. What is past it is read again. */
+/** The size limit of {@link PreloadedStates}. Our choice: the default `maxSavedBytes`. Other agents are read again. */
 const MAX_PRELOADED_BYTES: number = 64 * 1024 * 1024;
 
 /**
- * The ids' log knows agents by number: 1 to 255, in the order in which they first ran. 0 stands for all later agents,
- * and for ids from schema 1.
+ * Assigns the one-byte numbers by which the seen-log refers to agents: 1 to 255, in the order in which they first ran.
+ * 0 stands for all further agents, and for ids from schema 1.
  */
 export class AgentNumbers {
-  /** `undefined`: an agent of schema 1, which has none yet. */
+  /** The number of each agent. `undefined` for an agent from schema 1, which has none yet. */
   readonly #numbers = new Map<string, number | undefined>();
   readonly #written = new Set<string>();
   #last = 0;
 
-  /** @param value of the agent's `ran` key */
+  /** Registers an agent that was found on disk. @param value the value of its `ran` key */
   read(agent: string, value: Uint8Array): void {
     const [number] = value;
     this.#numbers.set(agent, number);
@@ -63,28 +64,28 @@ export class AgentNumbers {
     this.#written.add(agent);
   }
 
-  /** The database was emptied. */
+  /** Call it after the database was wiped, so that each agent's number is written again. */
   lost(): void {
     this.#written.clear();
   }
 }
 
 /**
- * The states of all agents as the start of the node found them. Most agents start right after it, and need not be read
- * a second time.
+ * A cache of agent states, filled by the store's startup scan. Most agents start right after that scan, and need not be
+ * read a second time.
  */
 export class PreloadedStates {
   readonly #numbers: AgentNumbers;
   readonly #states = new Map<string, PreloadedState>();
   #bytes = 0;
-  /** The agent of the last key. Its keys lie side by side, and reading its name takes longer than all else. */
+  /** The agent of the previous key. An agent's keys are adjacent, and decoding its name would dominate the scan. */
   #last = { agent: '', has: (_key: Uint8Array): boolean => false };
 
   constructor(numbers: AgentNumbers) {
     this.#numbers = numbers;
   }
 
-  /** @param key of an agent @param value `undefined`: it is deleted */
+  /** Applies one database entry of an agent. @param value `undefined` for a deletion */
   add(key: Uint8Array, value: Uint8Array | undefined): void {
     if (!this.#last.has(key)) this.#last = { agent: agentOf(key), has: isKeyOf(agentOf(key)) };
     const { agent } = this.#last;
@@ -96,11 +97,14 @@ export class PreloadedStates {
     this.#states.set(agent, state);
     this.#bytes += key.length + (value?.length ?? 0);
     apply(state, part, name, value);
-    // One that is not whole is no use.
+    // An incomplete state is useless.
     if (this.#bytes > MAX_PRELOADED_BYTES) this.#states.delete(agent);
   }
 
-  /** Call it also when the agent changes. @returns `undefined` if the disk knows better */
+  /**
+   * Removes and returns an agent's state. Also call it to invalidate the entry when the agent changes.
+   * @returns `undefined` if the state must be read from disk
+   */
   take(agent: string): PreloadedState | undefined {
     const state = this.#states.get(agent);
     this.#states.delete(agent);
@@ -112,7 +116,11 @@ export class PreloadedStates {
   }
 }
 
-/** @param later changes that are not in the database yet @returns `undefined` if the agent never ran here */
+/**
+ * Reads an agent's state.
+ * @param pending changes that are not in the database yet
+ * @returns `undefined` if the agent never ran here
+ */
 export async function readAgentState(
   db: Database,
   agent: string,
@@ -136,7 +144,7 @@ export function savedAgent({ ran, ...saved }: PreloadedState): SavedAgent | unde
   return ran ? saved : undefined;
 }
 
-/** @param later see {@link readAgentState}, by the names of their keys */
+/** Reads single saved values. @param pending changes that are not in the database yet, by `nameOf` their keys */
 export async function readAgentValues(
   db: Database,
   agent: string,
@@ -180,12 +188,12 @@ export interface AgentChanges {
   readonly number: number;
   /** The last change of each key. `undefined` deletes it. */
   readonly saved: Map<string, Uint8Array | undefined>;
-  /** Wire to ms since 1970. `undefined` cancels the timer. */
+  /** The deadline of each changed timer by wire, in ms since 1970. `undefined` cancels the timer. */
   readonly timers: Map<string, number | undefined>;
   handed: number | undefined;
 }
 
-/** Writes a batch's changes, and the numbers of agents that have none on disk. */
+/** The operations that write a batch's changes, and the numbers of agents that have none on disk yet. */
 export function agentOperations(agents: Iterable<AgentChanges>, numbers: AgentNumbers): Operation[] {
   const operations: Operation[] = [];
   for (const { agent, number, saved, timers, handed } of agents) {

@@ -1,6 +1,4 @@
-/**
- * Everything that agents changed in one turn. It becomes one record of the journal.
- */
+/** One group commit: all changes that agents made in one event-loop turn. It becomes one record of the journal. */
 import { concat } from '../base/util/concat.ts';
 import { HearsayError } from '../base/errors.ts';
 import type { PeerId } from '../base/ids.ts';
@@ -16,9 +14,9 @@ import type { EventChanges, CommitCallback, Remembered } from './store.ts';
 
 export interface BatchPort {
   readonly numbers: AgentNumbers;
-  /** Remembers the ids of these records in RAM. */
+  /** Adds packed id records to the seen-set in RAM. */
   remembered(records: Uint8Array): void;
-  /** See sources.ts. */
+  /** The 16-bit tag of the peer that sent a rumor. See seen/source-tags.ts. */
   tagOf(peer: PeerId | undefined): number;
 }
 
@@ -31,16 +29,16 @@ const slab = new Slab();
 export class Batch {
   readonly #port: BatchPort;
   readonly #agents = new Map<string, AgentChanges>();
-  /** The agent that was changed last, since most of a batch is one agent's. */
+  /** The most recently changed agent, cached because most of a batch belongs to one agent. */
   #last: AgentChanges | undefined;
-  /** `place`: where the change's rumors are in `#rumors`. */
+  /** The callback of each appended change. `place` is the index of the change's rumors in `#rumors`. */
   readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
   readonly #rumors: JournalRecord['rumors'][number][] = [];
-  /** Node-wide values. */
+  /** The node-wide values that this batch writes. An empty value deletes its key. */
   readonly values: Map<string, Uint8Array> = new Map();
-  /** Records of ids (packing.ts), an array for each change that has any. */
+  /** Packed id records (seen/id-record.ts): one array for each change that has any. */
   readonly #ids: Uint8Array[] = [];
-  /** Called once the batch is on disk or has failed. */
+  /** Callbacks that run once the batch is on disk or has failed. */
   readonly waiting: (() => void)[] = [];
 
   constructor(port: BatchPort) {
@@ -83,14 +81,14 @@ export class Batch {
     };
   }
 
-  /** Calls all `done`s. @param rumorsAt the positions that the journal returned */
+  /** Calls every commit callback. @param rumorsAt the positions of the rumors, as the journal returned them */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {
     if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
     for (const { done, place } of this.#callbacks) {
       try {
         done(error, place === undefined ? undefined : rumorsAt[place]);
       } catch (thrown) {
-        // The others must still be called. The error becomes an uncaught exception.
+        // The other callbacks must still run, so the error is rethrown later as an uncaught exception.
         queueMicrotask(() => {
           throw thrown;
         });

@@ -1,7 +1,8 @@
+/** Deletion of an agent's stored state. */
 import type { Store } from './store.ts';
 
 /**
- * Deletes the saved values and timers of an agent that does not run, in one commit.
+ * Deletes the saved values and timers of an agent that is not running, in one commit.
  * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`
  */
 export async function eraseAgent(store: Store, agent: string): Promise<void> {

@@ -1,7 +1,7 @@
 /**
- * The store on LevelDB. Everything that is appended in one turn of the event loop becomes one record of the journal,
- * and survives the process from then on. The database gets it a little later (write-behind.ts), except for rumors,
- * which stay in the journal.
+ * The store's implementation: group commit to a write-ahead log, in front of LevelDB or IndexedDB. All changes of one
+ * event-loop turn become one journal record, and survive a crash of the process from then on. The database receives
+ * them a little later (journal/write-behind.ts), except for rumors, which stay in the journal.
  */
 import { cancelTurn, nextTurn, unref } from '#platform';
 import type { Turn } from '#platform';
@@ -50,7 +50,7 @@ import { SeenSet } from './seen/seen-set.ts';
 import { SourceTags } from './seen/source-tags.ts';
 import type { EventChanges, CommitCallback, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
 
-/** How long agents may take to start without being read again. Our choice: ten times as long as a slow start. */
+/** How long preloaded agent states stay cached after the start. Our choice: ten times as long as a slow start. */
 const PRELOAD_LIFETIME_MS = 30_000;
 const NO_IDS = new Uint8Array(0);
 /** Key of the node-wide value that lists the agents whose erased values may still be in the files, in JSON. */
@@ -74,10 +74,12 @@ export class LevelStore implements Store {
   readonly #compaction: Compaction;
   readonly #journal: Journal;
   #writeBehind!: WriteBehind;
-  /** The parts that {@link load} found, until their agent starts. If it starts again, the journal is searched. */
+  /**
+   * The rumor log parts that {@link load} found, until their agent starts. A restart of the agent scans the journal.
+   */
   readonly #foundRumors = new Map<string, RumorPart[]>();
   readonly #hasRead = new Set<string>();
-  /** Where the first record of the journal begins that has rumors. */
+  /** The position of the journal's first record with rumors. */
   #rumorsFrom = Infinity;
   #openBatch: Batch;
   #writing: Batch | undefined;
@@ -85,7 +87,7 @@ export class LevelStore implements Store {
   #closing: Promise<void> | undefined;
   #recovering: Promise<void> | undefined;
   #isEmptied = false;
-  /** Node-wide values, for a database that was emptied. */
+  /** A copy of the node-wide values, from which a wiped database is refilled. */
   readonly #values = new Map<string, Uint8Array>();
   readonly #unpurged = new Map<string, object>();
   #purger: Promise<Purger | undefined> | undefined;
@@ -128,9 +130,9 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Reads what has to be in RAM. Call it once, before anything else.
-   * @param refused called when the database takes nothing, and the journal has to keep everything
-   * @returns how many bytes of the journal are damaged
+   * Loads the seen-set and replays the journal. Call it once, before any other method.
+   * @param refused called when the database rejects writes, so that the journal must retain everything
+   * @returns the number of corrupt bytes in the journal
    */
   async load(refused: (error: unknown) => void): Promise<number> {
     const { db, dropped } = this.#database;
@@ -205,13 +207,16 @@ export class LevelStore implements Store {
       return;
     }
     this.#states.take(changes.agent);
-    // Its ids are in RAM at once, and stay there if the write fails: this process did get the rumor.
+    // The change's ids enter the seen-set at once, and stay if the write fails: this process did receive the rumor.
     this.#openBatch.add(changes, done);
     if (changes.isErasure === true) this.#purge(changes.agent);
     this.#schedule();
   }
 
-  /** The mark is in the same record as the erasure. If the code does not load, the next erasure or start retries. */
+  /**
+   * Marks an agent for a purge, in the same record as its erasure. If the purger's chunk fails to load, the next
+   * erasure or start retries.
+   */
   #purge(agent: string): void {
     const unpurged = this.#unpurged.set(agent, {});
     const saveUnpurged = (): void =>
@@ -254,7 +259,9 @@ export class LevelStore implements Store {
     });
   }
 
-  /** One at a time, since the journal and the database may both have failed. */
+  /**
+   * Recovers the database. Concurrent calls share one attempt, since the journal and the write-behind may both fail.
+   */
   #recover(): Promise<void> {
     const { recover, restoreHeader: refill } = this.#database;
     this.#recovering ??= (async (): Promise<void> => {
@@ -265,7 +272,7 @@ export class LevelStore implements Store {
     return this.#recovering;
   }
 
-  /** Brings everything into a database that was emptied, once the batch that is being written is in it. */
+  /** Rewrites all state into a wiped database, once the batch in progress has been written. */
   #refill(): void {
     if (!this.#isEmptied || this.#writing !== undefined) return;
     this.#isEmptied = false;
@@ -316,7 +323,7 @@ export class LevelStore implements Store {
     await this.flush();
     const found = this.#closing === undefined ? this.#states.take(agent) : undefined;
     if (found !== undefined) return savedAgent(found);
-    // Most topics are new, and need no look at the disk.
+    // Most topics are new, and need no disk read.
     if (this.#closing === undefined && !this.#numbers.knows(agent)) return undefined;
     return this.#read((later) => readAgentState(this.#database.db, agent, later.values()));
   }
@@ -374,7 +381,7 @@ export class LevelStore implements Store {
     this.#compaction.saveState();
     await this.flush();
     await (await this.#purger)?.close();
-    // Values that the disk did not take. There is no next batch.
+    // Discards node-wide values whose write failed, since no further batch will follow.
     this.#openBatch = this.#newBatch();
     await this.#writeBehind.close();
     await this.#ids.idle();
@@ -396,8 +403,8 @@ export class LevelStore implements Store {
   }
 
   /**
-   * At the end of the next turn of the event loop, unless {@link commit} comes first. What that turn brings is then in
-   * the same record.
+   * Schedules a commit for the end of the next event-loop turn, unless {@link commit} is called first. The changes of
+   * that turn then share the record.
    */
   #schedule(): void {
     this.#scheduled ??= nextTurn(() => (this.#scheduled = nextTurn(() => this.commit())));
@@ -409,8 +416,8 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Everything appended meanwhile may build on the loss, so it fails too. Node-wide values go with the next batch. They
-   * are no reason to try again at once, or a full disk would keep us busy.
+   * Fails a batch, and also the changes appended since, which may depend on it. Node-wide values move to the next
+   * batch, but schedule no commit: on a full disk, that would be a busy loop.
    */
   #failed(batch: Batch, cause: Error): void {
     const next = this.#openBatch;
@@ -421,7 +428,7 @@ export class LevelStore implements Store {
     next.settle(error, []);
   }
 
-  /** Reads every value once, because LevelDB does not notice a flipped byte. */
+  /** Verifies every value's checksum, because LevelDB does not notice a flipped byte, and preloads agent states. */
   async #loadValues(): Promise<void> {
     for (const range of VALUES_RANGES) {
       for await (const batch of batchesOf(this.#database.db, range, READ_BYTES))
@@ -429,17 +436,18 @@ export class LevelStore implements Store {
     }
   }
 
-  /** @param value `undefined`: it is deleted */
+  /** @param value `undefined` for a deletion */
   #loadValue(key: Uint8Array, value: Uint8Array | undefined): void {
     const plain = value && checkedValue(key, value, 'a saved value');
     if (kindOf(key) === 'agents') this.#states.add(key, plain);
   }
 
   /**
-   * @param checkpoint where the journal goes on at the earliest
-   * @param from the database has everything before it
-   * @param needed nothing before it has to be read
-   * @returns how many bytes are damaged
+   * Replays the journal.
+   * @param checkpoint a lower bound for the position of the next record
+   * @param from the database has all changes before this position
+   * @param needed no record before this position has to be read
+   * @returns the number of corrupt bytes
    */
   async #loadJournal(checkpoint: number, from: number, needed: number): Promise<number> {
     const changes = (position: number): Omit<JournalVisitor, 'rumors'> => ({
@@ -467,7 +475,7 @@ export class LevelStore implements Store {
     return damaged;
   }
 
-  /** Once the database has all changes, the journal is only there for rumors. The next start need not read the rest. */
+  /** Drops the segments that hold neither rumors nor unapplied changes, so that the next start need not read them. */
   async #trimJournal(): Promise<void> {
     const { end, oldestEnd = Infinity } = this.#journal;
     const needed = Math.min(end, this.#rumorsFrom);
@@ -506,7 +514,7 @@ async function readPosition(db: Database, key: Uint8Array): Promise<number> {
   return (noted && readDouble(noted)) ?? 0;
 }
 
-/** Copies the bytes, or the journal's whole file would stay in RAM for them. */
+/** Copies an operation's bytes, since views would keep the whole journal segment in RAM. */
 function ownOperation(operation: Operation): Operation {
   const key = operation.key.slice();
   return operation.type === 'put' ? { type: 'put', key, value: operation.value.slice() } : { type: 'del', key };

@@ -1,6 +1,4 @@
-/**
- * Opens the store of a node. A damaged database in the node's directory is repaired or set aside, and reported.
- */
+/** Opens the store of a node. A corrupt database in the node's directory is repaired or set aside, and reported. */
 import { findTorn } from '#database';
 import { expect, HearsayError } from '../base/errors.ts';
 import { lazily } from '../base/util/lazy-import.ts';
@@ -25,15 +23,15 @@ export interface StoreOptions {
    */
   readonly durability?: 'process' | 'power';
   /**
-   * Called if the database was damaged. The error's `value` is a {@link Rescue}. Also with `HEARSAY_STORE_FAILED`, once
-   * the database takes nothing.
+   * Called with `HEARSAY_STORE_DAMAGED` if the database was corrupt; the error's `value` is a {@link Rescue}. Also
+   * called with `HEARSAY_STORE_FAILED` when the database starts to reject writes.
    */
   readonly damaged?: (error: HearsayError) => void;
 }
 
 /**
- * Opens the store, or creates it, and reads what has to be in RAM. A damaged database in a directory is repaired or set
- * aside. One that the caller passed is refused.
+ * Opens the store, or creates it, and loads its in-memory state. A corrupt database in a directory is repaired or set
+ * aside. A corrupt database that the caller passed is refused.
  * @param place a directory for this node alone, or a database that the caller closes
  * @param now wall clock, ms since 1970
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_NEWER_SCHEMA`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`,
@@ -77,7 +75,7 @@ async function rescueStore(
   return { store: started, rescue: aside };
 }
 
-/** The damage that an error of the database means; `undefined` if the data may be whole. */
+/** Describes the corruption that an error of the database indicates. `undefined` if the data may be intact. */
 async function damageIn(dir: string, error: unknown): Promise<string | undefined> {
   return isDamage(error) ? String(error.value) : findTorn(dir, error);
 }

@@ -1,22 +1,23 @@
-/** A database that is open, and what the store must know about where it is. */
+/** The handle of an open database, which hides whether it is LevelDB, IndexedDB or one that the caller opened. */
 import type { Journal } from '../journal/journal.ts';
 import type { Database } from './database.ts';
 
 /**
- * Makes a database that failed work again: a browser may close it at any time, and LevelDB needs a new log after a
- * failed write. Otherwise it throws why. `undefined` for a database that needs nothing.
+ * Makes a failed database writable again, or rejects with the reason. A browser may close its database at any time, and
+ * LevelDB needs a new log after a failed write. `undefined` for a database that needs no recovery.
  */
 export type Recover = (() => Promise<void>) | undefined;
 
 export interface DatabaseHandle {
   readonly db: Database;
-  /** LevelDB's message about entries of its log that it could not read and left out. */
+  /** LevelDB's message about unreadable entries that it dropped from its log while opening, if any. */
   readonly dropped: string | undefined;
   /**
-   * @param keptBytes how much of the latest records stays, at least
+   * Creates the journal that belongs to this database.
+   * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret see journal/record.ts
-   * @param recover for a journal in the database, the same as below
+   * @param secret masks the record headers, see journal/record.ts
+   * @param recover used by a journal that is stored inside the database
    */
   readonly makeJournal: (keptBytes: number, isSynced: boolean, secret: number, recover: Recover) => Journal;
   readonly recover: Recover;
@@ -26,8 +27,8 @@ export interface DatabaseHandle {
 
 /** A database whose files were repaired. */
 export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release'> {
-  /** Files that are no longer part of it. */
+  /** The table files that the repair removed from the database. */
   readonly lost: readonly string[];
-  /** Where they are now, if there are any. */
+  /** The folder that now holds the lost files, if there are any. */
   readonly kept: string | undefined;
 }

@@ -1,5 +1,5 @@
 /**
- * The database as the store uses it: its type, its encodings, values with checksums, and errors.
+ * Helpers for the `abstract-level` database: its type, encodings, checksummed values, range scans and error mapping.
  */
 import type { Buffer } from '#platform';
 import type { AbstractLevel } from 'abstract-level';
@@ -13,10 +13,10 @@ import { withChecksum, writeChecksum, withoutChecksum } from './checksum.ts';
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyLevel = AbstractLevel<any, any, any>;
 
-/** The same database as we use it, with the encodings in each call. */
+/** The database as the store uses it: each call names its encodings. */
 export type Database = AbstractLevel<string | Uint8Array | Buffer, unknown, unknown>;
 
-/** Keys and values are bytes, whatever the database's defaults are. */
+/** The options that make keys and values bytes, whatever the database's default encodings are. */
 export const VIEW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 
 /** LevelDB's folder in a node's directory. */
@@ -26,12 +26,14 @@ export type Operation =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: Uint8Array };
 
-/** Puts a value followed by its checksum. */
+/** The operation that puts a value followed by its checksum. */
 export function put(key: Uint8Array, value: Uint8Array): Operation {
   return { type: 'put', key, value: withChecksum(key, value) };
 }
 
-/** The same for a value that has room for the checksum at its end. The value belongs to the database from then on. */
+/**
+ * Like {@link put}, for a value with free bytes for the checksum at its end. The database takes ownership of the array.
+ */
 export function putInPlace(key: Uint8Array, padded: Uint8Array): Operation {
   writeChecksum(key, padded);
   return { type: 'put', key, value: padded };
@@ -48,15 +50,15 @@ export function checkedValue(key: Uint8Array, value: Uint8Array, what: string): 
   return plain;
 }
 
-/** @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database */
+/** Reads and verifies a value. @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database */
 export async function readChecked(db: Database, key: Uint8Array, what: string): Promise<Uint8Array | undefined> {
   const value = await db.get<Uint8Array, Uint8Array>(key, VIEW);
   return value && checkedValue(key, value, what);
 }
 
 /**
- * Turns an error of the database into a {@link HearsayError}. An I/O error is no damage: it may pass, and the data are
- * still there.
+ * Converts an error of the database to a {@link HearsayError}. An I/O error does not count as corruption: it may be
+ * transient, and the data still exist.
  */
 export function storeError(error: unknown): HearsayError {
   if (error instanceof HearsayError) return error;
@@ -75,7 +77,7 @@ export function isDamage(error: unknown): error is HearsayError {
   return error instanceof HearsayError && error.code === 'HEARSAY_STORE_DAMAGED';
 }
 
-/** @param found completes "The database is damaged: …". It must not contain data. */
+/** Creates the error for corruption. @param found completes "The database is damaged: …". It must not contain data. */
 export function damage(found: string, cause?: unknown): HearsayError {
   return new HearsayError('HEARSAY_STORE_DAMAGED', {
     field: 'store',
@@ -96,12 +98,12 @@ export function rootCause(error: unknown): { readonly code: unknown; readonly me
   return { code: root?.code, message: String(root?.message ?? root) };
 }
 
-/** Entries that are fetched at once. Our choice: past a few hundred it gets no faster. */
+/** The read-ahead of a range scan, in entries. Our choice: more than a few hundred is no faster. */
 const READ_AHEAD = 1000;
 
 /**
  * Reads a range in batches, which takes half the time of reading one entry after another.
- * @param bytes of a batch. Only LevelDB counts them
+ * @param bytes the size limit of a batch, which only LevelDB honours
  */
 export async function* batchesOf(
   db: Database,
@@ -121,7 +123,7 @@ export async function* batchesOf(
 const doubleBytes = new Uint8Array(8);
 const doubleView = new DataView(doubleBytes.buffer);
 
-/** A number as a value: a double, big-endian. */
+/** Encodes a number as a big-endian double. */
 export function double(value: number): Uint8Array {
   doubleView.setFloat64(0, value);
   return doubleBytes.slice();

@@ -1,11 +1,11 @@
 /**
- * Gives back the disk space of deleted entries. LevelDB merges tables when new keys fall between old ones. The keys of
- * a log only rise, so without this its tables would stay for ever.
+ * Reclaims the disk space of deleted entries by manual compaction. LevelDB compacts tables when new keys fall between
+ * existing ones. The keys of a log only rise, so its tables would otherwise stay forever.
  */
 import { VIEW } from './database.ts';
 import type { Database } from './database.ts';
 
-/** Methods of `classic-level` that `abstract-level` does not ask for. */
+/** Methods of `classic-level` that are not part of `abstract-level`. */
 interface CompactableDatabase {
   approximateSize(start: Uint8Array, end: Uint8Array, options: typeof KEYS): Promise<number>;
   compactRange(start: Uint8Array, end: Uint8Array, options: typeof KEYS): Promise<void>;
@@ -13,22 +13,23 @@ interface CompactableDatabase {
 
 export const KEYS: { readonly keyEncoding: 'view' } = { keyEncoding: VIEW.keyEncoding };
 /**
- * Bytes on disk that are worth a compaction. Our choice: as much as LevelDB collects before it writes a table. More
- * saves no work, and closing waits longer (measured on a busy disk: up to 2 s for 4 MiB, up to 13 s for 16 MiB).
+ * The least reclaimable size that justifies a compaction. Our choice: as much as LevelDB collects before it writes a
+ * table. More saves no work, and closing waits longer (measured on a busy disk: up to 2 s for 4 MiB, up to 13 s for 16
+ * MiB).
  */
 export const WORTHWHILE_BYTES: number = 4 * 1024 * 1024;
 
-/** @returns `undefined` for other databases than LevelDB, and for sublevels */
+/** Returns the database's compaction methods, or `undefined` for sublevels and databases other than LevelDB. */
 export function compactable(db: Database): CompactableDatabase | undefined {
   const { approximateSize, compactRange } = db.supports.additionalMethods;
   return approximateSize === true && compactRange === true ? (db as unknown as CompactableDatabase) : undefined;
 }
 
-/** One log in the database, whose old end is deleted from time to time. */
+/** Compacts the deleted prefix of one log in the database. */
 export class DiskSpace {
   readonly #db: CompactableDatabase | undefined;
   readonly #start: Uint8Array;
-  /** The end of the range that waits. */
+  /** The end of the range that is waiting for compaction. */
   #waiting: Uint8Array | undefined;
   /** Bytes that the last compaction could not free, because an open iterator still reads them. */
   #pinned = 0;
@@ -40,14 +41,16 @@ export class DiskSpace {
     this.#start = start;
   }
 
-  /** Call it after deleting everything before the key `end`. One compaction runs at a time. */
+  /** Schedules a compaction. Call it after deleting everything before the key `end`. One compaction runs at a time. */
   reclaim(end: Uint8Array): void {
     if (this.#db === undefined) return;
     this.#waiting = end;
     this.#running ??= this.#run(this.#db);
   }
 
-  /** Drops the range that waits. Resolves when the running compaction is over, since LevelDB cannot interrupt it. */
+  /**
+   * Cancels the waiting compaction. Resolves when the running compaction is over, since LevelDB cannot interrupt it.
+   */
   async stop(): Promise<void> {
     this.#waiting = undefined;
     await this.#running;
@@ -64,7 +67,7 @@ export class DiskSpace {
 
   async #compact(db: CompactableDatabase, end: Uint8Array): Promise<void> {
     const range = [this.#start, end, KEYS] as const;
-    // Waits for twice the pinned bytes. Otherwise every delete would compact them again.
+    // The threshold includes twice the pinned bytes. Otherwise every delete would compact them again.
     if ((await db.approximateSize(...range)) < WORTHWHILE_BYTES + 2 * this.#pinned) return;
     await db.compactRange(...range);
     this.#pinned = await db.approximateSize(...range);

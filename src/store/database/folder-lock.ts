@@ -1,6 +1,7 @@
 /**
- * Holds a LevelDB folder for one node, where LevelDB's own lock does not. That lock is the process's lock on the file
- * `LOCK`, and ends as soon as the process closes that file anywhere. So a second attempt of this process would end it.
+ * Locks a LevelDB folder for one node, in the cases that LevelDB's own lock misses. That lock is a per-process lock on
+ * the file `LOCK`, and is released as soon as the process closes any descriptor of that file. So a second attempt to
+ * open the folder from the same process would release it.
  */
 import { mkdtemp, open, readFile, realpath, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,15 +12,15 @@ const LOCK_FILE = 'LOCK';
 
 const HELD = Symbol.for('hearsay/held-folders');
 /**
- * Folders that nodes of this process hold, or are about to open. Global, since a tool that reloads changed code loads
- * this module again.
+ * Folders that nodes of this process hold, or are about to open. The set is global, since hot reloading loads this
+ * module again.
  */
 const held: Set<string> = ((globalThis as { [HELD]?: Set<string> })[HELD] ??= new Set());
 
 /**
- * Holds a folder against others in this process, under any name.
- * @returns gives it back
- * @throws an error with the code `LEVEL_LOCKED` if it is taken
+ * Locks a folder against other nodes in this process, under any of its paths.
+ * @returns a function that releases the lock
+ * @throws an error with the code `LEVEL_LOCKED` if the folder is locked
  */
 export async function holdFolder(folder: string): Promise<() => void> {
   const name = await realpath(folder);
@@ -27,22 +28,24 @@ export async function holdFolder(folder: string): Promise<() => void> {
   if (held.has(name)) throw taken;
   held.add(name);
   const release = (): void => void held.delete(name);
-  // A worker thread has a set of its own, and a mounted folder has two names.
+  // The set can miss a holder: a worker thread has its own set, and a mounted folder has two real paths.
   if (!(await isLockedHere(join(folder, LOCK_FILE)))) return release;
   release();
   throw taken;
 }
 
 /**
- * Works on the files of a held folder that is not open. LevelDB takes no lock for that.
+ * Runs `work` under the inter-process lock, for changes to the files of a held folder whose database is closed. LevelDB
+ * takes no lock for such changes.
  * @throws an error with the code `LEVEL_LOCKED` if another process uses the folder
  */
 export async function withLock<T>(folder: string, work: () => Promise<T>): Promise<T> {
   const lock = join(folder, LOCK_FILE);
-  // Windows refuses this, and to move open files, while another process uses the folder.
+  // While another process uses the folder, Windows refuses both this open and any move of its open files.
   await (await open(lock, 'a')).close();
   if (process.platform === 'win32') return work();
-  // Node cannot lock a file, but LevelDB can: here the one of an empty database, which is a link to ours.
+  // Node cannot lock a file, but LevelDB can. So this opens an empty database whose `LOCK` is a symlink to the
+  // folder's.
   const scratch = await mkdtemp(join(tmpdir(), 'hearsay-lock-'));
   try {
     await symlink(await realpath(lock), join(scratch, LOCK_FILE));
@@ -55,7 +58,7 @@ export async function withLock<T>(folder: string, work: () => Promise<T>): Promi
   }
 }
 
-/** Whether this process has locked a file, as far as the system says: Linux has a list. */
+/** Whether this process has locked a file, according to Linux's /proc/locks. Always `false` on other systems. */
 async function isLockedHere(path: string): Promise<boolean> {
   const file = await stat(path).catch(() => undefined);
   const locks = await readFile('/proc/locks', 'latin1').catch(() => '');

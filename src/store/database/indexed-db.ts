@@ -1,6 +1,6 @@
 /**
- * The database of a node in a browser: `dir` names a place in the IndexedDB of the page's origin. The same names as in
- * level-folder.ts.
+ * The database backend for browsers: `dir` names an IndexedDB database of the page's origin. It exports the same names
+ * as level-folder.ts.
  */
 import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
@@ -11,7 +11,11 @@ import type { Database } from './database.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { lockForTab } from './tab-lock.ts';
 
-/** @param wait whether to wait until the place is free @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_STORE_FAILED` */
+/**
+ * Opens the database.
+ * @param wait whether to wait until no other tab uses it
+ * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_STORE_FAILED`
+ */
 export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
   const place = new LockedDatabase(dir);
   try {
@@ -36,11 +40,11 @@ export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandl
   };
 }
 
-/** A database and its lock. */
+/** An IndexedDB database together with its cross-tab lock. */
 class LockedDatabase {
   readonly #dir: string;
   #unlock: () => void = () => undefined;
-  /** Another tab may have the place now. */
+  /** Set once the lock is lost, so that another tab may own the database. */
   #isLost = false;
   db!: Database;
 
@@ -67,7 +71,7 @@ class LockedDatabase {
     }
   }
 
-  /** A browser closes the databases of a page in the background, or whose data the user deletes. */
+  /** Reopens the database. Browsers close those of background pages, and of pages whose data the user deletes. */
   async reopen(): Promise<void> {
     if (this.#isLost) throw new Error('another tab may have taken over. Reload this page');
     if (this.db.status === 'open') await this.db.close();
@@ -94,12 +98,12 @@ function refused(dir: string, cause: unknown): HearsayError {
   });
 }
 
-/** A browser's databases need nothing while they are open. */
+/** Always `undefined`: a database that the caller opened in a browser needs no recovery. */
 export function recoveryOf(_db: Database, _isOurs: boolean): undefined {
   return undefined;
 }
 
-/** The browser repairs its own files. */
+/** Only opens the database, since the browser repairs its own files. */
 export async function repairFiles(dir: string): Promise<RepairedDatabase> {
   return { ...(await openDir(dir, false)), lost: [], kept: undefined };
 }
@@ -126,7 +130,7 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
   await release();
 }
 
-/** The browser looks after its files. */
+/** Never finds a torn table, since the browser manages its own files. */
 export function findTorn(_dir: string, _error: unknown): Promise<string | undefined> {
   return Promise.resolve(undefined);
 }

@@ -1,5 +1,6 @@
 /**
- * Inspects a node's database. It opens a temporary copy, since LevelDB writes whenever it opens a database.
+ * Read-only statistics of a node's database. They come from a temporary copy, since LevelDB writes whenever it opens a
+ * database.
  */
 import { copyFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,27 +17,27 @@ import { withoutChecksum } from './checksum.ts';
 /** The contents of a database. Bytes are those of keys and values, before LevelDB compresses them. */
 export interface Inspection {
   readonly schema: number;
-  /** Size of all files. */
+  /** The total size of all files. */
   readonly diskBytes: number;
-  /** Entries with a wrong checksum. */
+  /** The number of entries with a wrong checksum. */
   readonly damaged: number;
   readonly ids: LogInspection;
-  /** Size of the journal. It holds rumors, and the changes of the last second. */
+  /** The size of the journal, which holds rumors and the most recent changes. */
   readonly journalBytes: number;
   readonly agents: readonly AgentInspection[];
-  /** Node-wide values. */
+  /** The count and size of the node-wide values. */
   readonly values: { readonly count: number; readonly bytes: number };
 }
 
 export interface LogInspection {
-  /** Batches of ids. */
+  /** The number of batches in the seen-log. */
   readonly groups: number;
-  /** An id counts each time it was written. */
+  /** The number of id records. An id counts once for each time that it was written. */
   readonly records: number;
   readonly bytes: number;
-  /** Start of the oldest six hours, ms since 1970; `undefined` if the log is empty. */
+  /** The start of the oldest six-hour bucket, in ms since 1970; `undefined` if the log is empty. */
   readonly oldestMs: number | undefined;
-  /** Start of the newest six hours. */
+  /** The start of the newest six-hour bucket. */
   readonly newestMs: number | undefined;
 }
 
@@ -46,7 +47,9 @@ export interface AgentInspection {
   readonly bytes: number;
 }
 
-/** While a node writes much, its files may change during the copy. Our choice: 1 in 12 copies was of no use. */
+/**
+ * The most attempts at a consistent copy, since a busy node changes its files meanwhile. Our choice: 1 in 12 failed.
+ */
 const MAX_COPIES = 5;
 
 /**
@@ -84,7 +87,7 @@ async function inspectCopy(dir: string): Promise<Inspection> {
   }
 }
 
-/** Copies all files but the journal. @returns their sizes */
+/** Copies all files except the journal. @returns the total size, and the journal's share of it */
 async function copyFiles(
   from: string,
   to: string,
@@ -100,7 +103,7 @@ async function copyFiles(
     });
   });
   if (!files.includes('CURRENT')) throw damage('the file CURRENT is missing');
-  // A running node may delete files while we copy. Those are skipped.
+  // A running node may delete files during the copy. Such files are skipped.
   for (const file of files.filter((name) => name !== 'LOCK')) {
     const found = await stat(join(from, file)).catch(() => undefined);
     if (found?.isFile() !== true) continue;

@@ -1,26 +1,27 @@
 /**
- * The keys of the database. They are binary, with big-endian integers, so that LevelDB's order is the order of time.
+ * The key layout of the database. Keys are binary, with big-endian integers, so that LevelDB's order is chronological.
  *
  *     h schema                           the schema's number, in ASCII digits
  *     h migrating                        during a migration: the last key that is done
  *     h incarnation                      16 random bytes, see `Store.incarnation`
- *     h bringers                         8 random bytes, see sources.ts and record.ts
+ *     h bringers                         a secret of 8 bytes, see seen/source-tags.ts and journal/record.ts
  *     m <key>                            a node-wide value
  *     a <length> <agent> ran             the agent's number, see agent-state.ts
  *     a <length> <agent> saved <key>     a saved value
  *     a <length> <agent> timer <wire>    a timer, ms since 1970 as a double
- *     a <length> <agent> handed          the agent is done with its rumors up to this number, a double
- *     s <bucket> <sequence>              ids, see seen/packing.ts
- *     j <position> a record of the journal, see record.ts. Only in a database that the caller opened
+ *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double
+ *     s <bucket> <sequence>              a batch of the seen-log, see seen/id-record.ts
+ *     j <position>                       a journal record, only in IndexedDB or a database that the caller opened
  *
- * Every value ends with a checksum (checksum.ts), except those of `schema`, `migrating` and the journal.
+ * Every value ends with a checksum (checksum.ts), except those of `schema`, `migrating` and the journal. Sans-I/O.
  */
 
 /** The schema of a new database. Raise it when any key or value changes, and add a step to migrations.ts. */
 export const SCHEMA_VERSION = 5;
 /**
  * The newest schema that this code reads. Schema 6 has the keys of 5, and may hold groups of protocol v3, which release
- * 9ff840f would run as v2. A database gets it with its first such group, so others can still go back to that release.
+ * 9ff840f would run as v2. A database gets it with its first such group, so other databases can still be downgraded to
+ * that release.
  */
 export const NEWEST_SCHEMA = 6;
 
@@ -29,10 +30,10 @@ export function schemaBytes(version: number): Uint8Array {
   return Uint8Array.from(String(version), (digit) => digit.charCodeAt(0));
 }
 
-/** Ids expire by the bucket, six hours at a time. Our choice. */
+/** Seen ids expire in buckets of six hours (our choice). */
 export const BUCKET_MS: number = 6 * 60 * 60 * 1000;
 
-/** A place in the log of ids, which is ordered by bucket, then by sequence. */
+/** A position in the seen-log, which is ordered by bucket, then by sequence. */
 export interface LogPosition {
   /** Six-hour periods since 1970, below 2^32. */
   readonly bucket: number;
@@ -40,7 +41,7 @@ export interface LogPosition {
   readonly sequence: number;
 }
 
-/** Before everything in the log. */
+/** The position before every batch of the seen-log. */
 export const LOG_START: LogPosition = { bucket: 0, sequence: 0 };
 
 /** The kinds of entries that agents have, as the byte in their keys. */
@@ -51,12 +52,12 @@ const KINDS = Object.keys(LETTER) as readonly (keyof typeof LETTER)[];
 const LOG_KEY_BYTES = 13;
 const TWO_TO_32 = 0x1_0000_0000;
 
-/** Must never change, since it tells the schemas apart. */
+/** The key of the schema's number. It must never change, since every release reads it to identify the schema. */
 export const SCHEMA_KEY: Uint8Array = headerKey('schema');
 export const INCARNATION_KEY: Uint8Array = headerKey('incarnation');
 export const MIGRATING_KEY: Uint8Array = headerKey('migrating');
 export const SOURCES_KEY: Uint8Array = headerKey('bringers');
-/** After all keys. */
+/** A key that sorts after all keys in use. */
 export const LAST_KEY: Uint8Array = Uint8Array.of(0xff);
 
 interface KeyRange {
@@ -64,10 +65,10 @@ interface KeyRange {
   readonly lt: Uint8Array;
 }
 
-/** The values of agents, of the header and of the node. */
+/** The key ranges of agent state, the header and node-wide values. */
 export const VALUES_RANGES: readonly KeyRange[] = [LETTER.agents, LETTER.header, LETTER.values].map(rangeOf);
 
-/** The records of a journal in the database. */
+/** The key range of a journal that is stored in the database. */
 export const JOURNAL_RANGE: KeyRange = rangeOf(LETTER.journal);
 
 /** The key of the journal's record at a position. */
@@ -87,7 +88,7 @@ export function journalPosition(key: Uint8Array): number {
 
 export type KeyKind = keyof typeof LETTER;
 
-/** @returns `undefined` for an unknown key */
+/** Classifies a key by its first byte. @returns `undefined` for an unknown key */
 export function kindOf(key: Uint8Array): KeyKind | undefined {
   return KINDS.find((kind) => LETTER[kind] === key[0]);
 }
@@ -97,7 +98,7 @@ export function hasChecksum(key: Uint8Array): boolean {
   return !isSame(key, SCHEMA_KEY) && !isSame(key, MIGRATING_KEY) && key[0] !== LETTER.journal;
 }
 
-/** The bucket of a time in ms since 1970. Earlier times are in the first one. */
+/** The bucket of a time in ms since 1970. Times before 1970 are in bucket 0. */
 export function bucketOf(ms: number): number {
   return Math.max(Math.floor(ms / BUCKET_MS), 0);
 }
@@ -112,7 +113,7 @@ export function logKey({ bucket, sequence }: LogPosition): Uint8Array {
   return key;
 }
 
-/** The first key after the log of ids. */
+/** The first key after the seen-log. */
 export const LOG_END: Uint8Array = Uint8Array.of(LETTER.ids + 1);
 
 /** The reverse of {@link logKey}; `undefined` if the key has another length. */
@@ -139,12 +140,12 @@ export function valueName(key: Uint8Array): string {
   return readText(key, 1);
 }
 
-/** @param name a saved value's key or a timer's wire; empty for `ran` */
+/** The key of an agent's entry. @param name a saved value's key or a timer's wire; empty for `ran` and `handed` */
 export function agentKey(agent: string, part: number, name = ''): Uint8Array {
   const head = 5 + 2 * agent.length;
   const key = new Uint8Array(head + 1 + 2 * name.length);
   key[0] = LETTER.agents;
-  // The length in front keeps one agent's keys from being another's, whatever the names are.
+  // The length prefix keeps the keys of different agents apart, whatever their names are.
   writeUint32(key, 1, agent.length);
   writeText(agent, key, 5);
   key[head] = part;
@@ -152,14 +153,14 @@ export function agentKey(agent: string, part: number, name = ''): Uint8Array {
   return key;
 }
 
-/** The first key after all of an agent's. */
+/** The exclusive upper bound of an agent's keys. */
 export function agentEnd(agent: string): Uint8Array {
   return agentKey(agent, 0xff);
 }
 
 /**
- * Whether a key is one of that agent. It reads no names, since thousands of changes may wait for the database while
- * many groups open. From the end, because the names of groups begin alike.
+ * Returns a test of whether a key belongs to `agent`. It decodes no names, since thousands of changes may be pending
+ * while many groups open. It compares from the end, because the names of groups share a prefix.
  */
 export function isKeyOf(agent: string): (key: Uint8Array) => boolean {
   const head = agentKey(agent, 0).subarray(0, -1);
@@ -203,10 +204,10 @@ function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
-/** Nearly all names are Latin, and short. Reading them is much of what a long group takes to open. */
+/** Scratch space for the fast path of short Latin-1 names. Decoding names is much of the time to open a long group. */
 const latin = new Uint8Array(256);
 
-// UTF-16, not UTF-8: names may be any string, and UTF-8 makes all lone surrogates one character.
+// Names are stored as UTF-16: they may be any string, and UTF-8 would map all lone surrogates to one character.
 function writeText(text: string, into: Uint8Array, at: number): void {
   for (let i = 0; i < text.length; i += 1) {
     const unit = text.charCodeAt(i);
@@ -227,6 +228,6 @@ function readText(bytes: Uint8Array, at: number): string {
   }
   const units = new Uint16Array(length);
   for (let i = 0; i < units.length; i += 1) units[i] = (bytes[at + 2 * i]! << 8) | bytes[at + 2 * i + 1]!;
-  // All at once. Letter by letter, this took longer than all else when a long group opened.
+  // Converts in one call. Character by character, this dominated the time to open a long group.
   return String.fromCharCode.apply(undefined, units as unknown as number[]);
 }

@@ -1,6 +1,6 @@
 /**
- * The LevelDB in a node's directory: opens its files, repairs them and sets them aside. `#database` in package.json
- * picks this file on Node and indexed-db.ts elsewhere.
+ * The database backend for Node: opens, repairs and sets aside the LevelDB in a node's directory. `#database` in
+ * package.json picks this file on Node and indexed-db.ts elsewhere.
  */
 import { chmod, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -19,18 +19,18 @@ export { recoveryOf } from './reopen.ts';
 
 const DATA_FILE: RegExp = /\.(ldb|sst|log)$/;
 const TABLE: RegExp = /\.(ldb|sst)$/;
-/** The table that an error of LevelDB names. */
+/** Matches the name of a table file in an error of LevelDB. */
 const NAMED_TABLE: RegExp = /[0-9]+\.(ldb|sst)/;
-/** The last 8 bytes of every table. */
+/** The magic number in the last 8 bytes of every LevelDB table. */
 const TABLE_END = '57fb808b247547db';
-/** LevelDB's message, in its file LOG, about entries that it left out. */
+/** Matches LevelDB's message, in its file LOG, about log entries that it dropped. */
 const DROPPED: RegExp = /[0-9]+\.log: dropping [0-9]+ bytes; .*/;
-/** LevelDB's cache. Our choice: a few full batches, since we hardly read while we run. */
+/** The size of LevelDB's block cache. Our choice: a few full batches, since a running node rarely reads. */
 const CACHE_BYTES: number = 1024 * 1024;
 
-/** The system's words for a file system that cannot lock a file. */
+/** Matches the system's errors for a file system that cannot lock files. */
 const NO_LOCKS: RegExp = /no locks available|not supported|not implemented/i;
-/** How often to try a directory that another node is using. Our choice: a person hardly notices. */
+/** The polling interval for a directory that another node is using. Our choice: a person hardly notices it. */
 const RETRY_MS = 100;
 
 /**
@@ -45,7 +45,7 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
       throw failed(dir, `The directory ${dir} cannot be created: ${cause.code}.`, cause);
     });
     await makeDirectory(folder);
-    // It may be older, or of a copy. A file system without modes refuses, and then they do not matter.
+    // An existing or copied folder may have a wider mode. A file system without modes refuses, which is harmless.
     await chmod(folder, 0o700).catch(() => undefined);
     const { db, letGo } = await openFiles(folder, wait);
     const reopener = new Reopener(db, folder);
@@ -61,7 +61,7 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
 
 interface Held {
   readonly db: Database;
-  /** Gives the folder back, once the database is closed. */
+  /** Releases the folder's lock. Call it once the database is closed. */
   readonly letGo: () => void;
 }
 
@@ -80,7 +80,7 @@ async function openFiles(folder: string, wait: boolean): Promise<Held> {
 async function openHeld(folder: string): Promise<Held> {
   const letGo = await holdFolder(folder);
   try {
-    // While another process starts or writes, files come and go. So we believe in damage only with the lock.
+    // Files come and go while another process starts or writes, so a finding of corruption is confirmed under the lock.
     const isNew = await checkFiles(folder).catch(() => withLock(folder, () => checkFiles(folder)));
     const { Level } = await loadLevel();
     const db: Database = new Level<unknown, unknown>(folder, { cacheSize: CACHE_BYTES, createIfMissing: isNew });
@@ -100,11 +100,11 @@ export function repairFiles(dir: string): Promise<RepairedDatabase> {
     try {
       const before = new Set(await filesIn(join(folder, 'lost')));
       const { Level } = await loadLevel();
-      // The types of `level` lack `repair`, because browsers do.
+      // The types of `level` lack `repair`, because its browser build has none.
       const { repair } = Level as unknown as { repair(location: string): Promise<void> };
-      // A repair without room for new tables would lose what is in the logs.
+      // Without free space for new tables, a repair would lose the contents of LevelDB's logs.
       await withLock(folder, () => expectFreeSpace(folder).then(() => repair(folder)));
-      // LevelDB also moves its log and manifest there, after reading them.
+      // Only tables count as lost: LevelDB also moves its log and manifest to `lost`, after reading them.
       const lost = (await filesIn(join(folder, 'lost'))).filter((file) => TABLE.test(file) && !before.has(file));
       const db: Database = new Level<unknown, unknown>(folder, { createIfMissing: false });
       await db.open();
@@ -118,7 +118,8 @@ export function repairFiles(dir: string): Promise<RepairedDatabase> {
 }
 
 /**
- * Moves the database away. @param suffix for its new name @returns where it is now
+ * Renames the database's folder by appending `suffix`.
+ * @returns the new path
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_STORE_FAILED`
  */
 export async function moveAside(dir: string, suffix: string): Promise<string> {
@@ -127,7 +128,7 @@ export async function moveAside(dir: string, suffix: string): Promise<string> {
   return kept;
 }
 
-/** The reverse of {@link moveAside}, if no database could be made in its place. */
+/** Undoes {@link moveAside}, for when no new database could be created. */
 export async function moveBack(dir: string, kept: string): Promise<void> {
   await renameHeld(dir, basename(kept), DATABASE_FOLDER);
 }
@@ -158,8 +159,8 @@ async function renameHeld(dir: string, from: string, to: string): Promise<void> 
 }
 
 /**
- * A table that ends too early. LevelDB reports it in the same way as a disk that cannot be read.
- * @param error of LevelDB @returns `undefined` if it says nothing about the data
+ * Checks whether an error of LevelDB is due to a truncated table, which LevelDB reports like an unreadable disk.
+ * @returns a description of the corruption, or `undefined` if the error says nothing about the data
  */
 export async function findTorn(dir: string, error: unknown): Promise<string | undefined> {
   const [table] = NAMED_TABLE.exec(rootCause(error).message) ?? [];
@@ -171,7 +172,7 @@ export async function findTorn(dir: string, error: unknown): Promise<string | un
   return end === TABLE_END ? undefined : `${table} is not whole`;
 }
 
-/** Finds damage that LevelDB does not notice. @returns whether there is no database yet */
+/** Detects missing files that LevelDB would not notice. @returns whether there is no database yet */
 async function checkFiles(folder: string): Promise<boolean> {
   const files = await readdir(folder);
   // Without CURRENT, LevelDB starts a new database and deletes the tables of the old one.
@@ -181,7 +182,7 @@ async function checkFiles(folder: string): Promise<boolean> {
   }
   const current = await readFile(join(folder, 'CURRENT'), 'latin1');
   const [manifest] = /^MANIFEST-[0-9]+(?=\n$)/.exec(current) ?? [];
-  // Of any other text, LevelDB says itself that it is damage.
+  // LevelDB itself reports any other content of CURRENT as corruption.
   if (manifest !== undefined && !files.includes(manifest)) throw damage(`the file ${manifest} is missing`);
   // Once a database was opened, it always has a log. Without it, the last writes are lost.
   if (current !== 'MANIFEST-000001\n' && !files.some((file) => file.endsWith('.log')))
@@ -198,7 +199,7 @@ async function filesIn(folder: string): Promise<string[]> {
   return readdir(folder).catch(() => []);
 }
 
-/** Turns the errors of `work` into a {@link HearsayError}. */
+/** Runs `work`, and converts its errors to a {@link HearsayError}. */
 async function withStoreErrors<T>(dir: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -1,8 +1,9 @@
+/** The lazy loader of LevelDB's native module. */
 import type * as level from 'level';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 
-/** LevelDB, for Node. A database that the caller opened needs none. */
+/** Loads the package `level`. A node whose caller supplies the database never needs it. */
 export const loadLevel: () => Promise<typeof level> = lazily(async () => {
   try {
     return await import('level');

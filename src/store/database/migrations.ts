@@ -1,7 +1,7 @@
 /**
- * Migrates a database to the current schema, one step at a time. A step rewrites every value, in the order of the keys.
- * Each batch notes how far it came, so a step can be interrupted. The new schema number is written first, so older code
- * refuses a half-migrated database.
+ * Schema migrations, applied one step at a time. A step rewrites every value, in key order. Each batch records its
+ * progress, so an interrupted step can resume. The new schema number is written first, so earlier releases refuse a
+ * half-migrated database.
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
@@ -19,12 +19,12 @@ import {
 } from './key-layout.ts';
 import { withChecksum } from './checksum.ts';
 
-/** Turns a value into that of the next schema; `undefined` deletes it. */
+/** Converts a value to the next schema. Returning `undefined` deletes it. */
 type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined;
 
-/** The first leads from schema 1 to 2, and so on. Never change a step that was released. */
+/** `STEPS[n]` migrates from schema n + 1 to n + 2. Never change a step that was released. */
 const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll];
-/** Entries of one batch, and their bytes. Our choice: a few full batches. */
+/** The limits of one migration batch, in entries and in bytes. Our choice: a few full batches of the store. */
 const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -50,7 +50,7 @@ export async function migrate(db: Database, version: number): Promise<void> {
   }
 }
 
-/** Does the rest of one step. @param after the last key that is done */
+/** Completes the step from schema `from`. @param after the last key that is already migrated */
 async function finish(db: Database, from: number, after: Uint8Array): Promise<void> {
   const step = STEPS[from - 1];
   if (step === undefined) throw damage(`it notes an unknown migration from schema ${from}`);
@@ -84,24 +84,27 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
 }
 
 /**
- * For what moves when it is opened. An older version would not see it, and refuses the directory.
+ * A step that only raises the schema number, for data that their owner converts on opening. An earlier release would
+ * not find the converted data, and so must refuse the directory.
  *
- * 3 to 4: documents are chains (src/groups/keepers/client/chain.ts). 4 to 5: older messages of a group lie in blocks
- * (src/groups/messages/blocks.ts).
+ * 3 to 4: documents are stored as chains (src/groups/keepers/client/chain.ts). 4 to 5: a group's older messages are
+ * stored in blocks (src/groups/messages/blocks.ts).
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;
 }
 
-/** 2 to 3: rumors are in the journal. Rumors that pals or agents were still to get are lost with this step. */
+/**
+ * Schema 2 to 3: rumors move to the journal. Rumors that were still pending for pals or agents are lost in this step.
+ */
 function dropLogs(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
   const isOwed = kindOf(key) === 'values' && valueName(key).startsWith('~owed');
   return kindOf(key) === undefined || isOwed ? undefined : value;
 }
 
 /**
- * 1 to 2: every value gets a checksum. Every id gets three bytes for its source and its agent, which are zero because
- * schema 1 did not note them.
+ * Schema 1 to 2: every value gets a checksum. Every id record gets three bytes for its source and its agent, which are
+ * zero because schema 1 did not record them.
  */
 function addChecksumsAndWiden(key: Uint8Array, value: Uint8Array): Uint8Array {
   return withChecksum(key, kindOf(key) === 'ids' ? widenIdRecords(value) : value);

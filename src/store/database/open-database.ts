@@ -1,5 +1,6 @@
 /**
- * Opens the database. Refuses one that is damaged, newer than this code or not ours, and leaves it as it is.
+ * Opens the database and validates its header. A database that is corrupt, has a newer schema or belongs to another
+ * program is refused and left unchanged.
  */
 import { openDir, recoveryOf } from '#database';
 import { expect, HearsayError } from '../../base/errors.ts';
@@ -21,19 +22,21 @@ import {
 } from './key-layout.ts';
 
 /**
- * A directory for this node alone, or a database that the caller closes. `wait`: until no other node uses the
- * directory.
+ * The location of a store: a directory for this node alone, or a database that the caller opens and closes. With
+ * `wait`, opening waits until no other node uses the directory.
  */
 export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | { readonly level: AnyLevel };
 
 /** A database with a valid header and the current schema. */
 export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
-  /** See sources.ts. */
+  /** The per-database secret that keys source tags (seen/source-tags.ts) and masks the headers of journal records. */
   readonly sourcesSecret: Uint8Array;
-  /** The number in its header. Set it after writing another one, since {@link restoreHeader} writes this one. */
+  /**
+   * The schema number in the header. Update it after writing a new one, since {@link restoreHeader} writes this value.
+   */
   schema: number;
-  /** Writes the header again if somebody emptied the database while it was open. @returns whether that was so */
+  /** Rewrites the header if the database was wiped while it was open. @returns whether it was wiped */
   readonly restoreHeader: () => Promise<boolean>;
 }
 
@@ -43,7 +46,7 @@ const INCARNATION_BYTES = 16;
 
 const loadMigrations = /* @__PURE__ */ lazily(() => import('./migrations.ts'));
 
-/** Databases that callers opened, with the prefixes of the sublevels in use. Directories have a lock. */
+/** The sublevel prefixes in use in each database that a caller opened. Directories use a lock instead. */
 const inUse = new WeakMap<Database, Set<string>>();
 
 /**
@@ -93,7 +96,9 @@ async function openGiven(db: Database): Promise<DatabaseHandle> {
   };
 }
 
-/** The database that a sublevel is in, and its prefix there. Each call of `sublevel` makes another object. */
+/**
+ * The root database of a sublevel, and its prefix there. Identity is no use: each `sublevel` call makes a new object.
+ */
 function placeOf(db: Database): { readonly root: Database; readonly prefix: string } {
   const { parent, prefix = '' } = db as { readonly parent?: Database | null; readonly prefix?: string };
   return { root: parent ? placeOf(parent).root : db, prefix };
@@ -118,7 +123,7 @@ async function readHeader(db: Database, where: string): Promise<Header> {
   };
 }
 
-/** @throws HearsayError `HEARSAY_STORE_DAMAGED`, `HEARSAY_NEWER_SCHEMA` */
+/** Parses the schema number. @throws HearsayError `HEARSAY_STORE_DAMAGED`, `HEARSAY_NEWER_SCHEMA` */
 function versionOf(schema: Uint8Array): number {
   const text = String.fromCharCode(...schema.subarray(0, 16));
   if (!/^[1-9][0-9]{0,8}$/.test(text)) throw damage('the schema version is not a number');
@@ -149,8 +154,8 @@ async function restoreHeader(db: Database, { incarnation, sourcesSecret, schema 
 }
 
 /**
- * A missing secret is replaced. Then the ids that are remembered already no longer count for the peers that brought
- * them.
+ * Reads the secret, or creates a missing one. With a new secret, ids in the seen-set are no longer attributed to the
+ * peers that sent them.
  */
 async function readSourcesSecret(db: Database): Promise<Uint8Array> {
   const found = await readChecked(db, SOURCES_KEY, 'a secret');

@@ -1,6 +1,6 @@
 /**
- * Makes a LevelDB write again after a failed write. LevelDB itself would go on behind the broken record in its log,
- * and its reader may skip what comes there.
+ * Recovers a LevelDB after a failed write, by making it start a new log. LevelDB would otherwise append after the torn
+ * record, and its recovery may skip everything that follows that record.
  */
 import { randomBytes } from 'node:crypto';
 import { readFile, rm, statfs, writeFile } from 'node:fs/promises';
@@ -10,23 +10,23 @@ import { VIEW } from './database.ts';
 import type { Database } from './database.ts';
 
 /**
- * Free space that a new log needs, since the old one becomes a table of 4 MiB. Our choice: four times that, and twice
- * that to try it.
+ * The free space that recovery requires, since the current log becomes a table of 4 MiB. Our choice: four times that
+ * must be free, and a trial write of twice that must succeed.
  */
 const MIN_FREE_BYTES: number = 16 * 1024 * 1024;
 const TRIAL_BYTES: number = 8 * 1024 * 1024;
 const TRIAL_FILE = 'hearsay-trial';
-/** Otherwise LevelDB replaces a database that it cannot see for a moment. */
+/** Without this option, LevelDB would replace a database that is briefly unreachable with an empty one. */
 const NOT_NEW = { createIfMissing: false } as const;
 
 /**
- * Tries whether a folder takes enough for a new log. LevelDB takes nothing more after a failure there.
+ * Checks that a folder has space for a new log. If LevelDB fails while switching logs, it rejects all further writes.
  * @throws the system's error
  */
 export async function expectFreeSpace(folder: string): Promise<void> {
   const { bavail, bsize } = await statfs(folder);
   if (bavail * bsize < MIN_FREE_BYTES) throw new Error(`no space left on device: ${bavail * bsize} bytes`);
-  // The system's number may leave out a quota, or a disk that fails.
+  // `statfs` does not reflect quotas or a failing disk, so a trial write follows.
   const trial = join(folder, TRIAL_FILE);
   await writeFile(trial, randomBytes(TRIAL_BYTES), { mode: 0o600, flush: true }).finally(() =>
     rm(trial, { force: true }),
@@ -37,11 +37,11 @@ export async function expectFreeSpace(folder: string): Promise<void> {
 export class Reopener {
   readonly #db: Database;
   readonly #folder: string;
-  /** The file CURRENT as we left it. It is another one whenever somebody has opened the database. */
+  /** The content of CURRENT when this node closed the database. It changes whenever a process opens the database. */
   #left = '';
   /**
-   * Set while another process may take the folder. It resolves when the folder is ours again, and rejects if it is not.
-   * Nothing may be written in between.
+   * Set while the lock is released, so that another process may take the folder. Resolves when this node holds the
+   * folder again, and rejects if it cannot. Nothing may be written in between.
    */
   absence: Promise<void> | undefined;
 
@@ -74,17 +74,17 @@ export class Reopener {
   }
 }
 
-/** `classic-level` has these, which `abstract-level` does not ask for. */
+/** Members of `classic-level` that are not part of `abstract-level`. */
 interface ClassicLevel {
   readonly location: string;
   compactRange(start: Uint8Array, end: Uint8Array, options: { readonly keyEncoding: 'view' }): Promise<void>;
 }
 
 /**
- * Begins a new log in a database that the caller opened.
- * @param db not a sublevel
- * @param isOurs whether the node has all of it, so that it may be reopened
- * @returns `undefined` for other databases than LevelDB, which need nothing
+ * Returns a function that starts a new log in a database that the caller opened.
+ * @param db the root database, not a sublevel
+ * @param isOurs whether the node uses the whole database, and so may reopen it
+ * @returns `undefined` for databases other than LevelDB, which need no recovery
  */
 export function recoveryOf(db: Database, isOurs: boolean): (() => Promise<void>) | undefined {
   const { compactRange } = db.supports.additionalMethods;
@@ -93,9 +93,9 @@ export function recoveryOf(db: Database, isOurs: boolean): (() => Promise<void>)
   const { keyEncoding } = VIEW;
   return async () => {
     await expectFreeSpace(level.location);
-    // Whatever the range is, LevelDB first writes its memory to a table. There are no keys in this one.
+    // Any `compactRange` first flushes the memtable, which starts a new log. This range has no keys.
     await level.compactRange(LAST_KEY, LAST_KEY, { keyEncoding });
-    // If that failed before, on a full disk, LevelDB takes nothing until it is reopened. This write tells.
+    // If a flush has failed on a full disk, LevelDB rejects writes until it is reopened. This write detects that.
     await db.del<Uint8Array>(LAST_KEY, { keyEncoding }).catch(async (error: unknown) => {
       if (!isOurs) throw error;
       await db.close();

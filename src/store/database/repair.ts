@@ -1,6 +1,6 @@
 /**
- * Rescues a damaged database. LevelDB repairs its files as far as it can, and we delete the entries that still have a
- * wrong checksum. If no valid database is left, the whole folder is set aside under a dated name.
+ * Repairs a corrupt database. LevelDB repairs its files as far as it can, and entries that still have a wrong checksum
+ * are deleted. If no valid database is left, the whole folder is set aside under a dated name.
  */
 import { moveAside, moveBack, repairFiles } from '#database';
 import { CHECKPOINT_KEY } from '../journal/write-behind.ts';
@@ -14,7 +14,7 @@ import type { Rescue } from './rescue-report.ts';
 /**
  * Repairs the database in place.
  * @returns `undefined` if no valid database is left
- * @throws any error that does not mean damage, such as that of a disk that cannot be read now
+ * @throws any error that does not mean corruption, such as that of a disk that cannot be read now
  */
 export async function repairDir(dir: string, found: string): Promise<Rescue | undefined> {
   try {
@@ -28,7 +28,7 @@ export async function repairDir(dir: string, found: string): Promise<Rescue | un
 }
 
 /**
- * Moves the database away, to a name with the time, and starts a new one. If that fails, everything is as before.
+ * Renames the database with a timestamp, and starts a new one. If that fails, the rename is undone.
  * @param start opens the new database
  */
 export async function setAside<T>(
@@ -50,15 +50,15 @@ export async function setAside<T>(
 
 /**
  * Deletes entries with a wrong checksum.
- * @returns how many of each kind, or `undefined` if there is no readable header
+ * @returns a description of the losses of each kind, or `undefined` if there is no readable header
  */
 async function salvage(db: Database): Promise<string[] | undefined> {
   const schema = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
   const number = schema === undefined ? '' : String.fromCharCode(...schema);
   if (!/^[1-9][0-9]*$/.test(number)) return undefined;
-  // Schema 1 has no checksums, and later ones may have others.
+  // Schema 1 has no checksums, and schemas newer than this release may have different ones.
   if (Number(number) === 1 || Number(number) > NEWEST_SCHEMA) return [];
-  // Without it, the whole journal is read again, and brings back changes that were lost.
+  // Without the checkpoint, the next start replays the whole journal, which restores lost changes.
   await db.del<Uint8Array>(CHECKPOINT_KEY, { keyEncoding: VIEW.keyEncoding });
   return deleteUnsound(db);
 }

@@ -1,18 +1,18 @@
-/** The report of a damaged database that was repaired or set aside. */
+/** The report of a corrupt database that was repaired or set aside. */
 import { HearsayError } from '../../base/errors.ts';
 
-/** How a damaged database was rescued. */
+/** The outcome of recovering a corrupt database. */
 export interface Rescue {
-  /** The damage, in words of LevelDB or hearsay. */
+  /** A description of the corruption, by LevelDB or hearsay. */
   readonly found: string;
   readonly outcome: 'repaired' | 'set-aside';
-  /** The losses in words: numbers of entries, and names of files. */
+  /** Descriptions of the losses: numbers of entries, and names of files. */
   readonly lost: readonly string[];
-  /** Where the damaged files are now, if they were moved. */
+  /** The new location of the corrupt files, if they were moved. */
   readonly kept: string | undefined;
 }
 
-/** The rescue as an error that can be reported. */
+/** Wraps the report in a `HEARSAY_STORE_DAMAGED` error. */
 export function rescued(rescue: Rescue, cause?: unknown): HearsayError {
   const { found, outcome, lost, kept } = rescue;
   const result =

@@ -1,14 +1,16 @@
 /**
- * Holds a place in a browser's storage for one tab or worker at a time. A lock ends with its tab, however that ends.
+ * A cross-tab mutex for a node's database in a browser, on Web Locks or, where those are missing, on IndexedDB. A lock
+ * is released when its tab or worker ends, however it ends.
  */
 
-/** Lets go of a lock. */
+/** Releases a lock. */
 type Unlock = () => void;
 
 /**
+ * Acquires the lock of `dir`.
  * @param wait whether to wait for the lock
- * @param lost called if the place may be another tab's from now on
- * @returns `undefined` if another tab has it
+ * @param lost called if the lock is lost, so that another tab may hold it
+ * @returns `undefined` if another tab holds the lock
  */
 export async function lockForTab(dir: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
   const name = `hearsay-lock/${dir}`;
@@ -23,8 +25,8 @@ export async function lockForTab(dir: string, wait: boolean, lost: () => void): 
 }
 
 /**
- * Browsers may keep a page that the user leaves, and wake it up when they come back. In Safari its lock is gone then,
- * and another tab may have written. So the page is loaded again.
+ * Handles the back/forward cache. In Safari, a restored page has lost its lock, and another tab may have written
+ * meanwhile. So a restored page is reloaded.
  */
 function watchPage(lost: () => void): () => void {
   const end = new AbortController();
@@ -54,7 +56,7 @@ const TAKEN = 'It is.';
  */
 function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
   return new Promise((resolve, reject) => {
-    // IndexedDB is silent about all requests but the first that waits. So the tab with the lock also answers questions.
+    // IndexedDB reports `blocked` only to the first waiting request. So the holder also answers on a BroadcastChannel.
     const channel = new BroadcastChannel(name);
     let hasGivenUp = false;
     const taken = (): void => {
@@ -84,7 +86,7 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
           return resolve(unlock);
         }
         database.close();
-        // Another tab was faster.
+        // Another tab created the database first.
         if (!hasGivenUp) remove();
       };
     };
@@ -101,8 +103,9 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
 }
 
 /**
- * Browsers may close databases of pages in the background. If nobody has deleted this one by then, we open it again.
- * @param mark the name of a store in it, which tells it from that of another tab
+ * Holds the lock's database open. Browsers may close the databases of background pages, so it is reopened unless
+ * another tab has deleted it meanwhile.
+ * @param mark the name of an object store that distinguishes this tab's database from another tab's
  */
 function keepOpen(database: IDBDatabase, mark: string, lost: () => void): () => void {
   let current = database;

@@ -1,6 +1,4 @@
-/**
- * The journal in a node's directory: each part is a file.
- */
+/** The write-ahead log in a node's directory, with one file for each segment. */
 import {
   close,
   closeSync,
@@ -26,9 +24,9 @@ import type { Journal, SegmentPlan, Rewritten, Written } from './journal.ts';
 import { gapMarkerOf, encodeRecord, readRecords } from './record.ts';
 import type { JournalRecord, JournalVisitor } from './record.ts';
 
-/** Larger records are written and read by a thread, so that a slow disk does not stop the event loop. */
+/** Larger records are written and read on the thread pool, so that a slow disk does not block the event loop. */
 const SYNC_BYTES: number = 1024 * 1024;
-/** The position of a file's first record follows. */
+/** The prefix of a segment's file name. The position of its first record follows. */
 export const JOURNAL_PREFIX = 'journal-';
 const JOURNAL_NAME: RegExp = /^journal-(0|[1-9][0-9]*)$/;
 /** The redo log of a rewrite: one record, whose operations put records at their positions. */
@@ -38,7 +36,7 @@ const MODE = 0o600;
 interface File {
   readonly name: string;
   readonly fd: number;
-  /** The position of its first record. */
+  /** The journal position of the segment's first record. */
   readonly from: number;
 }
 
@@ -48,15 +46,15 @@ export class JournalFile implements Journal {
   readonly #plan: SegmentPlan;
   readonly #isSynced: boolean;
   readonly #secret: number;
-  /** Oldest first. */
+  /** The open segments, oldest first. */
   readonly #files: File[] = [];
   #end = 0;
 
   /**
-   * @param keptBytes how much of the latest records stays, at least
+   * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret see record.ts
-   * @param folder its `absence` is set while another process may take the directory, see renewal.ts
+   * @param secret masks the record headers, see record.ts
+   * @param folder its `absence` is set while another process may take the directory, see database/reopen.ts
    */
   constructor(
     dir: string,
@@ -105,7 +103,7 @@ export class JournalFile implements Journal {
         writeSync(fd, gapMarkerOf(gap, this.#secret), 0, undefined, first + gap.at);
         damaged += gap.length;
       }
-      // A crash leaves half a record at the end of the newest file. Anywhere else it is damage.
+      // A crash leaves a torn record at the end of the newest segment. In any other segment, it is corruption.
       if (i < starts.length - 1) damaged += bytes.length - read;
       ftruncateSync(fd, first + read);
       this.#end = start + first + read;
@@ -184,20 +182,20 @@ export class JournalFile implements Journal {
       await writeFile(name, concat(pieces), { mode: MODE, flush: true });
       syncDirectory(this.#dir);
     } catch (error) {
-      // A full disk needs the room.
+      // Removes the partial redo log, since a full disk needs the space.
       await rm(name, { force: true });
       throw error;
     }
     await this.#redo(starts());
   }
 
-  /** Applies the redo log, unless a crash left it half written, and deletes it. @param starts of the files, in order */
+  /** Applies the redo log unless it is torn, and deletes it. @param starts the segments' start positions, in order */
   async #redo(starts: readonly number[]): Promise<void> {
     const name = join(this.#dir, REDO_FILE);
     const records: Rewritten[] = [];
     readRecords(await readFile(name), this.#secret, (at) => ({
       operation: (one) => {
-        // In a torn log, the reader finds the records inside the values.
+        // In a torn redo log, the scan would find the records nested in its values. Only the outer record is at 0.
         if (at === 0 && one.type === 'put') records.push({ position: journalPosition(one.key), record: one.value });
       },
       rumors: () => undefined,
@@ -213,7 +211,7 @@ export class JournalFile implements Journal {
     const count = this.#files.findLastIndex(({ from }) => from <= position);
     for (const { name, fd } of this.#files.splice(0, Math.max(0, count))) {
       rmSync(name, { force: true });
-      // In a thread, behind the reads that wait there.
+      // Closes on the thread pool, after the reads that are queued there.
       close(fd, () => undefined);
     }
   }
@@ -251,7 +249,7 @@ export class JournalFile implements Journal {
   }
 }
 
-/** @param start the position of the file's first record */
+/** Overwrites records in one segment, and syncs it. @param start the position of the segment's first record */
 async function overwrite(name: string, start: number, records: readonly Rewritten[]): Promise<void> {
   const file = await open(name, 'r+');
   try {
@@ -299,20 +297,23 @@ function readNow(fd: number, into: Uint8Array, position: number): boolean {
 }
 
 /**
- * A record whose sync failed may be whole. It must not count after a restart, since its changes were reported as lost.
+ * Truncates a failed write. A record whose sync failed may be complete, but must not be replayed after a restart, since
+ * its changes were reported as lost.
  */
 function cutOff(fd: number, length: number): void {
   try {
     ftruncateSync(fd, length);
   } catch {
-    // The next record overwrites it.
+    // The next record overwrites the failed one.
   }
 }
 
 /** Windows and some file systems cannot open or sync a directory. */
 const CANNOT_SYNC = /^(EACCES|EBADF|EINVAL|EISDIR|ENOSYS|ENOTSUP|EPERM)$/;
 
-/** A new file's name must survive a power cut, too. @throws NodeJS.ErrnoException if the sync fails */
+/**
+ * Syncs a directory, so that a new file's name survives a power cut. @throws NodeJS.ErrnoException if the sync fails
+ */
 function syncDirectory(dir: string): void {
   let fd: number | undefined;
   try {

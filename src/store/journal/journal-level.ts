@@ -1,5 +1,6 @@
 /**
- * The journal in a database that the caller opened: each record is one value.
+ * The write-ahead log inside a key-value database, with one value for each record. Used with IndexedDB, and with a
+ * database that the caller opened.
  */
 import { concat } from '../../base/util/concat.ts';
 import { VIEW } from '../database/database.ts';
@@ -19,17 +20,17 @@ export class JournalLevel implements Journal {
   readonly #secret: number;
   readonly #recover: Recover;
   readonly #space: DiskSpace;
-  /** Positions where the parts begin, oldest first. */
+  /** The start positions of the segments, oldest first. */
   readonly #segments: number[] = [];
   #end = 0;
   #dropping: Promise<void> | undefined;
   #hasFailed = false;
 
   /**
-   * @param keptBytes how much of the latest records stays, at least
+   * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret see record.ts
-   * @param recover see handle.ts
+   * @param secret masks the record headers, see record.ts
+   * @param recover makes the database writable again after a failure
    */
   constructor(db: Database, keptBytes: number, isSynced: boolean, secret: number, recover?: Recover) {
     this.#db = db;
@@ -112,7 +113,7 @@ export class JournalLevel implements Journal {
     return this.#writeSafely(records.filter(({ position }) => position >= this.#segments[0]!));
   }
 
-  /** A failed batch leaves nothing, so it can be written again. */
+  /** Writes records, with one retry after recovery. Batches are atomic, so a failed one can be repeated. */
   async #writeSafely(records: readonly Rewritten[]): Promise<void> {
     // Databases that do not know `sync` ignore it.
     const options = { ...VIEW, sync: this.#isSynced };
@@ -143,7 +144,7 @@ export class JournalLevel implements Journal {
     if (count <= 0) return;
     this.#segments.splice(0, count);
     const range = { gte: JOURNAL_RANGE.gte, lt: journalKey(this.#segments[0]!), keyEncoding: VIEW.keyEncoding };
-    // The next delete makes up for one that fails.
+    // A failed delete is harmless: the next one covers the same range.
     this.#dropping = this.#db.clear(range).then(
       () => this.#space.reclaim(range.lt),
       () => undefined,

@@ -1,14 +1,14 @@
 /**
- * The journal: one record for each batch of changes, in order. What is in it survives the process. The database gets
- * the same a little later (write-behind.ts), except for rumors, which stay here. Positions count bytes from the very
- * first record, and never go back.
+ * The interface of the journal, the store's write-ahead log: one record for each group commit, in order. A written
+ * record survives a crash of the process. The database receives the same changes a little later (write-behind.ts),
+ * except for rumors, which stay in the journal. Positions are byte offsets from the very first record, and only rise.
  */
 import type { JournalRecord, JournalVisitor } from './record.ts';
 
-/** @param rumorsAt positions of the record's rumors, in their order; empty after an error */
+/** The callback of a write. @param rumorsAt the positions of the record's rumors, in order; empty after an error */
 export type Written = (error: Error | undefined, rumorsAt: readonly number[]) => void;
 
-/** A record with other content and the same length. */
+/** A replacement for the record at `position`, of the same length. */
 export interface Rewritten {
   readonly position: number;
   readonly record: Uint8Array;
@@ -16,44 +16,43 @@ export interface Rewritten {
 
 export interface Journal {
   /**
-   * Reads the records, oldest first, and cuts off a record that a crash left half written. Call it once, before
-   * anything else.
-   * @param end the next record goes here or later
+   * Replays the records, oldest first, and truncates a torn record at the end. Call it once, before any other method.
+   * @param end a lower bound for the position of the next record
    * @param reader is called for each record, with its position
-   * @param needed where the first record begins that has to be read
-   * @returns how many damaged bytes were skipped
+   * @param needed the position of the first record that must be read
+   * @returns the number of corrupt bytes that were skipped
    */
   open(end: number, reader: (position: number) => JournalVisitor, needed?: number): Promise<number>;
   /** Reads all records again. */
   scan(reader: (position: number) => JournalVisitor): Promise<void>;
-  /** Where the next record begins. */
+  /** The position of the next record. */
   readonly end: number;
-  /** Appends a record. One at a time. `done` may be called before this returns. */
+  /** Appends a record. Only one write may be in progress. `done` may be called before this returns. */
   write(record: JournalRecord, done: Written): void;
-  /** Reads bytes of a record. `done` gets `undefined` if they were dropped. */
+  /** Reads bytes of a record. `done` gets `undefined` if their segment was dropped. */
   read(position: number, length: number, done: (bytes: Uint8Array | undefined) => void): void;
-  /** Replaces records, except those that were dropped. After a crash or a power cut, each is whole. One at a time. */
+  /** Replaces records, except dropped ones. Each replacement is atomic, even on a power cut. Calls must not overlap. */
   rewrite(records: readonly Rewritten[]): Promise<void>;
-  /** Set when the journal is too long. Everything before this position is too much, and can be dropped. */
+  /** Set when the journal exceeds its size: the position before which all segments can be dropped. */
   readonly excessEnd: number | undefined;
-  /** Where the oldest part ends, if it is not the only one. */
+  /** The end of the oldest segment, unless it is the only one. */
   readonly oldestEnd: number | undefined;
-  /** Drops all parts that end there or earlier. */
+  /** Drops all segments that end at or before `position`. */
   dropBefore(position: number): void;
   close(): Promise<void>;
 }
 
-/** How a journal is cut into parts of equal size, of which the oldest is dropped as a whole. */
+/** The division of a journal into segments of equal size. The oldest segment is dropped as a whole. */
 export interface SegmentPlan {
   readonly bytes: number;
-  /** There are as many as a rule, and one more until nothing in the oldest is needed. */
+  /** The usual number of segments. One more exists until nothing in the oldest is needed. */
   readonly usual: number;
 }
 
-/** Node reads a part at once, and at most 2 GiB. Our choice: much less, for the sake of RAM. */
+/** A segment is read in one call, which Node limits to 2 GiB. Our choice: much less, to save RAM. */
 const MAX_SEGMENT_BYTES: number = 256 * 1024 * 1024;
 
-/** @param keptBytes how much of the latest records stays, at least */
+/** @param keptBytes the minimum size of the newest records that the journal retains */
 export function segmentPlanOf(keptBytes: number): SegmentPlan {
   const bytes = Math.min(keptBytes / 2, MAX_SEGMENT_BYTES);
   return { bytes, usual: Math.ceil(keptBytes / bytes) + 1 };

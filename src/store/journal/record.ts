@@ -1,29 +1,28 @@
 /**
- * One record of the journal. Either all of it counts, or nothing.
+ * The format of a journal record, which is the unit of atomicity.
  *
- *     0  u32  length of the record
- *     4 u32 the same XOR a secret number, so that a record cannot be forged inside a rumor, and damaged bytes are
- *     skipped quickly
- *     8  u32  CRC-32 of the rest
- *    12 entries: u8 kind, u8 0, u16 length of the key or name, u32 length of the value, then the key or name, and the
- *    value
+ *     offset 0   u32  length of the record
+ *     offset 4   u32  the length XOR a secret
+ *     offset 8   u32  CRC-32 of the entries
+ *     offset 12       entries, each: u8 kind, u8 0, u16 length of the key, u32 length of the value, key, value
  *
- * Numbers are big-endian. A record is written in pieces, so that large values are never copied.
+ * The secret prevents a peer from forging a record inside a rumor, and lets a scan skip corrupt bytes quickly. Numbers
+ * are big-endian. A record is written as several pieces, so that large values are never copied.
  */
 import { Buffer, crc32 } from '#platform';
 import { Slab } from '../../base/util/slab.ts';
 import { writeUint32 } from '../database/key-layout.ts';
 import type { Operation } from '../database/database.ts';
 
-// Readers skip other kinds. A purge leaves entries of kind 0.
+// The kinds of entries. Readers skip unknown kinds, and a purge leaves entries of kind 0.
 
 /** Sets a key of the database. */
 const PUT = 1;
 /** Deletes a key of the database. */
 const DELETE = 2;
-/** Ids that the node remembers from now on (packing.ts). */
+/** Adds ids to the seen-set (seen/id-record.ts). */
 const IDS = 3;
-/** A part of an agent's log of rumors. The name is UTF-16, since it may be any string. */
+/** Appends to an agent's rumor log. The key is the agent's name, in UTF-16 since it may be any string. */
 const RUMORS = 4;
 
 export const HEAD_BYTES = 12;
@@ -38,9 +37,9 @@ const slab = new Slab();
 
 export interface JournalRecord {
   readonly operations: readonly Operation[];
-  /** Packed records of ids. */
+  /** Packed id records (seen/id-record.ts). */
   readonly ids: Uint8Array;
-  /** Each agent's parts are written one behind the other. */
+  /** Additions to the agents' rumor logs. The parts of each addition are written contiguously. */
   readonly rumors: readonly { readonly agent: string; readonly parts: readonly Uint8Array[] }[];
 }
 
@@ -51,7 +50,7 @@ export interface EncodedRecord {
   readonly rumorsAt: readonly number[];
 }
 
-/** @param secret a number below 2^32 that only this node knows */
+/** Encodes a record. @param secret a number below 2^32 that only this node knows */
 export function encodeRecord(record: JournalRecord, secret: number): EncodedRecord {
   const writer = new RecordWriter(copiedBytesOf(record));
   for (const operation of record.operations) {
@@ -72,7 +71,7 @@ export function encodeRecord(record: JournalRecord, secret: number): EncodedReco
   return { pieces: writer.end(secret), length: writer.length, rumorsAt };
 }
 
-/** The bytes of a record without its large values. */
+/** The size of a record without its large values, which are not copied. */
 function copiedBytesOf({ operations, ids, rumors }: JournalRecord): number {
   let bytes = HEAD_BYTES + (ids.length > 0 ? ENTRY_BYTES + copied(ids) : 0);
   for (const operation of operations)
@@ -92,7 +91,7 @@ function sizeOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, part) => sum + part.length, 0);
 }
 
-/** The last agent's name in UTF-16. Most nodes write the rumors of one agent again and again. */
+/** A one-entry cache of an agent's name in UTF-16, since most nodes mostly write the rumors of one agent. */
 let last: { readonly agent: string; readonly name: Uint8Array } = { agent: '', name: NOTHING };
 
 function nameOf(agent: string): Uint8Array {
@@ -101,11 +100,11 @@ function nameOf(agent: string): Uint8Array {
 }
 
 class RecordWriter {
-  /** Of the record so far. */
+  /** The length of the record so far. */
   length: number = HEAD_BYTES;
   readonly #copied: Uint8Array;
   readonly #pieces: Uint8Array[] = [];
-  /** The copied bytes that are in no piece yet. */
+  /** The range from `#from` to `#at` holds the copied bytes that are not yet in a piece. */
   #from = 0;
   #at = HEAD_BYTES;
 
@@ -113,7 +112,7 @@ class RecordWriter {
     this.#copied = slab.take(copiedBytes);
   }
 
-  /** Begins an entry. {@link add} has to follow with `size` bytes in all. */
+  /** Writes an entry's header and key. Calls of {@link add} must follow, with `size` bytes in total. */
   entry(kind: number, name: Uint8Array, size: number): void {
     writeUint32(this.#copied, this.#at, (kind << 24) | (name.length & 0xffff));
     writeUint32(this.#copied, this.#at + 4, size);
@@ -151,17 +150,17 @@ class RecordWriter {
   }
 }
 
-/** Damaged bytes between two records. */
+/** A range of corrupt bytes between two records. */
 export interface Gap {
   readonly at: number;
   readonly length: number;
 }
 
 /**
- * Reads all whole records.
+ * Reads all intact records, and resynchronises after corrupt bytes.
  * @param secret as for {@link encodeRecord}
- * @param reader is called for each record, with its place in `bytes`
- * @returns where the last record ends, and the damage before that
+ * @param reader is called for each record, with its offset in `bytes`
+ * @returns the end of the last record, and the corrupt ranges before it
  */
 export function readRecords(
   bytes: Uint8Array,
@@ -193,7 +192,7 @@ export function readRecords(
   return { end, gaps };
 }
 
-/** Marks a gap as known, so that it is skipped and not reported again. Write it over the first bytes of the gap. */
+/** Encodes a marker that makes later scans skip a gap without reporting it. Write it over the gap's first bytes. */
 export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
   const cover = new Uint8Array(GAP_MARKER_BYTES);
   writeUint32(cover, 0, length);
@@ -201,12 +200,12 @@ export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
   return cover;
 }
 
-/** Called for each entry of a record. Bytes are not copied. */
+/** Receives the entries of one record. The bytes are views, not copies. */
 export interface JournalVisitor {
-  /** Without it and `ids`, those entries are skipped at no cost. */
+  /** Optional, as is `ids`: entries without a handler are skipped at no cost. */
   operation?(operation: Operation): void;
   ids?(records: Uint8Array): void;
-  /** @param offset where the part begins in the record */
+  /** @param offset the offset of `part` in the record */
   rumors(agent: string, part: Uint8Array, offset: number): void;
 }
 

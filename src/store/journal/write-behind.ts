@@ -1,5 +1,6 @@
 /**
- * Brings the journal's changes into the database, every few seconds. Until then they are in RAM and in the journal.
+ * The write-behind buffer: applies the journal's changes to the database every few seconds, and advances the
+ * checkpoint. Until then, the changes exist only in RAM and in the journal.
  */
 import { Buffer, unref } from '#platform';
 import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/database.ts';
@@ -10,17 +11,17 @@ import { GrowableBuffer } from '../seen-log/growable-buffer.ts';
 import type { Sequence } from '../seen-log/sequence.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
-/** A restart reads this much of the journal again. Our choice: a quiet node writes several messages at once. */
+/** The flush interval, and so the span that a restart replays. Our choice: a quiet node batches several messages. */
 const DELAY_MS = 5_000;
-/** A database that took nothing is tried again after this while. Our choice. */
+/** The delay before retrying a database that rejected a write (our choice). */
 const RETRY_MS = 1_000;
-/** Past it, changes do not wait for that. Our choice. */
+/** Pending changes above this size are flushed at once, without waiting for the timer (our choice). */
 const MAX_WAITING_BYTES: number = 4 * 1024 * 1024;
-/** How much of the journal may be missing in a broken database. Our choice. */
+/** How far the checkpoint may lag behind the journal while the database fails, before commits fail too (our choice). */
 const MAX_STUCK_BYTES: number = 64 * 1024 * 1024;
-/** A node-wide value: the database has everything before this position of the journal. */
+/** The key of the checkpoint: the database has all changes before this position of the journal. */
 export const CHECKPOINT_KEY: Uint8Array = valueKey('~journal');
-/** The same for rumors: there are none before this position, so a start need not look there. */
+/** The key of the journal position before which there are no rumors, so that a start need not scan that far back. */
 export const RUMORS_KEY: Uint8Array = valueKey('~rumors');
 
 export interface WriteBehindPort {
@@ -29,23 +30,23 @@ export interface WriteBehindPort {
   readonly isSynced: boolean;
   readonly sequence: Sequence;
   readonly recover: Recover;
-  /** Where the first record begins that has rumors, or `Infinity`. */
+  /** The position of the first record with rumors, or `Infinity`. */
   rumorsFrom(): number;
-  /** The database takes nothing. Called again only after it did take something. */
+  /** Reports that the database rejects writes. Called again only after a write has succeeded. */
   refused(error: unknown): void;
-  /** @param count records of ids that are in the database from now on */
+  /** Reports a successful flush. @param count the number of id records that it wrote */
   wroteIds(count: number): void;
 }
 
 export class WriteBehind {
   readonly #port: WriteBehindPort;
-  /** The last change of each key. */
+  /** The last pending change of each key. */
   #operations = new Map<string, Operation>();
   readonly #ids = new GrowableBuffer();
   #bytes = 0;
-  /** The journal's records up to here were added. */
+  /** The journal position up to which changes have been added. */
   #end: number;
-  /** The database has everything before this position of the journal. */
+  /** The database has all changes before this position of the journal. */
   #checkpoint: number;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #busy: Promise<void> | undefined;
@@ -58,17 +59,17 @@ export class WriteBehind {
     this.#checkpoint = this.#end = checkpoint;
   }
 
-  /** The database takes nothing, and too much waits for it. */
+  /** Whether the database rejects writes, and the backlog exceeds {@link MAX_STUCK_BYTES}. */
   get isStuck(): boolean {
     return this.#hasFailed && this.#end - this.#checkpoint > MAX_STUCK_BYTES;
   }
 
-  /** The database has to be reopened before its next write. */
+  /** Whether the database must be recovered before its next write. */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
 
-  /** Adds the changes of one record. @param end where it ends in the journal */
+  /** Adds the changes of one record. @param end the journal position at which the record ends */
   add(operations: readonly Operation[], ids: Uint8Array, end: number): void {
     for (const operation of operations) {
       this.#operations.set(nameOf(operation.key), operation);
@@ -80,7 +81,7 @@ export class WriteBehind {
     else this.#scheduleFlush();
   }
 
-  /** Reads from the database while nothing is written. @param read gets the changes that are not in the database yet */
+  /** Runs `read` while no write is in progress. @param read receives the changes that are not in the database yet */
   read<T>(read: (pending: ReadonlyMap<string, Operation>) => Promise<T>): Promise<T> {
     return this.#exclusively(() =>
       read(this.#operations).catch(async (error: unknown) => {
@@ -91,7 +92,7 @@ export class WriteBehind {
     );
   }
 
-  /** Writes an entry that is not in the journal, at once. Rejects if the database does not take it. */
+  /** Writes an entry at once, bypassing the journal. Rejects if the database does. */
   writeNow(operation: Operation): Promise<void> {
     const { db, recover, isSynced } = this.#port;
     return this.#exclusively(async () => {
@@ -105,22 +106,22 @@ export class WriteBehind {
     });
   }
 
-  /** Resolves when the database has everything, or did not take it. */
+  /** Resolves when all pending changes are in the database, or the write has failed. */
   flush(): Promise<void> {
     return this.#exclusively(() => this.#write());
   }
 
   /**
-   * Flushes so that everything in the database survives a power cut. Call it before the journal drops a part.
+   * Flushes so that everything in the database survives a power cut. Call it before the journal drops a segment.
    * @returns the checkpoint
    */
   async sync(): Promise<number> {
-    // A database that fails is tried again once a second, and not whenever there is something to drop.
+    // A failing database is retried by the timer, once a second, and not each time that a segment could be dropped.
     if (!this.#hasFailed) await this.#exclusively(() => this.#write(true));
     return this.#checkpoint;
   }
 
-  /** Flushes for the last time. The journal keeps what the database does not take. */
+  /** Flushes for the last time. Changes that the database rejects remain in the journal. */
   close(): Promise<void> {
     return this.#exclusively(async () => {
       await this.#write();
@@ -128,20 +129,20 @@ export class WriteBehind {
     });
   }
 
-  /** Writes nothing any more. */
+  /** Stops all further flushes. */
   stop(): void {
     this.#isStopped = true;
     clearTimeout(this.#timer);
   }
 
-  /** Call it when another write to the database failed: the next one must reopen it. */
+  /** Call it when another write to the database has failed, so that the next write recovers the database first. */
   failed(): void {
     this.#hasFailed = true;
   }
 
   /**
-   * One at a time: a checkpoint must not overtake the changes before it, and a database that is being reopened cannot
-   * be read.
+   * Serialises database access: a checkpoint must not overtake the changes before it, and a database that is being
+   * reopened cannot be read.
    */
   async #exclusively<T>(work: () => Promise<T>): Promise<T> {
     while (this.#busy !== undefined) await this.#busy;
@@ -202,7 +203,7 @@ export class WriteBehind {
   }
 }
 
-/** Bytes as a key of a `Map`. */
+/** Converts a binary key to a string, for use in a `Map`. */
 export function nameOf(key: Uint8Array): string {
   // V8 keeps an array of up to 64 bytes on its heap, and would have to move it to make its `buffer`.
   if (key.length <= 64) return String.fromCharCode.apply(undefined, key as unknown as number[]);

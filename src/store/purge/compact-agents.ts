@@ -1,6 +1,6 @@
 /**
- * Makes LevelDB drop the superseded values of agents from its log and its tables. Its manifest and its file LOG name
- * keys, but no values. Other databases offer no such control.
+ * Forces LevelDB to compact the superseded values of agents out of its log and its tables. Its manifest and its file
+ * LOG contain keys, but no values. Other databases offer no such control.
  */
 import { double, put, VIEW } from '../database/database.ts';
 import type { Database, Operation } from '../database/database.ts';
@@ -15,7 +15,7 @@ export interface AgentCompactionPort {
   readonly ids: SeenLog;
 }
 
-/** Call it once the database has the values that replace them. @throws if some may be left */
+/** Compacts the agents' key ranges. Call it once the database has the new values. @throws if stale ones may remain */
 export async function compactAgents(port: AgentCompactionPort, agents: readonly string[]): Promise<void> {
   const { db } = port;
   const level = compactable(db);
@@ -24,27 +24,30 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
   for (const agent of agents) {
     const range = [agentKey(agent, 0), agentEnd(agent), KEYS] as const;
     await level.compactRange(...range);
-    // A table that came straight from memory has every version of a key, and LevelDB rewrites a table on the bottom
-    // level only to merge another one into it. So we add one that spans the agent.
+    // A table flushed from the memtable has every version of a key, and LevelDB rewrites a bottom-level table only to
+    // merge another into it. So this write creates a table that spans the agent's keys.
     await write(port, () => boundsOf(db, agent));
     await level.compactRange(...range);
   }
   // A database that the caller opened holds the journal, too.
   await level.compactRange(JOURNAL_RANGE.gte, JOURNAL_RANGE.lt, KEYS);
   await awaitIterators(port);
-  // Tables that a reader held during their compaction are deleted with the next one.
+  // Tables that a reader pinned during their compaction are deleted by the next compaction.
   await port.behind.read(() => level.compactRange(LAST_KEY, LAST_KEY, KEYS));
-  // `compactRange` reports no failure. The next write does.
+  // `compactRange` reports no failure, but the next write does.
   await write(port, () => Promise.resolve([{ type: 'del', key: LAST_KEY }]));
 }
 
-/** An iterator pins the tables and the values that it began with. Those over agents take turns with our writes. */
+/**
+ * Throws if the seen-log is being read, since an iterator pins the tables and values of its snapshot. Iterators over
+ * agents need no check: they are serialised with the purge's writes.
+ */
 async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
   await ids.idle();
   if (ids.readers > 0) throw new Error('the ids are being read');
 }
 
-/** Puts the first and the last key of an agent again, as they are. An absent `handed` means 0. */
+/** The operations that rewrite an agent's first and last key with their current values. An absent `handed` means 0. */
 async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
   const [first, last] = [agentKey(agent, AgentPart.ran), agentKey(agent, AgentPart.handed)];
   const [ran, handed] = await db.getMany<Uint8Array, Uint8Array>([first, last], VIEW);
@@ -55,7 +58,7 @@ async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
   ];
 }
 
-/** Writes while the store does not. After a failure, LevelDB needs a new log before anything else is written. */
+/** Writes under the write-behind's mutex. After a failure, LevelDB needs a new log before any other write. */
 function write({ db, behind }: AgentCompactionPort, operations: () => Promise<Operation[]>): Promise<void> {
   return behind.read(async () => {
     if (behind.hasFailed) throw new Error('the database takes nothing');

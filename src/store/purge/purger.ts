@@ -1,7 +1,7 @@
 /**
- * Physical erasure. After a commit with `isErasure`, every value that its agent has overwritten or deleted leaves the
- * files of the journal and of LevelDB. The mark of such an agent is on disk until that is done, so a crash or a full
- * disk only delays it.
+ * Physical erasure. After a commit with `isErasure`, every value that its agent has overwritten or deleted is removed
+ * from the files of the journal and of LevelDB. The agent stays listed on disk until that is done, so a crash or a full
+ * disk only delays the purge.
  */
 import { unref } from '#platform';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
@@ -12,12 +12,15 @@ import type { ScrubPort } from './scrub-journal.ts';
 
 /** Erasures within this time share one purge, in ms. Our choice. */
 export const PURGE_DELAY_MS = 10_000;
-/** A purge reads the journal and rewrites an agent's tables. So many run at once, then one an interval. Our choice. */
+/**
+ * The rate limit of purges, which read the journal and rewrite an agent's tables: this many in a row, then one per
+ * interval (our choice).
+ */
 const PURGE_BURST = 10;
 export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
 
 export interface PurgerPort extends ScrubPort, AgentCompactionPort {
-  /** The agents that wait for a purge. Each erasure sets a new stamp. */
+  /** The agents that wait for a purge. Each erasure sets a new stamp, which reveals an erasure during a purge. */
   readonly unpurged: Map<string, object>;
   /** Writes the names in `unpurged` with the next batch. */
   saveUnpurged(): void;
@@ -28,7 +31,7 @@ export interface PurgerPort extends ScrubPort, AgentCompactionPort {
 export class Purger {
   readonly #port: PurgerPort;
   readonly #budget: TokenBucket;
-  /** The pause after a purge, or the wait for the next one. */
+  /** The timer of the rate-limit pause after a purge, or of the delay before the next one. */
   #timer: ReturnType<typeof setTimeout> | undefined;
   #running: Promise<void> | undefined;
   #isClosed = false;
@@ -38,13 +41,13 @@ export class Purger {
     this.#budget = new TokenBucket(1000 / PURGE_INTERVAL_MS, PURGE_BURST - 1, port.now());
   }
 
-  /** Call it after each change of `unpurged`. */
+  /** Schedules a purge. Call it after each change of `unpurged`. */
   wake(): void {
     if (this.#isClosed || this.#timer !== undefined || this.#port.unpurged.size === 0) return;
     this.#timer = unref(setTimeout(() => void (this.#running = this.#run()), PURGE_DELAY_MS));
   }
 
-  /** Purges now, whatever the budget is. */
+  /** Runs a final purge at once, regardless of the rate limit. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
@@ -68,12 +71,12 @@ export class Purger {
     try {
       await port.flush();
       const { end } = port.journal;
-      // A value may only go once the one that replaces it survives a power cut.
+      // A value may be erased only once its replacement would survive a power cut.
       if ((await port.behind.sync()) < end) return;
       await scrubJournal(port, [...due.keys()], end);
       await compactAgents(port, [...due.keys()]);
     } catch {
-      // The marks stay, so the next purge tries again. Other writes report a disk that fails.
+      // The agents stay in `unpurged`, so the next purge retries. Other writes report a failing disk.
       return;
     }
     for (const [agent, stamp] of due) if (port.unpurged.get(agent) === stamp) port.unpurged.delete(agent);

@@ -1,5 +1,5 @@
 /**
- * Blanks superseded values in the journal, in place. Records keep their positions and lengths, so rumors and
+ * Zeroes superseded values in the journal, in place. Records keep their positions and lengths, so rumors and
  * checkpoints stay where they are. The last change of each key stays, too, so a repair replays to the same state.
  */
 import { crc32 } from '#platform';
@@ -10,27 +10,31 @@ import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record.ts';
 import { nameOf } from '../journal/write-behind.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 
-/** Bytes of records that are rewritten at once. Our choice: as much as may wait for the database. */
+/** The size of one rewrite batch. Our choice: as much as the write-behind buffer holds. */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;
 
 export interface ScrubPort {
   readonly journal: Journal;
   readonly behind: WriteBehind;
-  /** See record.ts. */
+  /** Masks the record headers. See journal/record.ts. */
   readonly secret: number;
 }
 
-/** @param end the database has everything before this position @throws errors of the disk */
+/**
+ * Zeroes the agents' superseded values.
+ * @param end the database has all changes before this position
+ * @throws errors of the disk
+ */
 export async function scrubJournal(port: ScrubPort, agents: readonly string[], end: number): Promise<void> {
   const { journal, behind, secret } = port;
   let records: Rewritten[] = [];
   let bytes = 0;
   const rewrite = async (): Promise<void> => {
-    // In turn with the database's writes, after which the journal drops its parts.
+    // Serialised with the database's writes, after which the journal may drop segments.
     await behind.read(() => journal.rewrite(records));
     [records, bytes] = [[], 0];
   };
-  // Oldest first: if a crash ends this, no value has outlived a newer one of its key.
+  // Oldest first, so that after a crash no value outlives a newer value of its key.
   for (const [position, keys] of await findSuperseded(journal, agents, end)) {
     const record = await readRecordAt(journal, position);
     blank(record, keys, secret);
@@ -41,7 +45,7 @@ export async function scrubJournal(port: ScrubPort, agents: readonly string[], e
   await rewrite();
 }
 
-/** @returns the keys of values that a later record overwrites or deletes, by the position of their record, in order */
+/** Finds the values that a later record overwrites or deletes. @returns their keys by record position, in order */
 async function findSuperseded(
   journal: Journal,
   agents: readonly string[],
@@ -83,7 +87,7 @@ function blank(record: Uint8Array, keys: ReadonlySet<string>, secret: number): v
     },
     rumors: () => undefined,
   }));
-  // A new checksum would hide the damage.
+  // Recomputing the checksum of a corrupt record would hide the corruption.
   if (end !== record.length) throw new Error('a record is damaged');
   writeUint32(record, 8, crc32(record.subarray(HEAD_BYTES)));
 }

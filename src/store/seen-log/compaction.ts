@@ -1,6 +1,6 @@
 /**
- * Keeps the log of ids short: deletes entries that are old or no longer needed, and merges the records of an id. Small
- * gains wait for more.
+ * Compaction of the seen-log: deletes expired and evicted ids, and merges the records of each id. Work is deferred
+ * until its gain is worthwhile.
  */
 import { unref } from '#platform';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -16,35 +16,38 @@ import type { Sequence } from './sequence.ts';
 
 const loadMerging = /* @__PURE__ */ lazily(() => import('./merging.ts'));
 
-/** Our choice: often enough for buckets of six hours. */
+/** The interval of expiry. Our choice: frequent enough for buckets of six hours. */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
-/** How much longer than its limit a log may be. Our choice: 1.6 % more disk, few deletes. */
+/**
+ * The fraction by which the log may exceed `maxSeen` before truncation. Our choice: 1.6 % more disk, and few deletes.
+ */
 const SLACK = 1 / 64;
 /**
- * New id records that are merged at once. Our choice: slightly more than a full batch. Merging 800,000 at once took 200
- * MiB of RAM on five nodes, and 20 MiB stayed.
+ * The number of new id records that triggers a merge. Our choice: slightly more than a full batch. Merging 800,000 at
+ * once took 200 MiB of RAM on five nodes, and 20 MiB stayed.
  */
 const MERGE_EVERY = 8_192;
-/** Our choice: two such batches make a full one at most. */
+/** A batch of this many records needs no merge. Our choice: two smaller batches make at most a full one. */
 const LARGE_BATCH: number = MERGE_EVERY / 2;
-/**
- * Records for each id that may be remembered. With more, the whole log of ids is merged. Our choice: an id needs two,
- * so twice that.
- */
+/** The most records per id of `maxSeen` before the whole log is merged. Our choice: twice the two that an id needs. */
 const MAX_RECORDS_PER_ID = 4;
-/** Key of the node-wide value that holds the {@link CompactionState}, 4 bytes each. */
+/** The key of the node-wide value that holds the {@link CompactionState}, as two u32. */
 const STATE_KEY = '~store';
 const STATE_BYTES = 8;
 
-/** Written every hour and at closing, for the next start. */
+/** The state that compaction saves every hour and at closing, for the next start. */
 export interface CompactionState {
-  /** Ids expire by this time, in buckets. */
+  /** The expiry clock, in buckets. Ids expire relative to it, not to the wall clock. */
   readonly expiryBucket: number;
-  /** How many ids were remembered. */
+  /** The size of the seen-set, so that the next start can preallocate it. */
   readonly ids: number;
 }
 
-/** @returns `undefined` for a new database @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database */
+/**
+ * Reads the saved state.
+ * @returns `undefined` for a new database
+ * @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database
+ */
 export async function readCompactionState(db: Database): Promise<CompactionState | undefined> {
   const value = await readChecked(db, valueKey(STATE_KEY), 'a value of the node');
   if (value?.length !== STATE_BYTES) return undefined;
@@ -66,18 +69,18 @@ export interface SeenLogCompactionPort {
 export class Compaction {
   readonly #port: SeenLogCompactionPort;
   /**
-   * The system's clock may be wrong by a day and be corrected later, but forgotten ids do not come back. So this one
-   * goes on by at most one bucket an hour, and one at each start. It never goes back.
+   * The expiry clock. The wall clock may be wrong by a day and be corrected later, but expired ids do not come back. So
+   * this clock advances by at most one bucket an hour, and one at each start. It never goes back.
    */
   #expiryBucket: number;
   readonly #truncationPoints: TruncationPoints;
-  /** The log is needed from here on. */
+  /** The position before which the log can be deleted. */
   #idsFrom = LOG_START;
-  /** The log is merged up to here. */
+  /** The position up to which the log is merged. */
   #mergedTo = LOG_START;
-  /** Records in the log. */
+  /** The number of records in the log. */
   #records = 0;
-  /** Records written since the last merge. */
+  /** The number of records written since the last merge. */
   #unmerged = 0;
   #merging = false;
   #expiry: ReturnType<typeof setTimeout> | undefined;
@@ -95,7 +98,7 @@ export class Compaction {
     this.#truncationPoints.note(this.#port.seen.added, this.#port.sequence.next);
   }
 
-  /** Call it once the log is read. It expires entries now and every hour, until {@link stop}. */
+  /** Expires entries now and every hour, until {@link stop}. Call it once the log has been loaded. */
   start(): void {
     this.#unmerged = 0;
     this.#expire();
@@ -114,11 +117,11 @@ export class Compaction {
     this.#port.put(STATE_KEY, state);
   }
 
-  /** Call it once a batch is on disk. @param records id records in the batch */
+  /** Truncates and merges as needed. Call it once a batch is on disk. @param records the batch's id records */
   committed(records: number): void {
     this.added(records);
     this.#truncate();
-    // A large batch stays as it is, unless others wait for a merge.
+    // A large batch needs no merge, unless smaller batches are waiting for one.
     if (records === this.#unmerged && records >= LARGE_BATCH && !this.#isLong && !this.#merging) {
       this.#unmerged = 0;
       this.#mergedTo = this.#port.sequence.next;
@@ -126,7 +129,7 @@ export class Compaction {
     if (this.#unmerged >= MERGE_EVERY || this.#isLong) this.#merge(this.#port.sequence.next);
   }
 
-  /** Deletes from disk what is no longer in RAM. */
+  /** Deletes from disk the ids that have left the seen-set. */
   #truncate(): void {
     const { log, seen } = this.#port;
     const reached = this.#truncationPoints.takeReached(seen.dropped);
@@ -160,10 +163,10 @@ export class Compaction {
     if (this.#merging || !isBefore(from, before)) return;
     this.#merging = true;
     const { db, log, seen } = this.#port;
-    // Even if the merge fails, so that it is not repeated at once.
+    // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      // Without the code, the log stays as it is until the next merge.
+      // If the chunk fails to load, the log stays unchanged until the next merge.
       const code = await loadMerging().catch(() => undefined);
       if (code === undefined) return;
       this.#records -= await code.mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>

@@ -1,18 +1,16 @@
-/**
- * An array of bytes that grows as records are appended. Pure.
- */
+/** A growable byte buffer for id records, with spare space for a checksum. Sans-I/O. */
 import { CHECKSUM_BYTES } from '../database/checksum.ts';
 
-/** The array doubles when it is full. Our choice: room for a few dozen ids. */
+/** The initial capacity, which doubles as needed. Our choice: enough for a few dozen ids. */
 const FIRST_BYTES = 2 * 1024;
-/** Larger arrays are not reused, nor allocated in advance. Our choice: one and a half full batches. */
+/** Larger arrays are neither reused nor preallocated. Our choice: one and a half full batches. */
 const MAX_REUSED_BYTES: number = 384 * 1024;
 const NONE = new Uint8Array(0);
 
 export class GrowableBuffer {
   #bytes: Uint8Array = NONE;
   #length = 0;
-  /** Size of the next array: that of the bytes taken last. */
+  /** The capacity of the next array, based on the size of the last `take`. */
   #first = FIRST_BYTES;
 
   /** How many bytes were appended. */
@@ -20,12 +18,12 @@ export class GrowableBuffer {
     return this.#length;
   }
 
-  /** The array itself, longer than what was appended. `extend` and `take` may replace it. */
+  /** The backing array, which is longer than `length`. `extend` and `take` may replace it. */
   get bytes(): Uint8Array {
     return this.#bytes;
   }
 
-  /** Makes room for `count` more bytes, of undefined value. @returns where they begin */
+  /** Appends `count` uninitialised bytes. @returns their offset */
   extend(count: number): number {
     const at = this.#length;
     this.#length += count;
@@ -34,9 +32,9 @@ export class GrowableBuffer {
   }
 
   /**
-   * Hands over the appended bytes, with room for a checksum behind them, and starts empty. An array that is at least
-   * half full is not copied, since batches may have megabytes. Others are: a database in memory keeps the whole array,
-   * 60 times as large as a batch of one id.
+   * Returns the appended bytes, followed by space for a checksum, and empties the buffer. An array that is at least
+   * half full is not copied, since batches may have megabytes. Emptier arrays are copied: an in-memory database would
+   * retain the whole array, which is 60 times as large as a batch of one id.
    */
   take(): Uint8Array {
     const length = this.#length + CHECKSUM_BYTES;

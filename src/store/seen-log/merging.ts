@@ -1,8 +1,8 @@
 /**
- * Merges small batches of the ids' log into full ones, with one record for each id that is still remembered. A million
- * batches of one id would take seconds to read at a start.
+ * Merges small batches of the seen-log into full ones, with one record for each id that is still in the seen-set. A
+ * million batches of one id would take seconds to load.
  *
- * A merged batch takes the place of the last of its parts. So a position from which the log is needed stays valid.
+ * A merged batch takes the key of the last of its inputs, so truncation points stay valid.
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/database.ts';
@@ -14,25 +14,25 @@ import { IdRing, MAX_IDS } from '../seen/id-ring.ts';
 import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';
 
-/** Batches grow up to this size. Our choice: a million ids are then 140 batches. */
+/** The size of a full batch. Our choice: a million ids are then 140 batches. */
 const FULL_BYTES: number = 256 * 1024;
-/** Bytes that are fetched at once and processed in one turn. Our choice: a few ms. */
+/** The bytes that are read and processed in one event-loop turn. Our choice: a few ms of work. */
 const READ_BYTES: number = 256 * 1024;
 
-/** Neighbouring batches that become one. */
+/** A run of adjacent batches that are merged into one. */
 interface Run {
   readonly bucket: number;
   readonly keys: Uint8Array[];
-  /** Where the record of each id begins in `merged`. */
+  /** The offset in `merged` of each id's record. */
   readonly records: IdRing<{ readonly at: Uint32Array }>;
   readonly merged: GrowableBuffer;
   read: number;
 }
 
 /**
- * @param before batches from here on stay as they are
- * @param remembers whether the id of the record at `at` is still remembered
- * @returns by how many records the log is shorter
+ * Merges the batches from `from` up to, but excluding, `before`.
+ * @param remembers whether the id of the record at offset `at` is still in the seen-set
+ * @returns the number of records by which the log has shrunk
  */
 export async function mergeIds(
   db: Database,

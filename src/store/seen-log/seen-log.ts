@@ -1,5 +1,6 @@
 /**
- * The log of ids in the database. It is read in order at a start, and shortened at its old end.
+ * The seen-log: the durable form of the seen-set, as batches of id records in the database. It is replayed at a start,
+ * and truncated at its oldest end.
  */
 import { batchesOf, damage, checkedValue, VIEW } from '../database/database.ts';
 import type { Database } from '../database/database.ts';
@@ -7,15 +8,15 @@ import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/k
 import type { LogPosition } from '../database/key-layout.ts';
 import type { DiskSpace } from '../database/disk-space.ts';
 
-/** Bytes that are fetched at once. Our choice: a few full batches. */
+/** The read-ahead of a scan, in bytes. Our choice: a few full batches. */
 const READ_AHEAD_BYTES: number = 1024 * 1024;
 
-/** Has no method to write: ids go into the database in one batch with everything else (write-behind.ts). */
+/** Reads and truncates the log. Appends go through journal/write-behind.ts, in one batch with all other changes. */
 export class SeenLog {
-  /** Calls of {@link entries} that are not over. */
+  /** The number of unfinished iterations of {@link entries}. */
   readers = 0;
   readonly #db: Database;
-  /** The log is empty before this. A delete that started at the first key would read all deleted entries again. */
+  /** The log is empty before this position. A delete from the first key would scan all tombstones again. */
   #start: LogPosition = LOG_START;
   #working: Promise<void> | undefined;
   readonly #space: DiskSpace;
@@ -28,7 +29,7 @@ export class SeenLog {
     this.#failed = failed;
   }
 
-  /** Every value that is in the log now, oldest first. */
+  /** Yields every batch that is in the log now, oldest first. */
   async *entries(): AsyncGenerator<readonly [LogPosition, Uint8Array]> {
     this.readers += 1;
     try {
@@ -44,8 +45,8 @@ export class SeenLog {
   }
 
   /**
-   * Deletes everything before `end`. Does nothing while a delete or merge runs: the next call makes up for that, and
-   * for a delete that failed.
+   * Deletes everything before `end`. Does nothing while a delete or merge runs: the next call covers the same range, as
+   * it does after a failed delete.
    */
   clearBefore(end: LogPosition): void {
     if (this.#working !== undefined || !isBefore(this.#start, end)) return;
@@ -58,8 +59,8 @@ export class SeenLog {
   }
 
   /**
-   * Changes the log's old part, after the change that is running.
-   * @param work gets the position where the log begins
+   * Runs a delete or a merge after the one in progress.
+   * @param work receives the position at which the log begins
    */
   exclusively(work: (start: LogPosition) => Promise<void>): Promise<void> {
     const working = (this.#working ?? Promise.resolve())

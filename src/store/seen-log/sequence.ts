@@ -1,6 +1,4 @@
-/**
- * Gives each batch its place in the logs. All logs share one sequence.
- */
+/** Allocates monotonically increasing positions for the batches of the seen-log. */
 import { bucketOf } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 
@@ -13,26 +11,26 @@ export class Sequence {
     this.#now = now;
   }
 
-  /** The next batch goes here or later. */
+  /** A lower bound for the position of the next batch. */
   get next(): LogPosition {
     return this.#next;
   }
 
-  /** The bucket of now. It never goes back, even if the clock does, because the logs are in the order of time. */
+  /** The current time bucket. It never goes back, even if the clock does, because the log is in chronological order. */
   bucket(): number {
     const bucket = bucketOf(this.#now());
     if (bucket > this.#next.bucket) this.#next = { bucket, sequence: this.#next.sequence };
     return this.#next.bucket;
   }
 
-  /** A place for a batch. It is never used again, even if the batch cannot be written. */
+  /** Allocates a position. It is never reused, even if the batch cannot be written. */
   take(): LogPosition {
     const at: LogPosition = { bucket: this.bucket(), sequence: this.#next.sequence };
     this.advancePast(at);
     return at;
   }
 
-  /** Places the next batch after `at`. */
+  /** Ensures that the next batch follows the given position. */
   advancePast({ bucket, sequence }: LogPosition): void {
     this.#next = { bucket: Math.max(bucket, this.#next.bucket), sequence: Math.max(sequence + 1, this.#next.sequence) };
   }

@@ -1,6 +1,6 @@
 /**
- * Finds the part of the ids' log that can be deleted. The log is in the order of commits, the seen-set in the order of
- * arrival. A cut point ties them together: once the first `added` ids are forgotten, nothing before `end` is needed.
+ * Finds the prefix of the seen-log that can be deleted. The log is in commit order, and the seen-set in arrival order.
+ * A truncation point links the two: once the first `added` ids are evicted, nothing before `end` is needed.
  */
 import type { LogPosition } from '../database/key-layout.ts';
 
@@ -11,16 +11,16 @@ interface TruncationPoint {
 
 export class TruncationPoints {
   readonly #step: number;
-  /** Oldest first. At most one for each step of remembered ids, and one more. */
+  /** The points, oldest first: at most one for every `step` ids in the seen-set, plus one. */
   readonly #list: TruncationPoint[] = [];
   #last = 0;
 
-  /** @param step ids between two of them. The log may be this much longer than it needs to be. */
+  /** @param step the least number of ids between two points. The log may be this much longer than necessary. */
   constructor(step: number) {
     this.#step = step;
   }
 
-  /** Notes that the log before `end` holds none but the first `added` ids. */
+  /** Records that the log before `end` holds only ids among the first `added`. */
   note(added: number, end: LogPosition): void {
     if (added - this.#last < this.#step) return;
     this.#last = added;
@@ -28,8 +28,8 @@ export class TruncationPoints {
   }
 
   /**
-   * @returns up to where the log can be deleted once the first `dropped` ids are forgotten; `undefined` if no further
-   *   than before
+   * Removes the points that are reached once the first `dropped` ids are evicted.
+   * @returns the position before which the log can be deleted, or `undefined` if no new point is reached
    */
   takeReached(dropped: number): LogPosition | undefined {
     let end: LogPosition | undefined;

@@ -1,6 +1,4 @@
-/**
- * Random keys for id-ring.ts, which is pure.
- */
+/** Draws random hash keys for id-ring.ts, which has no randomness of its own. */
 import type { IdHashKey } from './id-ring.ts';
 
 export function randomHashKey(): IdHashKey {

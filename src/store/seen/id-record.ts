@@ -1,8 +1,12 @@
 /**
- * Packs the records of the ids' log. Pure.
+ * The binary format of an id record in the seen-log.
  *
- *     id (32 bytes), hops (4 bits), 0, 0, relayed, delivered (1 bit each), tag of the source (2 bytes), number of the
- *     agent (1 byte)
+ *     32 bytes  the rumor's id
+ *     1 byte    state: hops (4 bits), 0, 0, relayed, delivered
+ *     2 bytes   tag of the source
+ *     1 byte    number of the agent
+ *
+ * Sans-I/O.
  */
 import type { Seen } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
@@ -23,7 +27,7 @@ const STATES: readonly Seen[] = Array.from({ length: 256 }, (_, state) =>
   Object.freeze({ hops: state >>> 4, delivered: (state & DELIVERED) !== 0, relayed: (state & RELAYED) !== 0 }),
 );
 
-/** A state as one byte. */
+/** Packs a seen-set entry into its state byte. */
 export function packSeen({ hops, delivered, relayed }: Seen): number {
   assert(Number.isInteger(hops) && hops >= 0 && hops <= MAX_HOPS, 'remembered hops are whole and from 0 to 15');
   return (hops << 4) | (relayed ? RELAYED : 0) | (delivered ? DELIVERED : 0);
@@ -34,12 +38,16 @@ export function unpackSeen(state: number): Seen {
   return STATES[state & 0xff]!;
 }
 
-/** The higher hops count, and flags stay set. */
+/** Merges two state bytes: the higher hop count wins, and flags stay set. */
 export function mergeStates(a: number, b: number): number {
   return Math.max(a & HOPS, b & HOPS) | ((a | b) & FLAGS);
 }
 
-/** @param tag see sources.ts @param agent its number, see agent-state.ts */
+/**
+ * Writes one record.
+ * @param tag the source's tag, see source-tags.ts
+ * @param agent the agent's number, see agent-state.ts
+ */
 export function writeIdRecord(
   into: Uint8Array,
   at: number,

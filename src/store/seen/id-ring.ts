@@ -1,40 +1,43 @@
 /**
- * Ids in typed arrays: a ring in the order of arrival, and a hash table over it. It allocates only when it grows.
+ * A bounded FIFO set of ids in typed arrays: a ring buffer in arrival order, indexed by a hash table with linear
+ * probing. It allocates only when it grows.
  *
- * The ring keeps the first 16 bytes of each id, which is a SHA-256. Two of a million ids collide by chance once in
- * 2^89. An author needs 2^64 hashes to make two of his own messages collide, and 2^128 to collide with somebody else's.
+ * The ring stores the first 16 bytes of each id, which is a SHA-256. Two of a million ids collide by chance once in
+ * 2^89. An author needs 2^64 hashes to make two of their own messages collide, and 2^128 to collide with somebody
+ * else's.
  *
  * In a full ring an id takes 16 bytes, 8 to 16 in the table, and its columns. Just after growing it is twice that.
+ * Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import { hexDigit } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 
-/** Values kept with the ids, one for each slot. */
+/** An array of values that accompany the ids, indexed by slot. */
 export type Column = Uint8Array | Uint16Array | Uint32Array | Float64Array;
 export type Columns = Readonly<Record<string, Column>>;
 
 /**
- * Two random odd 32-bit numbers, which are secret. Authors can search for ids that start alike, and would pile them up
- * in one place of the table. So the place is a secret multiple of the first 64 bits (multiply-shift, Dietzfelbinger et
- * al. 1997). To collide without knowing the secret, ids must share all 64 bits.
+ * The secret key of the hash function: two random odd 32-bit numbers. Authors can grind ids with a common prefix to
+ * flood one bucket of the table. So the index is a keyed hash of the first 64 bits (multiply-shift, Dietzfelbinger et
+ * al. 1997). To collide without knowing the key, ids must share all 64 bits.
  */
 export type IdHashKey = readonly [number, number];
 
 /**
- * The place of an id in an empty table.
- * @param first its first 32 bits
- * @param second its next 32
- * @param shift 32 - log2 of the number of places
+ * The home index of an id in the hash table.
+ * @param first the id's first 32 bits
+ * @param second its next 32 bits
+ * @param shift 32 - log2 of the table's length
  */
 export function hashIndex(first: number, second: number, key: IdHashKey, shift: number): number {
   return (Math.imul(first, key[0]) + Math.imul(second, key[1])) >>> shift;
 }
 
 const WORDS = 4;
-/** Small, since rings would be most of the RAM of an idle node. It doubles as ids come. */
+/** The initial capacity, which doubles as needed. It is small, since rings would be most of an idle node's RAM. */
 const FIRST_CAPACITY = 64;
-/** The words of this many ids fill a typed array of 2 GiB. */
+/** The largest capacity: this many ids fill a typed array of 2 GiB. */
 export const MAX_IDS: number = 2 ** 27;
 
 /** A bounded set of ids. The slot of an id is valid until the next `add`. */
@@ -44,13 +47,13 @@ export class IdRing<C extends Columns> {
   readonly #makeColumns: (capacity: number) => C;
   #columns: C;
   #words: Uint32Array;
-  /** Slot + 1, or 0 for a free place. The length is a power of two, and at least twice the capacity. */
+  /** The hash table: slot + 1, or 0 if empty. Its length is a power of two, and at least twice the capacity. */
   #table: Uint32Array;
   #shift: number;
   #capacity: number;
   #head = 0;
   #size = 0;
-  // The start of the id that was last looked up.
+  // The first four words of the id that was last looked up.
   #a = 0;
   #b = 0;
   #c = 0;
@@ -58,7 +61,7 @@ export class IdRing<C extends Columns> {
 
   /**
    * @param maxIds from 1 to {@link MAX_IDS}. In a full ring, `add` drops the oldest.
-   * @param expected how many will come soon. The ring has room for them from the start.
+   * @param expected the number of ids to preallocate for
    */
   constructor(maxIds: number, key: IdHashKey, makeColumns: (capacity: number) => C, expected = 0) {
     assert(maxIds >= 1 && maxIds <= MAX_IDS, 'a ring has room for 1 to 2^27 ids');
@@ -76,7 +79,7 @@ export class IdRing<C extends Columns> {
     return this.#size;
   }
 
-  /** By slot. Do not hold on to them, since `add` may replace them. */
+  /** The columns, indexed by slot. Do not retain them, since `add` may replace them. */
   get columns(): C {
     return this.#columns;
   }
@@ -86,7 +89,7 @@ export class IdRing<C extends Columns> {
     return this.#head;
   }
 
-  /** @returns the slot, or -1 */
+  /** Looks an id up. @returns its slot, or -1 */
   find(id: RumorId): number {
     this.#a = hexWord(id, 0);
     this.#b = hexWord(id, 8);
@@ -95,7 +98,7 @@ export class IdRing<C extends Columns> {
     return this.#locate();
   }
 
-  /** The same for an id of 32 bytes. */
+  /** Like {@link find}, for a binary id at offset `at`. Reads its first 16 bytes. */
   findBytes(bytes: Uint8Array, at: number): number {
     this.#a = byteWord(bytes, at);
     this.#b = byteWord(bytes, at + 4);
@@ -115,7 +118,7 @@ export class IdRing<C extends Columns> {
     return slot;
   }
 
-  /** Puts the id that was last looked up and not found into the slot of another. It also takes that one's age. */
+  /** Overwrites `slot` with the id that was last looked up and not found. The new id inherits the slot's age. */
   replace(slot: number): void {
     this.#unlink(slot);
     this.#write(slot);
@@ -127,7 +130,7 @@ export class IdRing<C extends Columns> {
     return (this.#head + n) % this.#capacity;
   }
 
-  /** The ring must not be empty. */
+  /** Evicts the oldest id. The ring must not be empty. */
   dropOldest(): void {
     this.#unlink(this.#head);
     this.#head = (this.#head + 1) % this.#capacity;
@@ -165,7 +168,7 @@ export class IdRing<C extends Columns> {
     this.#table[place] = slot + 1;
   }
 
-  /** Frees a place, and moves up the entries that were pushed past it, so that no search ends too early. */
+  /** Removes a slot from the hash table by backward-shift deletion, so that no probe sequence ends too early. */
   #unlink(slot: number): void {
     const table = this.#table;
     const mask = table.length - 1;

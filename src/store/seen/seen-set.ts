@@ -1,8 +1,8 @@
 /**
- * The seen-set: the ids of the rumors that this node knows, in RAM. The store tells it the time, and rebuilds it from
- * the log at a start.
+ * The seen-set: the ids of the rumors that this node has seen, in RAM, for deduplication. The store supplies the time,
+ * and rebuilds the set from the seen-log at a start.
  *
- * An id takes 19 bytes, and 8 to 16 in the table: 27 in all at a million ids.
+ * An id takes 19 bytes, and 8 to 16 in the table: 27 in all at a million ids. Sans-I/O.
  */
 import type { Seen } from '../../base/agent.ts';
 import { ID_BYTES } from '../../base/ids.ts';
@@ -14,18 +14,19 @@ import type { IdHashKey } from './id-ring.ts';
 import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**
- * If a full set has no ids older than this, the peer that brought most of them loses one first. Our choice: 24 hours.
+ * Fair eviction applies while a full set has no id older than this: the peer that sent the most ids loses one first.
+ * Our choice: 24 hours.
  */
 const FAIR_BUCKETS: number = (24 * 60 * 60 * 1000) / BUCKET_MS;
 /**
- * Ids that are searched for one of that peer's. If none is found, the oldest id goes. Our choice: it takes 10
- * microseconds.
+ * The most slots that are scanned for an id of the top source. If none is found, the oldest id is evicted. Our choice:
+ * the scan takes 10 microseconds.
  */
 const MAX_SEARCHED = 1024;
 
 interface Bucket {
   readonly bucket: number;
-  /** `added` just before its first id. */
+  /** The value of `added` just before the bucket's first id. */
   readonly from: number;
 }
 
@@ -35,29 +36,29 @@ interface SeenColumns extends Record<string, Uint8Array | Uint16Array> {
 }
 
 /**
- * An id belongs to the bucket in which it first came. Merging does not make it younger. An id that takes the place of a
- * flooder's id also takes its age, and so expires up to 24 hours early.
+ * An id belongs to the time bucket of its first arrival, and merging does not refresh it. An id that replaces a
+ * flooder's id inherits its age, and so expires up to 24 hours early.
  */
 export class SeenSet {
   readonly #ring: IdRing<SeenColumns>;
   readonly #maxIds: number;
-  /** Oldest first. A bucket stays here until it expires, even if its ids were dropped before. */
+  /** The time buckets, oldest first. A bucket stays until it expires, even if its ids were evicted earlier. */
   readonly #buckets: Bucket[] = [];
-  /** Remembered ids by tag (sources.ts). */
+  /** The number of ids for each source tag (source-tags.ts). */
   readonly #countBySource: Map<number, number> = new Map();
-  /** The peer that brought most, as far as we know. Recounted when it has lost a quarter of its ids. */
+  /** The tag of the source with the most ids, approximately. Recomputed when that source has lost a quarter of them. */
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * Where the next search for an id of the top source begins, counted from the oldest id. It goes on from there even if
-   * the top source changes: the places behind it were just given to new ids.
+   * The cursor of the scan for an id of the top source, counted from the oldest id. It is not reset when the top source
+   * changes, since the slots that it has passed were just given to new ids.
    */
   #searchFrom = 0;
   #added = 0;
 
   /**
    * @param maxIds from 1 to 2^27. In a full set, each new id replaces another.
-   * @param expected how many will come soon
+   * @param expected the number of ids to preallocate for
    */
   constructor(maxIds: number, key: IdHashKey, expected = 0) {
     this.#maxIds = maxIds;
@@ -69,48 +70,48 @@ export class SeenSet {
     );
   }
 
-  /** How many ids are remembered. */
+  /** The number of ids in the set. */
   get size(): number {
     return this.#ring.size;
   }
 
-  /** How many ids were ever added, except those that took the place of another. */
+  /** The number of ids ever appended to the ring. Ids that replaced another do not count. */
   get added(): number {
     return this.#added;
   }
 
-  /** How many of those places are gone. They go in the order in which they came. */
+  /** The number of appended slots that have been evicted. Slots are evicted in the order of their addition. */
   get dropped(): number {
     return this.#added - this.#ring.size;
   }
 
-  /** Allocates nothing: equal states are the same object. */
+  /** Looks an id up without allocating: equal states are the same object. */
   get(id: RumorId): Seen | undefined {
     const slot = this.#ring.find(id);
     return slot < 0 ? undefined : unpackSeen(this.#ring.columns.state[slot]!);
   }
 
-  /** Whether the id of a packed record (packing.ts) is remembered. */
+  /** Whether the id of a packed record (id-record.ts) is in the set. */
   hasRecord(bytes: Uint8Array, at: number): boolean {
     return this.#ring.findBytes(bytes, at) >= 0;
   }
 
   /**
-   * The higher hops count, and flags stay set.
-   * @param tag see sources.ts
-   * @param bucket never below that of the last call
+   * Adds an id, or merges its state: the higher hop count wins, and flags stay set.
+   * @param tag the source's tag, see source-tags.ts
+   * @param bucket the current time bucket, never below that of the previous call
    */
   merge(entry: Remembered, tag: number, bucket: number): void {
     const state = packSeen(entry);
     this.#merge(this.#ring.find(entry.id), state, tag, bucket);
   }
 
-  /** The same for a packed record (packing.ts). */
+  /** Like {@link merge}, for a packed record (id-record.ts). */
   mergeRecord(bytes: Uint8Array, at: number, bucket: number): void {
     this.#merge(this.#ring.findBytes(bytes, at), bytes[at + ID_BYTES]!, tagAt(bytes, at), bucket);
   }
 
-  /** Forgets the ids of all earlier buckets. */
+  /** Evicts the ids of all buckets before `bucket`. */
   expireBefore(bucket: number): void {
     for (let oldest = this.#buckets[0]; oldest !== undefined && oldest.bucket < bucket; oldest = this.#buckets[0]) {
       const end = this.#buckets[1]?.from ?? this.#added;
@@ -192,7 +193,7 @@ export class SeenSet {
     return found;
   }
 
-  /** An id of the top source, counted from the oldest id; 0 if none is found. */
+  /** Finds an id of the top source. @returns its distance from the oldest id, or 0 if none is found */
   #oldestOfTopSource(): number {
     const { tag } = this.#ring.columns;
     for (let looked = 0; looked < MAX_SEARCHED; looked += 1) {

@@ -1,6 +1,6 @@
 /**
- * Moves the ids that an agent has seen to another machine, so that it does not get the same rumors again there.
- * Exported ids are lines of JSON: `{"id":"…","hops":2,"delivered":true,"relayed":true,"sinceMs":…}`.
+ * Export and import of an agent's seen-set, so that an agent that moves to another machine does not receive the same
+ * rumors again. Exported ids are lines of JSON: `{"id":"…","hops":2,"delivered":true,"relayed":true,"sinceMs":…}`.
  */
 import * as z from 'zod/mini';
 import { HearsayError } from '../../base/errors.ts';
@@ -10,9 +10,7 @@ import { nodeLimits } from '../../base/limits.ts';
 import { openStore } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 
-/**
- * Entries in a commit, and commits at the same time. Our choice: 36 KiB of log a commit, and the disk is never idle.
- */
+/** The size and the concurrency of an import's commits. Our choice: 36 KiB of log each, and the disk is never idle. */
 const ENTRIES_PER_COMMIT = 1000;
 const MAX_COMMITS_IN_FLIGHT = 4;
 
@@ -25,8 +23,8 @@ const line = z.strictObject({
 }) satisfies z.ZodMiniType<SeenEntry, unknown>;
 
 /**
- * Adds entries to the ids that an agent has seen. They count as seen now. For a known id, the higher hops count, and
- * flags stay set.
+ * Adds entries to the ids that an agent has seen. They count as seen now. For a known id, the higher hop count wins,
+ * and flags stay set.
  * @returns the number of entries, once they are on disk
  * @throws HearsayError `HEARSAY_BAD_DATA` for an invalid entry, and errors of the store. The entries before it are
  *   kept.
@@ -44,7 +42,7 @@ export async function restoreSeen(
     const written = new Promise<void>((resolve, reject) =>
       store.append(changes, (error) => (error === undefined ? resolve() : reject(error))),
     );
-    // The first one that fails ends it, and nobody waits for the others.
+    // The first failed commit ends the import, so later rejections would be unhandled.
     written.catch(() => undefined);
     inFlight.push(written);
     remember = [];
@@ -58,7 +56,7 @@ export async function restoreSeen(
       if (inFlight.length >= MAX_COMMITS_IN_FLIGHT) await inFlight.shift();
     }
   } finally {
-    // Also after an invalid entry, so that those before it are on disk.
+    // Also runs after an invalid entry, so that the entries before it reach the disk.
     if (remember.length > 0) commit();
     await Promise.all(inFlight);
   }

@@ -1,7 +1,7 @@
 /**
- * Turns the peer that brought an id into a tag of 16 bits. Peers with the same tag count as one in the seen-set, which
- * happens to two peers with a chance of at most 1 in 2^15. Tags depend on a secret of this database, so a flooder
- * cannot choose to share somebody's tag.
+ * Hashes the peer that sent a rumor to a 16-bit tag, for fair eviction in the seen-set. Peers with the same tag count
+ * as one, which happens to two peers with a chance of at most 1 in 2^15. The hash is keyed by a secret of this
+ * database, so a flooder cannot choose to share somebody's tag. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { hashIndex } from './id-ring.ts';
@@ -9,10 +9,10 @@ import type { IdHashKey } from './id-ring.ts';
 
 export const SOURCES_SECRET_BYTES = 8;
 
-/** Tags in the cache, which is emptied when it is full. Our choice: four times `limits.maxLinks`. */
+/** The capacity of the tag cache, which is cleared when full. Our choice: four times `limits.maxLinks`. */
 const MAX_KNOWN = 1_024;
 
-/** Tags are from 1 to 2^16 - 1. 0 stands for our own rumors, and for ids from schema 1. */
+/** Computes tags, from 1 to 2^16 - 1. Tag 0 stands for this node's own rumors, and for ids from schema 1. */
 export class SourceTags {
   readonly #key: IdHashKey;
   readonly #known: Map<PeerId, number> = new Map();
