@@ -11,22 +11,22 @@ export async function main(print: (line: string) => void, args: string[] = proce
   const { values } = parseArgs({ args, options: { people: { type: 'string', default: '1000' } } });
   const people = Number(values.people);
   print(`${people} people start the app. This takes a while.`);
-  await using town = await simulateApp({ people, run: (node) => node.run('notes', notes) });
+  await using simulation = await simulateApp({ people, run: (node) => node.run('notes', notes) });
 
-  const away = town.away(0.5);
+  const away = simulation.away(0.5);
   const here = people - away.length;
-  const author = town.apps.findIndex((_, person) => !away.includes(person));
-  const before = town.traffic;
-  await town.apps[author]?.poke('write', 'hello');
-  await town.pass(60_000);
-  const heard = town.heard('hello');
-  const bytes = town.traffic.bytes - before.bytes;
+  const author = simulation.apps.findIndex((_, person) => !away.includes(person));
+  const before = simulation.traffic;
+  await simulation.apps[author]?.poke('write', 'hello');
+  await simulation.pass(60_000);
+  const heard = simulation.heard('hello');
+  const bytes = simulation.traffic.bytes - before.bytes;
   print(
     `${away.length} are away. Of the ${here - 1} others, ${heard.length} got the message, the last one after ${heard.at(-1)?.afterMs} ms.`,
   );
   print(`Each of them sent ${Math.round(bytes / here)} bytes in that minute.`);
 
-  town.back();
-  await town.pass(60_000);
-  print(`Everyone is back, and ${town.heard('hello').length} of ${people - 1} have it.`);
+  simulation.back();
+  await simulation.pass(60_000);
+  print(`Everyone is back, and ${simulation.heard('hello').length} of ${people - 1} have it.`);
 }

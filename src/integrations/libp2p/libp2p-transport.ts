@@ -57,7 +57,7 @@ async function listen(
   await waitForAddress(libp2p);
   let current = ownAddress(libp2p);
   let onMoved = (_address: string): void => undefined;
-  const unfollow = watchAddress(libp2p, () => {
+  const unwatch = watchAddress(libp2p, () => {
     const now = ownAddress(libp2p);
     if (now !== current) onMoved((current = now));
   });
@@ -66,7 +66,7 @@ async function listen(
     address: current,
     onMoved: (listener) => void (onMoved = listener),
     close: async () => {
-      unfollow();
+      unwatch();
       // Another listener may have taken the protocol meanwhile.
       if (isOpen) await libp2p.unhandle(PROTOCOL);
       isOpen = false;

@@ -29,20 +29,20 @@ export function waitForAddress(libp2p: Libp2pNode): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       clearTimeout(timer);
-      unfollow();
+      unwatch();
       resolve();
     };
     const check = (): void => {
       if (libp2p.getMultiaddrs().length > 0) done();
     };
     const timer = setTimeout(done, WAIT_MS);
-    const unfollow = watchAddress(libp2p, check);
+    const unwatch = watchAddress(libp2p, check);
     check();
   });
 }
 
 /** Calls the listener whenever the address may have changed, until the result is called. */
 export function watchAddress(libp2p: Libp2pNode, listener: () => void): () => void {
-  for (const move of ADDRESS_EVENTS) libp2p.addEventListener(move, listener);
-  return () => ADDRESS_EVENTS.forEach((move) => libp2p.removeEventListener(move, listener));
+  for (const event of ADDRESS_EVENTS) libp2p.addEventListener(event, listener);
+  return () => ADDRESS_EVENTS.forEach((event) => libp2p.removeEventListener(event, listener));
 }

@@ -74,7 +74,7 @@ export class Cursors {
     };
     awareness.on('change', changed);
     awareness.on('update', renewed);
-    const heard = group.ephemeral$.subscribe((passing) => this.#onEphemeral(passing));
+    const heard = group.ephemeral$.subscribe((ephemeral) => this.#onEphemeral(ephemeral));
     const seen = group.people$.subscribe((people) => this.#onPeople(people));
     const there = group.online$.subscribe((online) => this.#onOnline(online));
     const tab = globalThis as unknown as Partial<EventTarget>;

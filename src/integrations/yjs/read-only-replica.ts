@@ -23,13 +23,13 @@ export class ReadOnlyReplica {
   #hasWarned = false;
 
   /** @param isShared whether the app's document has nothing but what the group may get */
-  constructor(apps: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
+  constructor(appDoc: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
     const { yjs } = port;
-    [this.#appDoc, this.#port, this.isBehind] = [apps, port, !isShared];
-    this.doc = new yjs.Doc({ gc: apps.gc });
-    if (isShared) yjs.applyUpdate(this.doc, yjs.encodeStateAsUpdate(apps));
+    [this.#appDoc, this.#port, this.isBehind] = [appDoc, port, !isShared];
+    this.doc = new yjs.Doc({ gc: appDoc.gc });
+    if (isShared) yjs.applyUpdate(this.doc, yjs.encodeStateAsUpdate(appDoc));
     this.doc.on('update', this.#toApp);
-    apps.on('update', this.#fromApp);
+    appDoc.on('update', this.#fromApp);
   }
 
   stop(): void {
@@ -57,7 +57,7 @@ export class ReadOnlyReplica {
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
     // After a promotion, a change builds on the withheld ones, so it takes them along.
-    const news = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
-    yjs.applyUpdate(this.doc, news, this);
+    const unsent = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
+    yjs.applyUpdate(this.doc, unsent, this);
   };
 }

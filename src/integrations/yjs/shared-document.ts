@@ -108,7 +108,7 @@ export class SharedDocument implements Companion {
       merged: (changes) => mergeChanges(this.#primary!.yjs, changes),
       found: (changes) => this.#found(changes),
     });
-    this.#subscription = group.ephemeral$.subscribe((passing) => this.#onEphemeral(passing));
+    this.#subscription = group.ephemeral$.subscribe((ephemeral) => this.#onEphemeral(ephemeral));
   }
 
   /**
@@ -307,9 +307,9 @@ export class SharedDocument implements Companion {
   /** Small changes reach those who are online at once. */
   async #broadcast(): Promise<void> {
     await this.#disk.whenSaved().catch(() => undefined);
-    const news = this.#unsent.splice(0);
-    if (this.#name.length > MAX_KIND_CHARACTERS || news.length > MAX_LIVE_BYTES) return this.#shared?.changed();
-    const data = mergeChanges(this.#primary!.yjs, news);
+    const unsent = this.#unsent.splice(0);
+    if (this.#name.length > MAX_KIND_CHARACTERS || unsent.length > MAX_LIVE_BYTES) return this.#shared?.changed();
+    const data = mergeChanges(this.#primary!.yjs, unsent);
     const isLive =
       data.length < MAX_LIVE_BYTES &&
       (await this.#group

@@ -73,10 +73,10 @@ class PartWriter {
   write(): UpdatePart {
     for (const client of this.#cursors.keys()) this.#fill(client);
     // As Yjs does: the highest client first.
-    const written = [...this.#cursors].filter(([, line]) => line.written.length > 0).sort(([a], [b]) => b - a);
-    const changes = written.flatMap(([client, line]) => [
-      this.#numbers([line.written.length, client, line.fromClock]),
-      ...line.written,
+    const written = [...this.#cursors].filter(([, cursor]) => cursor.written.length > 0).sort(([a], [b]) => b - a);
+    const changes = written.flatMap(([client, cursor]) => [
+      this.#numbers([cursor.written.length, client, cursor.fromClock]),
+      ...cursor.written,
     ]);
     return {
       update: concat([this.#numbers([written.length]), ...changes, this.#numbers(this.#deletions())]),
@@ -89,12 +89,12 @@ class PartWriter {
     // Each waits for a change of the one after it.
     const waiting = [client];
     while (!this.#isFull) {
-      const line = this.#cursors.get(waiting.at(-1)!)!;
-      const struct = line.structs[line.index];
+      const cursor = this.#cursors.get(waiting.at(-1)!)!;
+      const struct = cursor.structs[cursor.index];
       if (struct === undefined) return;
       const needed = this.#neededBy(struct);
-      if (needed !== undefined && !line.isStuck) waiting.push(needed);
-      else if (line.isStuck || !this.#take(line, struct)) {
+      if (needed !== undefined && !cursor.isStuck) waiting.push(needed);
+      else if (cursor.isStuck || !this.#take(cursor, struct)) {
         for (const each of waiting) this.#cursors.get(each)!.isStuck = true;
         return;
       } else if (waiting.length > 1) waiting.pop();
@@ -111,8 +111,8 @@ class PartWriter {
   }
 
   /** Takes a change, or as much of it as there is room for. @returns whether it is small enough */
-  #take(line: ClientCursor, struct: Struct): boolean {
-    const offset = line.clock - struct.id.clock;
+  #take(cursor: ClientCursor, struct: Struct): boolean {
+    const offset = cursor.clock - struct.id.clock;
     const room = Math.max(this.#limits.maxBytes - this.#bytes, MIN_PIECE_BYTES);
     // A letter takes a byte or more. How much a value takes, only its bytes tell.
     let end = cutAt(struct, offset, offset + (isText(struct) ? room : 1));
@@ -128,10 +128,10 @@ class PartWriter {
       bytes = this.#encoded(struct, offset, end);
     }
     if (bytes.length > this.#limits.maxValueBytes) return false;
-    line.written.push(bytes);
+    cursor.written.push(bytes);
     this.#bytes += bytes.length;
-    line.clock = struct.id.clock + end;
-    if (end === struct.length) line.index += 1;
+    cursor.clock = struct.id.clock + end;
+    if (end === struct.length) cursor.index += 1;
     return true;
   }
 
@@ -143,10 +143,10 @@ class PartWriter {
 
   /** As numbers: how many clients, and for each its id, how many ranges, and their clocks and lengths. */
   #deletions(): readonly number[] {
-    const lines = [...this.#cursors];
-    const isLast = lines.every(([, { index, structs, isStuck }]) => index === structs.length || isStuck);
-    const all = lines.flatMap(([client, line]): [number, number[]][] => {
-      const ranges = isLast ? deletedIn(line, 0, 0) : deletedIn(line, line.fromIndex, line.fromClock);
+    const cursors = [...this.#cursors];
+    const isLast = cursors.every(([, { index, structs, isStuck }]) => index === structs.length || isStuck);
+    const all = cursors.flatMap(([client, cursor]): [number, number[]][] => {
+      const ranges = isLast ? deletedIn(cursor, 0, 0) : deletedIn(cursor, cursor.fromIndex, cursor.fromClock);
       return ranges.length === 0 ? [] : [[client, ranges]];
     });
     // Not with `flat`, and one by one: there may be a million.

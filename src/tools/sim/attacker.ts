@@ -25,13 +25,13 @@ export class Attacker implements Actor {
   constructor(
     network: SimulatedNetwork,
     node: SimulatedNode,
-    gang: readonly OverlayContact[],
+    attackers: readonly OverlayContact[],
     victim: () => OverlayContact,
     intervalMs: number,
   ) {
     this.#network = network;
     this.#node = node;
-    this.#attackers = gang;
+    this.#attackers = attackers;
     this.#victim = victim;
     this.#intervalMs = intervalMs;
     this.#random = network.random.fork(`attacker ${node.contact.peer}`);

@@ -1,7 +1,7 @@
 /** A virtual clock and what is planned on it. Pure. */
 import { Heap } from './heap.ts';
 
-export class EventQueue {
+export class DiscreteEventQueue {
   readonly #heap = new Heap<() => void>();
   #nowMs = 0;
 

@@ -9,7 +9,7 @@ import type { OverlayConfig } from '../../network/hyparview/config.ts';
 import type { OverlayContact, OverlayInput, OverlayMessage, OverlayTimer } from '../../network/hyparview/messages.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
-import { EventQueue } from './event-queue.ts';
+import { DiscreteEventQueue } from './event-queue.ts';
 import { graphOf } from './graph-stats.ts';
 import type { Graph } from './graph-stats.ts';
 import { Latencies } from './latencies.ts';
@@ -36,7 +36,7 @@ export class SimulatedNetwork {
   readonly trace: TraceHash = new TraceHash();
   readonly #nodes: SimulatedNode[] = [];
   readonly #byPeer = new Map<PeerId, SimulatedNode>();
-  readonly #queue = new EventQueue();
+  readonly #queue = new DiscreteEventQueue();
   readonly #latencies: Latencies;
   readonly #lossRandom: Random;
   readonly #cutRandom: Random;

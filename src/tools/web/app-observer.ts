@@ -37,17 +37,17 @@ export class AppObserver {
   #archive: MessageArchive | undefined;
 
   /** @param seesAll the picture learns of every hop from somebody else */
-  constructor(our: PeerId, app: ShownApp, picture: ViewModel, seesAll: boolean) {
-    [this.#our, this.#app, this.#model] = [our, app, picture];
+  constructor(our: PeerId, app: ShownApp, model: ViewModel, seesAll: boolean) {
+    [this.#our, this.#app, this.#model] = [our, app, model];
     const all = this.#subscription;
-    all.add(app.config$.subscribe((config) => picture.config(config)));
+    all.add(app.config$.subscribe((config) => model.config(config)));
     all.add(app.trace$.subscribe((trace) => this.#traced(trace, seesAll)));
     all.add(app.published$.subscribe((rumor) => this.#message(rumor, true)));
     all.add(app.received$.subscribe((rumor) => this.#message(rumor, false)));
     all.add(
       app.events$.subscribe(({ name, peer }) => {
         const text = TROUBLE[name];
-        if (text !== undefined) picture.logActivity(text, peer, true);
+        if (text !== undefined) model.logActivity(text, peer, true);
       }),
     );
   }
@@ -58,11 +58,11 @@ export class AppObserver {
   }
 
   /** Shows the messages from before the start, and keeps the next ones for later. */
-  useArchive(diary: MessageArchive): void {
-    this.#archive = diary;
+  useArchive(archive: MessageArchive): void {
+    this.#archive = archive;
     const since = [...this.#model.messages.values()].filter(({ group }) => group === undefined);
-    for (const entry of diary.entries) this.#model.message({ ...entry, fates: [], ...this.#explained(entry.id) });
-    for (const message of since) diary.append(message);
+    for (const entry of archive.entries) this.#model.message({ ...entry, fates: [], ...this.#explained(entry.id) });
+    for (const message of since) archive.append(message);
   }
 
   explain(id: string): void {

@@ -45,11 +45,11 @@ export class DemoSwitch implements PageSource {
     });
   }
 
-  read(reader: PageListener): () => void {
-    this.#listeners.set(reader, this.#current?.read(reader) ?? NOTHING);
+  read(listener: PageListener): () => void {
+    this.#listeners.set(listener, this.#current?.read(listener) ?? NOTHING);
     return () => {
-      this.#listeners.get(reader)?.();
-      this.#listeners.delete(reader);
+      this.#listeners.get(listener)?.();
+      this.#listeners.delete(listener);
     };
   }
 
@@ -71,14 +71,14 @@ export class DemoSwitch implements PageSource {
 
   async practise(on: boolean): Promise<void> {
     if (on) {
-      const practice = (this.#demo ??= begin(this.#app, this.#node.name));
+      const demo = (this.#demo ??= begin(this.#app, this.#node.name));
       try {
-        const { source } = await practice;
+        const { source } = await demo;
         // It may have ended meanwhile.
-        if (this.#demo === practice) this.#show(source);
+        if (this.#demo === demo) this.#show(source);
       } catch (error) {
         // The next try begins anew.
-        if (this.#demo === practice) this.#demo = undefined;
+        if (this.#demo === demo) this.#demo = undefined;
         throw error;
       }
       return;
@@ -104,9 +104,9 @@ export class DemoSwitch implements PageSource {
   #show(source: PageSource): void {
     if (source === this.#current) return;
     this.#current = source;
-    for (const [reader, stop] of [...this.#listeners]) {
+    for (const [listener, stop] of [...this.#listeners]) {
       stop();
-      this.#listeners.set(reader, source.read(reader));
+      this.#listeners.set(listener, source.read(listener));
     }
   }
 }

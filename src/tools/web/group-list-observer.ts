@@ -22,8 +22,8 @@ export class GroupListObserver {
   #refreshed: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  constructor(node: HearsayNode, picture: ViewModel) {
-    [this.#node, this.#model] = [node, picture];
+  constructor(node: HearsayNode, model: ViewModel) {
+    [this.#node, this.#model] = [node, model];
   }
 
   /** Opens groups that are new. Call it every few seconds. One that the app closes stays closed. */

@@ -33,8 +33,8 @@ export class GroupObserver {
   /** The subscriptions to the progress of the files that the picture's messages have. */
   readonly #files = new Map<string, Subscription>();
 
-  constructor(group: Group, picture: ViewModel) {
-    [this.#group, this.#model] = [group, picture];
+  constructor(group: Group, model: ViewModel) {
+    [this.#group, this.#model] = [group, model];
   }
 
   /** @param view gets everything about the group but its messages */
@@ -44,8 +44,8 @@ export class GroupObserver {
     this.#subscription.add(views$.subscribe(view));
     this.#subscription.add(people$.subscribe(() => this.#shown.forEach((message) => this.#upsert(message))));
     this.#subscription.add(history$.subscribe((history) => this.#show(history)));
-    const passing$ = messages$.pipe(filter(({ kept }) => !kept));
-    this.#subscription.add(passing$.subscribe((message) => this.#upsert(message)));
+    const ephemeral$ = messages$.pipe(filter(({ kept }) => !kept));
+    this.#subscription.add(ephemeral$.subscribe((message) => this.#upsert(message)));
     this.#subscription.add(events$.subscribe((event) => this.#warn(event)));
     return this.#subscription;
   }
@@ -102,15 +102,17 @@ export class GroupObserver {
     }
   }
 
-  #contentOf(said: Said): Content {
-    const content = this.#contents.get(said) ?? contentOf(said.data);
-    this.#contents.set(said, content);
+  #contentOf(groupMessage: Said): Content {
+    const content = this.#contents.get(groupMessage) ?? contentOf(groupMessage.data);
+    this.#contents.set(groupMessage, content);
     return content;
   }
 
   /** Stops following files whose messages have gone. */
   #forgetFiles(): void {
-    const shown = new Set(this.#shown.flatMap((said) => this.#contentOf(said).files ?? []).map(({ file }) => file));
+    const shown = new Set(
+      this.#shown.flatMap((groupMessage) => this.#contentOf(groupMessage).files ?? []).map(({ file }) => file),
+    );
     for (const [file, subscription] of this.#files) {
       if (shown.has(file)) continue;
       subscription.unsubscribe();
@@ -118,9 +120,9 @@ export class GroupObserver {
     }
   }
 
-  #upsert(said: Said): void {
-    const { id, from, at, kept, edited, reached = [] } = said;
-    const content = this.#contentOf(said);
+  #upsert(groupMessage: Said): void {
+    const { id, from, at, kept, edited, reached = [] } = groupMessage;
+    const content = this.#contentOf(groupMessage);
     const order = this.#orders.get(id) ?? this.#orders.get(this.#shown.at(-1)?.id ?? '');
     const message: MessageView = {
       id,

@@ -4,11 +4,10 @@ import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { NodeEvent } from '../../network/peers/events.ts';
 import type { ViewModel } from './view-model.ts';
 
-export function observeNode(node: HearsayNode, picture: ViewModel): Subscription {
+export function observeNode(node: HearsayNode, model: ViewModel): Subscription {
   return node.events$.subscribe((event) => {
     const text = nodeEventText(event);
-    if (text !== undefined)
-      picture.logActivity(text, 'peer' in event ? event.peer : undefined, TROUBLE.has(event.type));
+    if (text !== undefined) model.logActivity(text, 'peer' in event ? event.peer : undefined, TROUBLE.has(event.type));
   });
 }
 

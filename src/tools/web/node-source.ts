@@ -99,13 +99,13 @@ export class NodeSource implements PageSource {
     return this.#refresh();
   }
 
-  read(reader: PageListener): () => void {
-    return this.model.read(reader);
+  read(listener: PageListener): () => void {
+    return this.model.read(listener);
   }
 
   /** See {@link AppObserver.useArchive}. */
-  useArchive(diary: MessageArchive): void {
-    this.#app.useArchive(diary);
+  useArchive(archive: MessageArchive): void {
+    this.#app.useArchive(archive);
   }
 
   close(): void {

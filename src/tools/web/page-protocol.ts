@@ -248,7 +248,7 @@ export interface BackupDownload {
 /** What a page needs: a node in another process, or in its own tab. */
 export interface PageSource {
   /** Everything now, then each change. @returns ends it */
-  read(reader: PageListener): () => void;
+  read(listener: PageListener): () => void;
   perform(command: PageCommand): Promise<unknown>;
   /** Takes in a file for a message in a group. */
   attach(group: string, source: FileSource, about: Pick<Attachment, 'name' | 'type'>): Promise<Attachment>;

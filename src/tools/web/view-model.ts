@@ -51,13 +51,13 @@ export class ViewModel {
   }
 
   /** Everything now, then each change. @returns ends it */
-  read(reader: PageListener): () => void {
+  read(listener: PageListener): () => void {
     const [messages, happenings, hops] = [
       [...this.#messages.values()].sort((a, b) => a.at - b.at),
       [...this.#activity.values()],
       [...this.#hops.values()],
     ];
-    reader({
+    listener({
       is: 'all',
       ...this.#fixed,
       me: this.#me,
@@ -69,8 +69,8 @@ export class ViewModel {
       hops,
       files: [...this.#files.values()],
     });
-    this.#listeners.add(reader);
-    return () => void this.#listeners.delete(reader);
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   get messages(): ReadonlyMap<string, MessageView> {
@@ -156,7 +156,7 @@ export class ViewModel {
   }
 
   #emit(line: PageUpdate): void {
-    for (const reader of this.#listeners) reader(line);
+    for (const listener of this.#listeners) listener(line);
   }
 }
 

@@ -17,7 +17,7 @@ import {
 } from '../../../src/runtime/exchange/wire.ts';
 import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import type { Random } from '../../../src/base/random.ts';
-import { EventQueue } from '../../../src/tools/sim/event-queue.ts';
+import { DiscreteEventQueue } from '../../../src/tools/sim/event-queue.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';
@@ -58,7 +58,7 @@ export class ModelNet {
   readonly nodes: readonly ModelNode[];
   readonly wires: Wire[] = [];
   readonly #options: NetOptions;
-  readonly #agenda = new EventQueue();
+  readonly #agenda = new DiscreteEventQueue();
   readonly #latencies = new Map<string, number>();
 
   constructor(options: NetOptions) {

@@ -142,7 +142,7 @@ class ChatSession {
   constructor(
     room: ChatGroup,
     addresses: readonly string[],
-    patienceMs: number,
+    waitMs: number,
     { dir, json }: CommonOptions,
     terminal: Terminal,
   ) {
@@ -151,7 +151,7 @@ class ChatSession {
     this.#files = new ReceivedFiles(room);
     this.#members = new MemberCommands(room);
     this.#roles = new RoleCommands(room);
-    this.#firstFriendMs = patienceMs;
+    this.#firstFriendMs = waitMs;
     this.#dir = dir;
     this.#json = json;
     this.#terminal = terminal;
@@ -200,8 +200,8 @@ class ChatSession {
   }
 
   /** Waits, but not for ever. */
-  async #until<T>(values$: Observable<T>, fits: (value: T) => boolean, patienceMs = NODE_TIMEOUT_MS): Promise<void> {
-    await firstValueFrom(merge(values$.pipe(filter(fits)), timer(patienceMs), this.#shutdown.requested));
+  async #until<T>(values$: Observable<T>, fits: (value: T) => boolean, waitMs = NODE_TIMEOUT_MS): Promise<void> {
+    await firstValueFrom(merge(values$.pipe(filter(fits)), timer(waitMs), this.#shutdown.requested));
   }
 
   #welcome(): void {

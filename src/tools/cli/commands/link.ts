@@ -60,7 +60,7 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
   const asks = (linking: Linkable): Promise<boolean> => {
     const answered$ = linking
       .open()
-      .pipe(concatMap((news) => onLinkUpdate(news as DeviceLinkUpdate, linking, lines, json, terminal)));
+      .pipe(concatMap((update) => onLinkUpdate(update as DeviceLinkUpdate, linking, lines, json, terminal)));
     return firstValueFrom(merge(answered$, from(shutdown.requested).pipe(map(() => false))));
   };
   try {
@@ -91,25 +91,25 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
 
 /** Emits `true` once a device is in. */
 async function* onLinkUpdate(
-  news: DeviceLinkUpdate,
+  update: DeviceLinkUpdate,
   linking: Linkable,
   lines: Interface,
   json: true | undefined,
   terminal: Terminal,
 ): AsyncGenerator<true> {
-  if (news.type === 'link') {
-    const link = (await inBrowser(news.link, linking.addresses)) ?? news.link;
+  if (update.type === 'link') {
+    const link = (await inBrowser(update.link, linking.addresses)) ?? update.link;
     await showCode(terminal, link);
     const how =
-      link === news.link ? 'Run' : 'Scan this code with your phone, or open this link on your other device. Or run';
+      link === update.link ? 'Run' : 'Scan this code with your phone, or open this link on your other device. Or run';
     note(terminal, `${how} \`hearsay link\` there with this link, within an hour:`);
     return print(terminal, json, { link }, [link]);
   }
-  note(terminal, `Is "${news.name}" yours, and does it show ${news.code}? Type yes or no.`);
+  note(terminal, `Is "${update.name}" yours, and does it show ${update.code}? Type yes or no.`);
   const [typed] = (await once(lines, 'line')) as [string];
   const isOurs = /^y(es)?$/i.test(typed.trim());
   if (isOurs) note(terminal, 'Letting it in.');
-  await linking.answer({ code: news.code, isOurs });
-  note(terminal, isOurs ? `"${news.name}" is yours now.` : 'It stays out. The link is good for another device.');
+  await linking.answer({ code: update.code, isOurs });
+  note(terminal, isOurs ? `"${update.name}" is yours now.` : 'It stays out. The link is good for another device.');
   if (isOurs) yield true;
 }

@@ -38,7 +38,7 @@ interface TrackedMessage {
   readonly atMs: number;
   /** Left at the author's friends. */
   readonly hops: number | undefined;
-  readonly hearings: MessageDelivery[];
+  readonly deliveries: MessageDelivery[];
 }
 
 export class DeliveryLog {
@@ -49,14 +49,14 @@ export class DeliveryLog {
     this.#now = now;
   }
 
-  listen(person: number, ears: MessageSource): void {
-    if ('messages$' in ears) {
-      ears.messages$.subscribe(({ id, data, from }) =>
+  listen(person: number, source: MessageSource): void {
+    if ('messages$' in source) {
+      source.messages$.subscribe(({ id, data, from }) =>
         from.me ? this.#sent(id, data) : this.#received(person, id, data),
       );
     } else {
-      ears.published$.subscribe(({ id, data, hops }) => this.#sent(id, data, hops));
-      ears.received$.subscribe(({ id, data, hops }) => this.#received(person, id, data, hops));
+      source.published$.subscribe(({ id, data, hops }) => this.#sent(id, data, hops));
+      source.received$.subscribe(({ id, data, hops }) => this.#received(person, id, data, hops));
     }
   }
 
@@ -67,7 +67,7 @@ export class DeliveryLog {
         ? (message as (data: unknown) => boolean)
         : (data: unknown): boolean => isDeepStrictEqual(data, message);
     const found = [...this.#messages.values()].filter(({ data }) => isMeant(data));
-    return found.flatMap(({ hearings }) => hearings).sort((a, b) => a.afterMs - b.afterMs || a.person - b.person);
+    return found.flatMap(({ deliveries }) => deliveries).sort((a, b) => a.afterMs - b.afterMs || a.person - b.person);
   }
 
   /**
@@ -75,14 +75,14 @@ export class DeliveryLog {
    * published.
    */
   #sent(id: string, data: unknown, hops?: number): TrackedMessage {
-    const told = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, hearings: [] };
-    this.#messages.set(id, told);
-    return told;
+    const tracked = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, deliveries: [] };
+    this.#messages.set(id, tracked);
+    return tracked;
   }
 
   #received(person: number, id: string, data: unknown, left?: number): void {
-    const { atMs, hops, hearings } = this.#sent(id, data, left);
-    hearings.push({
+    const { atMs, hops, deliveries } = this.#sent(id, data, left);
+    deliveries.push({
       person,
       afterMs: this.#now() - atMs,
       hops: hops === undefined || left === undefined ? undefined : hops - left + 1,

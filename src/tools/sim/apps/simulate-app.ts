@@ -44,12 +44,12 @@ export async function simulateApp<App extends MessageSource>(
   });
   // Only now, so that the scenarios load no node.
   const { AppSimulation } = await import('./app-simulation.ts');
-  const town = new AppSimulation<App>(random);
+  const simulation = new AppSimulation<App>(random);
   try {
-    await town.open(friends, run);
-    return town;
+    await simulation.open(friends, run);
+    return simulation;
   } catch (error) {
-    await town.close();
+    await simulation.close();
     throw error;
   }
 }

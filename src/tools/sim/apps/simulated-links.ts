@@ -63,12 +63,12 @@ export class SimulatedLinks implements AnyLinks {
   isAway = false;
   #isClosed = false;
 
-  constructor(wires: LinkNetwork, person: number, options: LinksOptions) {
+  constructor(network: LinkNetwork, person: number, options: LinksOptions) {
     this.id = options.identity.id;
-    this.#network = wires;
+    this.#network = network;
     this.#person = person;
     this.#options = options;
-    wires.ends.set(this.id, this);
+    network.ends.set(this.id, this);
   }
 
   listen(address: string): Promise<string> {

@@ -37,9 +37,9 @@ export class VirtualTime {
 
   /** Plans an event. @returns cancels it */
   after(delayMs: number, owner: number, run: () => void): () => void {
-    const planned: ScheduledEvent = { atMs: this.#nowMs + Math.max(0, Math.ceil(delayMs)), owner, run };
-    this.#new.push(planned);
-    return () => (planned.run = undefined);
+    const event: ScheduledEvent = { atMs: this.#nowMs + Math.max(0, Math.ceil(delayMs)), owner, run };
+    this.#new.push(event);
+    return () => (event.run = undefined);
   }
 
   clockOf(owner: number): Clock {
@@ -76,7 +76,7 @@ export class VirtualTime {
   /** Goes to the next moment at which something happens. @returns whether there is one by `untilMs` */
   #advance(untilMs: number): boolean {
     // Those of one person are in order already.
-    for (const planned of this.#new.sort((a, b) => a.owner - b.owner)) this.#queue.push(planned.atMs, planned);
+    for (const event of this.#new.sort((a, b) => a.owner - b.owner)) this.#queue.push(event.atMs, event);
     this.#new = [];
     let hasRun = false;
     // A moment whose events were all cancelled needs no wait for the nodes.

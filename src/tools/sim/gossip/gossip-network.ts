@@ -6,7 +6,7 @@ import { assert } from '../../../base/errors.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
-import { EventQueue } from '../event-queue.ts';
+import { DiscreteEventQueue } from '../event-queue.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { FriendGraph } from './graphs.ts';
@@ -46,7 +46,7 @@ export class GossipNetwork implements GossipEnvironment {
   readonly #nodes: readonly GossipNode[];
   readonly #byPeer: Map<string, GossipNode> = new Map();
   readonly #rumors: Map<number, SimulatedRumor> = new Map();
-  readonly #queue = new EventQueue();
+  readonly #queue = new DiscreteEventQueue();
   #published = 0;
 
   /** Starts everybody, and waits until all watches are open. */

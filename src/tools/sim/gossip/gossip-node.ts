@@ -77,9 +77,9 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   readonly #timers: Map<string, () => void> = new Map();
   #turnAtMs = Infinity;
 
-  constructor(world: GossipEnvironment, index: NodeIndex, self: NodeSetup, isReference: boolean) {
+  constructor(network: GossipEnvironment, index: NodeIndex, self: NodeSetup, isReference: boolean) {
     const { our, config } = self;
-    this.#network = world;
+    this.#network = network;
     this.index = index;
     this.peer = our;
     this.config = config;

@@ -4,7 +4,7 @@ import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
 import type { ConnectionEffect, ConnectionInput } from '../../../network/peers/connections/peer-state.ts';
 import { ConnectionManager } from '../../../network/peers/connections/connection-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { EventQueue } from '../event-queue.ts';
+import { DiscreteEventQueue } from '../event-queue.ts';
 import type { NodeIndex } from '../nodes.ts';
 import type { FriendGraph } from './graphs.ts';
 
@@ -25,7 +25,7 @@ interface RelayNode {
 export class RelayNetwork {
   readonly #friends: FriendGraph;
   readonly #nodes: readonly RelayNode[];
-  readonly #queue = new EventQueue();
+  readonly #queue = new DiscreteEventQueue();
 
   /** Everybody dials the friends that can be dialled. */
   constructor(friends: FriendGraph, dialable: ReadonlySet<NodeIndex>) {

@@ -29,7 +29,7 @@ export interface KeeperEndpoint {
   /** @returns why not, if it refuses */
   put(src: PeerId, put: Put): string | undefined;
   close(shelf: string): void;
-  /** What those who follow a shelf get in place of some news. */
+  /** What those who follow a shelf get in place of some updates. */
   twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
 }
 
@@ -144,11 +144,11 @@ export class SimulatedClient {
   /** What it says about keepers. */
   readonly accused: string[] = [];
 
-  constructor(circle: KeeperNetwork, id: PeerId, replicas: Readonly<Record<string, Replica>>) {
+  constructor(network: KeeperNetwork, id: PeerId, replicas: Readonly<Record<string, Replica>>) {
     this.id = id;
-    this.#network = circle;
+    this.#network = network;
     this.#replicas = new Map(Object.entries(replicas));
-    circle.members.push(this);
+    network.members.push(this);
     this.restart();
   }
 
@@ -257,7 +257,7 @@ export class SimulatedClient {
               return this.#answered(keeper, () => this.keeping.answered(put.shelf, put.chain, refused, now()));
             });
           }),
-        remember: (key, place) => void this.#progress.set(key, place),
+        remember: (key, progress) => void this.#progress.set(key, progress),
         forget: (key) => void this.#progress.delete(key),
         merged: () => undefined,
         accuse: (_keeper, what) => void this.accused.push(what),
@@ -276,9 +276,9 @@ export class HonestKeeper implements KeeperEndpoint {
   readonly disk: Map<string, unknown> = new Map();
   #shelves: KeeperStores;
 
-  constructor(circle: KeeperNetwork, id: PeerId, limits: Partial<KeeperStoreLimits> = {}) {
+  constructor(network: KeeperNetwork, id: PeerId, limits: Partial<KeeperStoreLimits> = {}) {
     this.id = id;
-    this.#network = circle;
+    this.#network = network;
     this.#limits = { ...LIMITS, ...limits };
     this.#shelves = new KeeperStores(this.#limits);
   }
@@ -328,14 +328,14 @@ export class HonestKeeper implements KeeperEndpoint {
   }
 
   close(shelf: string): void {
-    const { changes, updates: news } = this.#shelves.close(shelf);
+    const { changes, updates } = this.#shelves.close(shelf);
     this.#write(changes);
-    this.#publish(news);
+    this.#publish(updates);
   }
 
-  #publish(news: readonly { readonly shelf: string; readonly state: KeeperStoreState }[]): void {
+  #publish(updates: readonly { readonly shelf: string; readonly state: KeeperStoreState }[]): void {
     const end = this.#network.keepers.find(({ end: { id } }) => id === this.id)?.end ?? this;
-    for (const { shelf, state } of news) this.#network.publish(end, shelf, state);
+    for (const { shelf, state } of updates) this.#network.publish(end, shelf, state);
   }
 
   #write(changes: readonly KeeperWrite[]): void {

@@ -39,16 +39,16 @@ const DAY_MS = 86_400_000;
 
 export function runRemoval({ seed, messages, progress }: ScenarioOptions): ScenarioOutcome<RemovalFigures> {
   const trace = new TraceHash();
-  const circles = Math.ceil(messages / ((FRIENDS - 1) * (DAYS - REMOVAL_DAY)));
+  const groups = Math.ceil(messages / ((FRIENDS - 1) * (DAYS - REMOVAL_DAY)));
   const run = (isHelping: boolean): Count => {
     const sum: Count = { read: 0, expected: 0, missing: 0, lost: 0, warned: 0 };
-    for (let circle = 1; circle <= circles; circle += 1) {
+    for (let circle = 1; circle <= groups; circle += 1) {
       const count = runGroup(seededRandom(`${seed} ${circle}`), isHelping);
       for (const field of Object.keys(sum) as (keyof Count)[]) {
         sum[field] += count[field];
         trace.add(count[field]);
       }
-      progress(`${isHelping ? 'with' : 'without'} help: circle ${circle} of ${circles}`);
+      progress(`${isHelping ? 'with' : 'without'} help: circle ${circle} of ${groups}`);
     }
     return sum;
   };
@@ -62,7 +62,7 @@ export function runRemoval({ seed, messages, progress }: ScenarioOptions): Scena
       readWithHelp: helped.read,
       lostWithHelp: helped.lost,
       lateWithHelp: helped.missing,
-      warnedShare: helped.warned / (circles * (FRIENDS - 1)),
+      warnedShare: helped.warned / (groups * (FRIENDS - 1)),
     },
   };
 }
@@ -75,7 +75,7 @@ function runGroup(random: Random, isHelping: boolean): Count {
   const others = all.slice(0, -1);
   for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
   syncAll(all);
-  const said: string[] = [];
+  const sent: string[] = [];
   /** Their authors had not heard of the removal. */
   const early = new Set<string>();
   for (let day = 0; day < DAYS; day += 1) {
@@ -87,7 +87,7 @@ function runGroup(random: Random, isHelping: boolean): Count {
         one.visit((core) => {
           if (day === REMOVAL_DAY && one === first) core.remove([removed.id]);
           const text = `${day} ${all.indexOf(one)}`;
-          if (isOver) said.push(text);
+          if (isOver) sent.push(text);
           if (core.isMember(removed.id)) early.add(text);
           core.append({ data: text });
         });
@@ -96,25 +96,25 @@ function runGroup(random: Random, isHelping: boolean): Count {
     if (day === REMOVAL_DAY - 1) keeper.backUp(all.map(({ id }) => id));
   }
   for (const one of others) one.visit(() => undefined);
-  const missing = missingAt(others, said);
+  const missing = missingAt(others, sent);
   syncAll(all);
   return {
-    read: said.filter((text) => removed.texts.has(text) && !early.has(text)).length,
-    expected: said.length * (others.length - 1),
+    read: sent.filter((text) => removed.texts.has(text) && !early.has(text)).length,
+    expected: sent.length * (others.length - 1),
     missing,
-    lost: missingAt(others, said),
+    lost: missingAt(others, sent),
     warned: others.filter(({ warnings }) => warnings > 0).length,
   };
 }
 
-function missingAt(members: readonly SimulatedMember[], said: readonly string[]): number {
-  return members.reduce((sum, { texts }) => sum + said.filter((text) => !texts.has(text)).length, 0);
+function missingAt(members: readonly SimulatedMember[], sent: readonly string[]): number {
+  return members.reduce((sum, { texts }) => sum + sent.filter((text) => !texts.has(text)).length, 0);
 }
 
 /** He reads what he can, removes the others, replaces all that he finds by garbage, and fills their letter boxes. */
 function attack(
   removed: SimulatedMember,
-  { stores: shelves, mailboxes: letters, network: circle }: SimulatedKeeper,
+  { stores, mailboxes, network: circle }: SimulatedKeeper,
   others: readonly SimulatedMember[],
 ): void {
   removed.visit((core) => {
@@ -122,14 +122,14 @@ function attack(
     for (const { id } of others) core.remove([id]);
   });
   for (const shelf of removed.shelves) {
-    for (const [chain, [, tip]] of Object.entries(shelves.state(shelf).chains)) {
+    for (const [chain, [, tip]] of Object.entries(stores.state(shelf).chains)) {
       const [item, summary] = [garbage(100), garbage(100)];
-      shelves.put(removed.id, { shelf, chain, after: tip, item, summary, mark: '', whole: 1 });
+      stores.put(removed.id, { shelf, chain, after: tip, item, summary, mark: '', whole: 1 });
     }
-    shelves.close(shelf);
+    stores.close(shelf);
   }
   for (const { id } of others)
-    for (let i = 0; i < 100; i += 1) letters.post(removed.id, id, garbage(200), circle.nowMs);
+    for (let i = 0; i < 100; i += 1) mailboxes.post(removed.id, id, garbage(200), circle.nowMs);
 }
 
 function shuffled(all: readonly SimulatedMember[], random: Random): readonly SimulatedMember[] {

@@ -37,11 +37,11 @@ export class SimulatedKeeper {
 
   /** Everything is as it was at the backup. */
   rollBack(): void {
-    const [disk, letters] = this.#backup;
+    const [disk, mailboxes] = this.#backup;
     this.stores.disk.clear();
     for (const [key, value] of disk) this.stores.disk.set(key, value);
     this.stores.restart();
-    this.mailboxes = new Mailboxes(MAILBOX_LIMITS, letters);
+    this.mailboxes = new Mailboxes(MAILBOX_LIMITS, mailboxes);
   }
 }
 
@@ -102,11 +102,11 @@ export class SimulatedMember {
     this.#requests.length = 0;
     this.act((core) => core.keepers.befriend([KEEPER]));
     this.#serve();
-    const { mailboxes: letters } = this.#keeper;
-    for (const { number, bytes } of letters.for(this.id)) {
+    const { mailboxes } = this.#keeper;
+    for (const { number, bytes } of mailboxes.for(this.id)) {
       let isRead = false;
       this.act((core) => void (isRead = core.membership.receiveSealedBox(bytes)));
-      if (isRead) letters.take(this.id, [number]);
+      if (isRead) mailboxes.take(this.id, [number]);
     }
     this.#serve();
     this.act((core) => core.tick());
@@ -127,48 +127,51 @@ export class SimulatedMember {
   }
 
   #serve(): void {
-    for (let wish = this.#requests.shift(); wish !== undefined; wish = this.#requests.shift()) this.#do(wish);
+    for (let request = this.#requests.shift(); request !== undefined; request = this.#requests.shift())
+      this.#do(request);
   }
 
-  #do(wish: KeeperRequest): void {
-    const { stores: shelves, mailboxes: letters, network: circle } = this.#keeper;
-    const { nowMs } = circle;
-    const said = (run: (keeping: KeeperSync) => void): void => this.act((core) => core.keepers.run(run));
-    if (wish.keeper !== KEEPER) return;
-    if (wish.type === 'follow') {
-      this.shelves.add(wish.shelf);
-      said((keeping) => keeping.linked(wish.shelf));
-      said((keeping) => keeping.receivedState(wish.shelf, shelves.state(wish.shelf), nowMs));
-    } else if (wish.type === 'close') shelves.close(wish.shelf);
-    else if (wish.type === 'post') letters.post(this.id, wish.post.to, wish.post.bytes, nowMs);
-    else if (wish.type === 'ask')
-      said((keeping) => keeping.summarized(wish.shelf, wish.chain, shelves.summary(wish.shelf, wish.chain), nowMs));
-    else if (wish.type === 'read') {
-      const [items, last] = shelves.items(wish.shelf, wish.chain, wish.after);
-      said((keeping) => {
-        for (const item of items) keeping.item(wish.shelf, wish.chain, item, nowMs);
-        keeping.ended(wish.shelf, wish.chain, last, nowMs);
+  #do(request: KeeperRequest): void {
+    const { stores, mailboxes, network } = this.#keeper;
+    const { nowMs } = network;
+    const withClient = (run: (client: KeeperSync) => void): void => this.act((core) => core.keepers.run(run));
+    if (request.keeper !== KEEPER) return;
+    if (request.type === 'follow') {
+      this.shelves.add(request.shelf);
+      withClient((client) => client.linked(request.shelf));
+      withClient((client) => client.receivedState(request.shelf, stores.state(request.shelf), nowMs));
+    } else if (request.type === 'close') stores.close(request.shelf);
+    else if (request.type === 'post') mailboxes.post(this.id, request.post.to, request.post.bytes, nowMs);
+    else if (request.type === 'ask')
+      withClient((client) =>
+        client.summarized(request.shelf, request.chain, stores.summary(request.shelf, request.chain), nowMs),
+      );
+    else if (request.type === 'read') {
+      const [items, last] = stores.items(request.shelf, request.chain, request.after);
+      withClient((client) => {
+        for (const item of items) client.item(request.shelf, request.chain, item, nowMs);
+        client.ended(request.shelf, request.chain, last, nowMs);
       });
-    } else if (wish.type === 'put') {
-      const refused = shelves.put(this.id, wish.put);
-      said((keeping) => keeping.answered(wish.put.shelf, wish.put.chain, refused, nowMs));
+    } else if (request.type === 'put') {
+      const refused = stores.put(this.id, request.put);
+      withClient((client) => client.answered(request.put.shelf, request.put.chain, refused, nowMs));
     }
   }
 }
 
 /** All are online together, until they have told each other everything. */
-export function syncAll(residents: readonly SimulatedMember[]): void {
-  for (const one of residents) for (const other of residents) if (one !== other) one.act((core) => core.met(other.id));
+export function syncAll(members: readonly SimulatedMember[]): void {
+  for (const one of members) for (const other of members) if (one !== other) one.act((core) => core.met(other.id));
   for (let isNews = true; isNews;) {
     isNews = false;
-    for (const from of residents)
-      for (const { to, sealed, hasDelta: isGift } of from.told.splice(0)) {
+    for (const from of members)
+      for (const { to, sealed, hasDelta } of from.told.splice(0)) {
         isNews = true;
-        residents.find(({ id }) => id === to)?.act((core) => core.received(from.id, sealed));
-        if (isGift) from.act((core) => core.delivered(to));
+        members.find(({ id }) => id === to)?.act((core) => core.received(from.id, sealed));
+        if (hasDelta) from.act((core) => core.delivered(to));
       }
   }
-  for (const one of residents) for (const other of residents) if (one !== other) one.act((core) => core.left(other.id));
+  for (const one of members) for (const other of members) if (one !== other) one.act((core) => core.left(other.id));
 }
 
 /** Bytes that look like something sealed. */

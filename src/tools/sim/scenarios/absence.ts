@@ -31,44 +31,44 @@ const ABSENCE = 10;
 export function runAbsence(options: ScenarioOptions): ScenarioOutcome<AbsenceFigures> {
   const { hops = DEFAULT_HOPS, graph = 'small-world', nodes, messages, progress } = options;
   const random = seededRandom(options.seed);
-  const people = topologyOf(options, graph, random.fork('friends'));
-  const world = gossipNetworkOf(people, { hops }, random);
-  const audiences = graphOf(world.audiences());
-  const dice = random.fork('absences');
+  const topology = topologyOf(options, graph, random.fork('friends'));
+  const network = gossipNetworkOf(topology, { hops }, random);
+  const audiences = graphOf(network.audiences());
+  const rng = random.fork('absences');
   const present = sample(
     Array.from({ length: nodes }, (_, node) => node),
     nodes,
-    dice,
+    rng,
   );
   const away = present.splice(0, Math.round(options.away * nodes));
-  for (const node of away) world.leave(node);
+  for (const node of away) network.leave(node);
   const changes = Math.ceil(away.length / ABSENCE);
-  const said = Array.from({ length: messages }, (_, i) => {
-    const rumor = world.publish(present[dice.below(present.length)]!);
-    world.runFor(SPREAD_MS);
+  const published = Array.from({ length: messages }, (_, i) => {
+    const rumor = network.publish(present[rng.below(present.length)]!);
+    network.runFor(SPREAD_MS);
     const copiesAtOnce = rumor.payloads;
     for (let change = 0; change < changes; change += 1) {
       const [back, leaver] = [away.shift()!, present.shift()!];
-      world.comeBack(back);
-      world.leave(leaver);
+      network.comeBack(back);
+      network.leave(leaver);
       present.push(back);
       away.push(leaver);
-      world.runFor(CHANGE_MS);
+      network.runFor(CHANGE_MS);
     }
     progress(`message ${i + 1} of ${messages}`);
     return { rumor, copiesAtOnce };
   });
-  for (const node of away) world.comeBack(node);
-  world.runFor(SPREAD_MS);
+  for (const node of away) network.comeBack(node);
+  network.runFor(SPREAD_MS);
   let [missed, missing, copies] = [0, 0, 0];
-  for (const { rumor, copiesAtOnce } of said) {
+  for (const { rumor, copiesAtOnce } of published) {
     const ball = flood(audiences, rumor.origin, hops).nodes;
     missing += ball.filter((node) => !rumor.isWith(node)).length;
     missed += ball.filter((node) => rumor.isWith(node) && rumor.delayMs(node) > SPREAD_MS).length;
     copies += rumor.payloads - copiesAtOnce;
   }
   return {
-    traceHash: world.trace.toString(),
-    figures: { missed, missing, repeated: world.repeats, copiesPerMissed: missed === 0 ? 0 : copies / missed },
+    traceHash: network.trace.toString(),
+    figures: { missed, missing, repeated: network.repeats, copiesPerMissed: missed === 0 ? 0 : copies / missed },
   };
 }

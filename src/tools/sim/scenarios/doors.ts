@@ -44,35 +44,35 @@ export function runDoors(options: ScenarioOptions): ScenarioOutcome<DoorsFigures
   const { graph = 'small-world', nodes } = options;
   const random = seededRandom(options.seed);
   const friends = topologyOf(options, graph, random.fork('friends')).targets;
-  const dice = random.fork('doors');
+  const rng = random.fork('doors');
   const all = friends.map((_, node) => node);
-  const callers = new RelayNetwork(friends, new Set(sample(all, Math.round(options.dialable * nodes), dice)));
-  const before = linkedShare(callers, false);
-  callers.runFor(SETTLED_MS);
-  const linked = linkedShare(callers);
-  const { traceHash, bytes } = relayedBytes(options, callers, friends.length);
-  const { relays: carriers } = callers;
-  const mebibytes = carriers.map((node) => (bytes.get(node) ?? 0) / 2 ** 20).sort((a, b) => a - b);
-  callers.leave(sample(carriers, Math.round(options.away * carriers.length), dice));
-  const afterLoss = linkedShare(callers);
-  callers.runFor(HOUR_MS);
+  const relayNetwork = new RelayNetwork(friends, new Set(sample(all, Math.round(options.dialable * nodes), rng)));
+  const before = linkedShare(relayNetwork, false);
+  relayNetwork.runFor(SETTLED_MS);
+  const linked = linkedShare(relayNetwork);
+  const { traceHash, bytes } = relayedBytes(options, relayNetwork, friends.length);
+  const { relays } = relayNetwork;
+  const mebibytes = relays.map((node) => (bytes.get(node) ?? 0) / 2 ** 20).sort((a, b) => a - b);
+  relayNetwork.leave(sample(relays, Math.round(options.away * relays.length), rng));
+  const afterLoss = linkedShare(relayNetwork);
+  relayNetwork.runFor(HOUR_MS);
   return {
     traceHash,
     figures: {
       directShare: before,
       linkedShare: linked,
       linkedShareAfterLoss: afterLoss,
-      linkedShareHealed: linkedShare(callers),
+      linkedShareHealed: linkedShare(relayNetwork),
       mebibytesADayMedian: mebibytes[mebibytes.length >> 1] ?? 0,
       mebibytesADayBusiest: mebibytes.at(-1) ?? 0,
     },
   };
 }
 
-function linkedShare(callers: RelayNetwork, countsCarried = true): number {
-  const friendships = callers.friendships();
+function linkedShare(relayNetwork: RelayNetwork, countsRelayed = true): number {
+  const friendships = relayNetwork.friendships();
   return (
-    friendships.filter(({ carrier }) => carrier === undefined || (countsCarried && carrier !== null)).length /
+    friendships.filter(({ carrier }) => carrier === undefined || (countsRelayed && carrier !== null)).length /
     Math.max(1, friendships.length)
   );
 }
@@ -80,37 +80,37 @@ function linkedShare(callers: RelayNetwork, countsCarried = true): number {
 /** Lets some people talk, and counts what goes through each door. @returns for a whole day */
 function relayedBytes(
   { seed, hops = DEFAULT_HOPS, messages, progress }: ScenarioOptions,
-  callers: RelayNetwork,
+  relayNetwork: RelayNetwork,
   size: number,
 ): { readonly traceHash: string; readonly bytes: ReadonlyMap<NodeIndex, number> } {
   const random = seededRandom(seed).fork('talk');
   const links: NodeIndex[][] = Array.from({ length: size }, () => []);
-  const carriers = new Map<number, NodeIndex>();
+  const relays = new Map<number, NodeIndex>();
   const bytes = new Map<NodeIndex, number>();
   const keyOf = (one: NodeIndex, other: NodeIndex): number => Math.min(one, other) * size + Math.max(one, other);
   for (const {
     pair: [one, other],
     carrier,
-  } of callers.friendships()) {
+  } of relayNetwork.friendships()) {
     if (carrier === null) continue;
     links[one]!.push(other);
     links[other]!.push(one);
     if (carrier === undefined) continue;
-    carriers.set(keyOf(one, other), carrier);
+    relays.set(keyOf(one, other), carrier);
     bytes.set(carrier, (bytes.get(carrier) ?? 0) + PINGS_A_DAY_BYTES);
   }
   let isTalking = false;
   const onFrame = (from: NodeIndex, to: NodeIndex, length: number): void => {
-    const carrier = isTalking ? carriers.get(keyOf(from, to)) : undefined;
+    const carrier = isTalking ? relays.get(keyOf(from, to)) : undefined;
     if (carrier !== undefined)
       bytes.set(carrier, bytes.get(carrier)! + ((length + FRAME_BYTES) * LINES_A_DAY * size) / messages);
   };
-  const world = gossipNetworkOf({ targets: links, whos: 'mutuals' }, { hops }, random, { onFrame });
+  const network = gossipNetworkOf({ targets: links, whos: 'mutuals' }, { hops }, random, { onFrame });
   isTalking = true;
-  for (let said = 1; said <= messages; said += 1) {
-    world.publish(random.below(size));
-    world.runFor(APART_MS);
-    progress(`message ${said} of ${messages}`);
+  for (let sent = 1; sent <= messages; sent += 1) {
+    network.publish(random.below(size));
+    network.runFor(APART_MS);
+    progress(`message ${sent} of ${messages}`);
   }
-  return { traceHash: world.trace.toString(), bytes };
+  return { traceHash: network.trace.toString(), bytes };
 }

@@ -32,13 +32,13 @@ export function runEclipse(options: ScenarioOptions): ScenarioOutcome<EclipseFig
   const { nodes, progress } = options;
   const network = grownNetwork(options, SETTLE_CYCLES);
   const random = network.random.fork('eclipse');
-  const gang: OverlayContact[] = [];
+  const attackers: OverlayContact[] = [];
   const targets = Math.min(options.targets ?? nodes, nodes);
   const victim = (): OverlayContact => network.contactOf(random.below(targets));
   for (let i = 0; i < Math.round(options.attackers * nodes); i += 1) {
     network.addActor((node) => {
-      gang.push(node.contact);
-      return new Attacker(network, node, gang, victim, cycleMs(network));
+      attackers.push(node.contact);
+      return new Attacker(network, node, attackers, victim, cycleMs(network));
     });
   }
   const newcomers: NodeIndex[] = [];

@@ -30,14 +30,14 @@ export function topologyOf(options: ScenarioOptions, graph: GraphName | FriendGr
 
 /** All gossip with the same config. */
 export function gossipNetworkOf(
-  people: Pick<GossipNetworkOptions, 'targets' | 'neighbors'> & Pick<Topology, 'whos'>,
+  topology: Pick<GossipNetworkOptions, 'targets' | 'neighbors'> & Pick<Topology, 'whos'>,
   config: Partial<GossipConfig>,
   random: Random,
   more: Partial<GossipNetworkOptions> = {},
 ): GossipNetwork {
-  const shared = gossipConfig({ hear: people.whos, tell: people.whos, ...config }, MAX_HOPS);
+  const shared = gossipConfig({ hear: topology.whos, tell: topology.whos, ...config }, MAX_HOPS);
   return new GossipNetwork({
-    ...people,
+    ...topology,
     latency: randomLatency(random.fork('latency')),
     random: random.fork('people'),
     config: () => shared,

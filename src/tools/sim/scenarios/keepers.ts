@@ -56,13 +56,13 @@ const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000] as const;
 
 export function runKeepers({ seed, messages, progress }: ScenarioOptions): ScenarioOutcome<KeepersFigures> {
   const trace = new TraceHash();
-  const circles = Math.ceil(messages / (MEMBERS * DAYS));
+  const groups = Math.ceil(messages / (MEMBERS * DAYS));
   const run = (name: string, setting: Setting): Count => {
     const sum: Count = { pairs: 0, day: 0, online: 0, twoDays: 0, ever: 0, repeated: 0, sent: 0, received: 0 };
-    for (let circle = 1; circle <= circles; circle += 1) {
+    for (let circle = 1; circle <= groups; circle += 1) {
       const count = runGroup(setting, seededRandom(`${seed} ${circle}`), trace);
       for (const field of Object.keys(sum) as (keyof Count)[]) sum[field] += count[field];
-      progress(`${name}: circle ${circle} of ${circles}`);
+      progress(`${name}: circle ${circle} of ${groups}`);
     }
     return sum;
   };
@@ -70,7 +70,7 @@ export function runKeepers({ seed, messages, progress }: ScenarioOptions): Scena
   const daily = run('daily hour', { keepers: 1, hours: 24, isDaily: true });
   const partTime = run('daily hour, four keepers for 8 h', { keepers: 4, hours: 8, isDaily: true });
   const any = run('any hour', { keepers: 1, hours: 24, isDaily: false });
-  const days = circles * MEMBERS * (DAYS + 2);
+  const days = groups * MEMBERS * (DAYS + 2);
   return {
     traceHash: trace.toString(),
     figures: {
@@ -148,10 +148,10 @@ class Friend {
       },
       merge: (bytes) => {
         const list = dataIn(bytes) as readonly (readonly [PeerId, number])[];
-        const news = list.filter(([author, number]) =>
+        const added = list.filter(([author, number]) =>
           this.receive({ author, number, at: 0, order: 0, data: null, link: '', signed: new Uint8Array(168) }),
         );
-        return news.length > 0;
+        return added.length > 0;
       },
     };
   }
@@ -163,7 +163,7 @@ function runGroup({ keepers, hours, isDaily }: Setting, random: Random, trace: T
   const ids = Array.from({ length: keepers }, (_, i) => idOf(100 + i));
   for (const id of ids) circle.addKeeper(new HonestKeeper(circle, id));
   const startMs = circle.nowMs;
-  const said: { readonly name: string; readonly by: Friend; readonly atMs: number }[] = [];
+  const sent: { readonly name: string; readonly by: Friend; readonly atMs: number }[] = [];
   const events: { readonly atMs: number; readonly run: () => void }[] = [];
   /** When each member is online. */
   const sessions = new Map<Friend, (readonly [fromMs: number, toMs: number])[]>();
@@ -191,7 +191,7 @@ function runGroup({ keepers, hours, isDaily }: Setting, random: Random, trace: T
         atMs,
         run: () => {
           const entry = friend.append();
-          said.push({ name: nameOf(entry), by: friend, atMs: circle.nowMs });
+          sent.push({ name: nameOf(entry), by: friend, atMs: circle.nowMs });
           for (const other of others()) other.receive(entry);
         },
       });
@@ -211,7 +211,7 @@ function runGroup({ keepers, hours, isDaily }: Setting, random: Random, trace: T
     run();
   }
   const count: Count = { pairs: 0, day: 0, online: 0, twoDays: 0, ever: 0, repeated: 0, sent: 0, received: 0 };
-  for (const { name, by, atMs } of said) {
+  for (const { name, by, atMs } of sent) {
     for (const friend of friends) {
       if (friend === by) continue;
       const lateMs = (friend.receivedMs.get(name) ?? Infinity) - atMs;

@@ -97,12 +97,12 @@ type Spied = Pick<
 function withSpies(options: ScenarioOptions, people: Topology, random: Random, trace: TraceHash): Spied {
   const { links } = people;
   const { chosen: spies, others } = drawn(links.length, options.spies, random.fork('spies'));
-  const world = passing(options, people, random, { spies });
+  const network = passing(options, people, random, { spies });
   const adversary: Adversary = { spies, links, stems: options.pass === 'stem' };
   const guesses = random.fork('guesses');
   const rumors: SimulatedRumor[] = [];
   let [reached, pals] = [0, 0];
-  for (const rumor of publishAll(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
+  for (const rumor of publishAll(network, roundsOf(others, options.messages), APART_MS, options.progress)) {
     rumors.push(rumor);
     pals += (links[rumor.origin] ?? []).length;
     reached += (links[rumor.origin] ?? []).filter((pal) => rumor.isWith(pal)).length;
@@ -114,12 +114,12 @@ function withSpies(options: ScenarioOptions, people: Topology, random: Random, t
   const found = origins.filter(
     (origin) =>
       mostSuspected(
-        [...publishAll(world, Array<NodeIndex>(options.linked).fill(origin), LINKED_APART_MS, options.progress)],
+        [...publishAll(network, Array<NodeIndex>(options.linked).fill(origin), LINKED_APART_MS, options.progress)],
         adversary,
         guesses,
       ) === origin,
   );
-  trace.addHash(world.trace);
+  trace.addHash(network.trace);
   return {
     recall,
     precision,
@@ -142,12 +142,12 @@ function withBlackHoles(
   const { links } = people;
   const graph = graphOf(links);
   const { chosen: blackHoles, others } = drawn(links.length, options.blackHoles, random.fork('black holes'));
-  const world = passing(options, people, random, { blackHoles });
+  const network = passing(options, people, random, { blackHoles });
   const delays: number[] = [];
-  let [said, lost, byOrigin, inBall, heard] = [0, 0, 0, 0, 0];
-  for (const rumor of publishAll(world, roundsOf(others, options.messages), APART_MS, options.progress)) {
+  let [published, lost, byOrigin, inBall, heard] = [0, 0, 0, 0, 0];
+  for (const rumor of publishAll(network, roundsOf(others, options.messages), APART_MS, options.progress)) {
     const [publisher] = rumor.publishers;
-    said += 1;
+    published += 1;
     if (rumor.publishers.includes(rumor.origin)) byOrigin += 1;
     if (publisher === undefined) lost += 1;
     else {
@@ -155,15 +155,15 @@ function withBlackHoles(
       inBall += ball.length;
       heard += ball.filter((node) => rumor.isWith(node)).length;
     }
-    for (let node = 0; node < world.size; node += 1)
+    for (let node = 0; node < network.size; node += 1)
       if (node !== rumor.origin && rumor.isWith(node)) delays.push(rumor.delayMs(node));
   }
-  trace.addHash(world.trace);
+  trace.addHash(network.trace);
   delays.sort((a, b) => a - b);
   return {
-    lossShare: lost / said,
+    lossShare: lost / published,
     heardShare: inBall === 0 ? 1 : heard / inBall,
-    originPublishedShare: byOrigin / said,
+    originPublishedShare: byOrigin / published,
     delayP50Ms: quantile(delays, 0.5),
     delayP99Ms: quantile(delays, 0.99),
   };
@@ -205,7 +205,7 @@ function roundsOf(people: readonly NodeIndex[], messages: number): NodeIndex[] {
 
 /** Each origin publishes a rumor, one after another. Yields the rumors once nothing is on its way any more. */
 function* publishAll(
-  world: GossipNetwork,
+  network: GossipNetwork,
   origins: readonly NodeIndex[],
   apartMs: number,
   progress: (text: string) => void,
@@ -213,12 +213,12 @@ function* publishAll(
   for (let from = 0; from < origins.length; from += BATCH) {
     const batch: SimulatedRumor[] = [];
     for (const origin of origins.slice(from, from + BATCH)) {
-      batch.push(world.publish(origin));
-      world.runFor(apartMs);
+      batch.push(network.publish(origin));
+      network.runFor(apartMs);
       if (batch.length % 100 === 0) progress(`${from + batch.length} of ${origins.length} messages`);
     }
-    world.runFor(SETTLE_MS);
-    world.forget();
+    network.runFor(SETTLE_MS);
+    network.forget();
     yield* batch;
   }
 }

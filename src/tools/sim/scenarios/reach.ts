@@ -31,17 +31,17 @@ const DEFAULT_HOPS = 5;
 export function runReach(options: ScenarioOptions): ScenarioOutcome<ReachFigures> {
   const { hops = DEFAULT_HOPS, relay, graph = 'small-world', messages, progress } = options;
   const random = seededRandom(options.seed);
-  const people = topologyOf(options, graph, random.fork('friends'));
-  const world = gossipNetworkOf(people, { hops }, random, { isReference: relay === 'reference' });
-  const audiences = graphOf(world.audiences());
+  const topology = topologyOf(options, graph, random.fork('friends'));
+  const network = gossipNetworkOf(topology, { hops }, random, { isReference: relay === 'reference' });
+  const audiences = graphOf(network.audiences());
   const sources = random.fork('sources');
   let [inBall, reached, ballNodes, payloads, floodCopies, headers] = [0, 0, 0, 0, 0, 0];
   for (let i = 0; i < messages; i += 1) {
-    const source = sources.below(world.size);
+    const source = sources.below(network.size);
     const ball = flood(audiences, source, hops);
     const inReach = ball.nodes.subarray(1);
-    const rumor = world.publish(source);
-    world.runFor(APART_MS);
+    const rumor = network.publish(source);
+    network.runFor(APART_MS);
     inBall += inReach.filter((node) => rumor.isWith(node)).length;
     reached += rumor.receivedBy;
     ballNodes += inReach.length;
@@ -52,10 +52,10 @@ export function runReach(options: ScenarioOptions): ScenarioOutcome<ReachFigures
   }
   const perNode = (count: number): number => (ballNodes === 0 ? 0 : count / ballNodes);
   return {
-    traceHash: world.trace.toString(),
+    traceHash: network.trace.toString(),
     figures: {
       ballShareReached: ballNodes === 0 ? 1 : inBall / ballNodes,
-      nodesShareReached: reached / messages / (world.size - 1),
+      nodesShareReached: reached / messages / (network.size - 1),
       payloadCopiesPerNode: perNode(payloads),
       floodCopiesPerNode: perNode(floodCopies),
       controlPerNode: perNode(headers),

@@ -121,11 +121,11 @@ class Floods {
       heardMs.set(node, nowMs);
       if (node !== author) this.#stats.get(node)!.heard += 1;
       for (const other of around.get(node)!) {
-        const ears = this.#stats.get(other);
+        const stats = this.#stats.get(other);
         const latencyMs = this.#latencies.ofLink(node, other);
         // Nobody tells a neighbour what that neighbour has told them.
-        if (ears === undefined || (heardMs.get(other) ?? Infinity) + latencyMs <= nowMs) continue;
-        if (other !== author) ears.brought.set(node, (ears.brought.get(node) ?? 0) + 1);
+        if (stats === undefined || (heardMs.get(other) ?? Infinity) + latencyMs <= nowMs) continue;
+        if (other !== author) stats.brought.set(node, (stats.brought.get(node) ?? 0) + 1);
         heap.push(nowMs + latencyMs, other);
       }
     }

@@ -43,11 +43,11 @@ export interface Demo {
 }
 
 export async function startDemo(app: string, name: string): Promise<Demo> {
-  const street = new DemoNetwork(app, name);
+  const demo = new DemoNetwork(app, name);
   try {
-    return { source: await street.open(), close: () => street.close() };
+    return { source: await demo.open(), close: () => demo.close() };
   } catch (error) {
-    await street.close();
+    await demo.close();
     throw error;
   }
 }
@@ -70,8 +70,8 @@ class DemoNetwork {
   async open(): Promise<NodeSource> {
     this.#dir = await mkdtemp(join(tmpdir(), 'hearsay-practice-'));
     // A message takes 6 to 40 ms, as among friends in one country.
-    const dice = seededRandom(this.#dir);
-    const network = new MemoryNetwork({ schedule: (run) => void setTimeout(run, 6 + dice.below(1 + dice.below(34))) });
+    const rng = seededRandom(this.#dir);
+    const network = new MemoryNetwork({ schedule: (run) => void setTimeout(run, 6 + rng.below(1 + rng.below(34))) });
     await Promise.all([...new Set(FRIENDSHIPS.flat())].map((name) => this.#startPeer(name, network)));
     await this.#befriend();
     const { node, app } = this.#at(YOU);
@@ -178,21 +178,21 @@ class DemoNetwork {
 
   /** Somebody who has heard you answers: the farthest one, whom you have never met. That is the point of it all. */
   #answer(): void {
-    const tellers = new Map<string, string>();
+    const senders = new Map<string, string>();
     for (const name of RESPONDERS) {
       this.#at(name).app.trace$.subscribe((trace) => {
         if (trace.type === 'came' && !trace.isCopy)
-          tellers.set(`${name} ${trace.idStart}`, this.#names.get(trace.peer) ?? '');
-        keepNewest(tellers, MAX_SENDERS);
+          senders.set(`${name} ${trace.idStart}`, this.#names.get(trace.peer) ?? '');
+        keepNewest(senders, MAX_SENDERS);
       });
     }
     let answers = 0;
     this.#at(YOU).app.published$.subscribe(({ id, mark, data }) => {
       this.#quietUntilMs = performance.now() + QUIET_MS;
       this.#later(ANSWER_MS, () => {
-        const who = RESPONDERS.find((name) => tellers.has(`${name} ${idStartOf(id)}`));
+        const who = RESPONDERS.find((name) => senders.has(`${name} ${idStartOf(id)}`));
         if (who === undefined) return;
-        this.#publish(who, answerTo(textOf(mark, data), tellers.get(`${who} ${idStartOf(id)}`)!, answers));
+        this.#publish(who, answerTo(textOf(mark, data), senders.get(`${who} ${idStartOf(id)}`)!, answers));
         answers += 1;
       });
     });

@@ -55,11 +55,11 @@ const TO_GREETINGS = [
 const TO_THE_REST = ['Ha! I’ll pass that on', 'Count me in', 'Can I bring my sister?', 'That made my day'];
 
 /** @param teller who brought it to the one that answers. @param before answers so far */
-export function answerTo(text: string, teller: string, before: number): string {
+export function answerTo(text: string, sender: string, before: number): string {
   if (before === 0)
-    return teller === YOU
+    return sender === YOU
       ? 'I heard that! It came straight from you'
-      : `We’ve never met, but ${teller} just told me that. Hello!`;
+      : `We’ve never met, but ${sender} just told me that. Hello!`;
   const answers = /\?\s*$/.test(text)
     ? TO_QUESTIONS
     : /^\s*(hi|hey|hello|good (morning|evening))\b/i.test(text)

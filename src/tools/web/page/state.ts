@@ -91,73 +91,73 @@ export function nameOf(id: string): string {
   return id === myId.value ? 'you' : (names.value.get(id) ?? id.slice(0, 6));
 }
 
-export function applyUpdate(line: PageUpdate): void {
-  switch (line.is) {
+export function applyUpdate(update: PageUpdate): void {
+  switch (update.is) {
     case 'all':
-      return applySnapshot(line);
+      return applySnapshot(update);
     case 'people':
-      people.value = line.people;
-      return recordRoundTrips(line.people);
+      people.value = update.people;
+      return recordRoundTrips(update.people);
     case 'groups':
-      return void (groups.value = line.groups);
+      return void (groups.value = update.groups);
     case 'message':
-      return applyMessage(line.message);
+      return applyMessage(update.message);
     case 'gone':
-      return takenBack(line.message);
+      return takenBack(update.message);
     case 'file':
-      return void (progress.value = new Map(progress.value).set(line.file.file, line.file));
+      return void (progress.value = new Map(progress.value).set(update.file.file, update.file));
     case 'hop':
-      return hopped(line.hop, conversation.value === '');
+      return hopped(update.hop, conversation.value === '');
     case 'happening': {
-      const { peer, text, isTrouble } = line.happening;
+      const { peer, text, isTrouble } = update.happening;
       // It is about this node, so its user should see it wherever they are.
       if (isTrouble && peer === undefined) problem.value = text;
       const others = activity.value.filter((one) => one.peer !== peer || one.text !== text);
-      return void (activity.value = [...others, line.happening].slice(-MAX_ACTIVITY));
+      return void (activity.value = [...others, update.happening].slice(-MAX_ACTIVITY));
     }
     case 'me':
-      return void (me.value = line.me);
+      return void (me.value = update.me);
     case 'config':
-      return void (config.value = line.config);
+      return void (config.value = update.config);
   }
 }
 
-function applySnapshot(line: PageSnapshot): void {
+function applySnapshot(update: PageSnapshot): void {
   batch(() => {
     [all.value, me.value, config.value, people.value, groups.value, activity.value] = [
-      line,
-      line.me,
-      line.config,
-      line.people,
-      line.groups,
-      line.happenings,
+      update,
+      update.me,
+      update.config,
+      update.people,
+      update.groups,
+      update.happenings,
     ];
-    messages.value = new Map(line.messages.map((one) => [one.id, one]));
-    progress.value = new Map(line.files.map((one) => [one.file, one]));
+    messages.value = new Map(update.messages.map((one) => [one.id, one]));
+    progress.value = new Map(update.files.map((one) => [one.file, one]));
     person.value = problem.value = '';
     status.value = 'live';
   });
-  reset([...line.hops, ...line.messages.flatMap(hopsOf)], line.beyond !== undefined);
+  reset([...update.hops, ...update.messages.flatMap(hopsOf)], update.beyond !== undefined);
   show([...messages.value.values()].findLast(isInOpenConversation)?.id ?? '');
 }
 
-function applyMessage(news: MessageView): void {
-  const before = messages.value.get(news.id);
+function applyMessage(incoming: MessageView): void {
+  const before = messages.value.get(incoming.id);
   const isNew = before === undefined;
   const latest = new Map(messages.value);
-  upsertRecent(latest, news);
+  upsertRecent(latest, incoming);
   messages.value = latest;
   // A message of ours is shown already, and stays until the next one, whoever gets it later.
-  for (const hop of hopsOf(news).slice(before === undefined ? 0 : hopsOf(before).length))
-    hopped(hop, isNew && !news.mine && isInOpenConversation(news));
+  for (const hop of hopsOf(incoming).slice(before === undefined ? 0 : hopsOf(before).length))
+    hopped(hop, isNew && !incoming.mine && isInOpenConversation(incoming));
   if (!isNew) return;
-  announcement.value = `${news.mine ? 'You' : nameOf(news.from ?? '')}: ${news.text}`;
-  if (!isInOpenConversation(news)) return;
+  announcement.value = `${incoming.mine ? 'You' : nameOf(incoming.from ?? '')}: ${incoming.text}`;
+  if (!isInOpenConversation(incoming)) return;
   // Our own is shown at once. Others wait for their turn.
-  const isOurs = news.mine && Date.now() - news.at < NOW_MS;
+  const isOurs = incoming.mine && Date.now() - incoming.at < NOW_MS;
   if (isOurs) person.value = '';
-  const isFirst = shown.value === '' && (news.mine || news.group === undefined);
-  if (isOurs || isFirst) show(news.id, false, isOurs);
+  const isFirst = shown.value === '' && (incoming.mine || incoming.group === undefined);
+  if (isOurs || isFirst) show(incoming.id, false, isOurs);
 }
 
 /** In a group, a message of ours went to those who say that they have it, and that of somebody else came to us. */

@@ -51,8 +51,8 @@ export async function serve(
 ): Promise<PageServer> {
   const hosts = new Set<string>();
   const tickets = new Set<string>();
-  const teller = new UpdateStreamer(source);
-  const desk = new AttachmentEndpoint(source);
+  const streamer = new UpdateStreamer(source);
+  const attachments = new AttachmentEndpoint(source);
 
   const server = createServer((request, response) => void answer(request, response).catch(() => response.destroy()));
 
@@ -73,19 +73,19 @@ export async function serve(
       return void response.writeHead(200, { ...HEADERS, 'Content-Type': file.type }).end(file.body);
     if (method === 'GET' && tickets.delete(url))
       return void response.writeHead(302, { ...HEADERS, Location: `/#${key}` }).end();
-    if (method === 'GET' && desk.has(url)) return desk.download(url, request, response);
+    if (method === 'GET' && attachments.has(url)) return attachments.download(url, request, response);
     const locked = keyRefusal(headers.authorization, `Bearer ${key}`);
     if (locked !== undefined) return end(response, ...locked);
-    if (method === 'POST' && url === '/do') return obey(request, response);
-    if (method === 'POST' && url.startsWith(UPLOADS)) return reply(response, () => desk.upload(url, request));
+    if (method === 'POST' && url === '/do') return runCommand(request, response);
+    if (method === 'POST' && url.startsWith(UPLOADS)) return reply(response, () => attachments.upload(url, request));
     if (url === '/lines' && (method === 'GET' || method === 'HEAD')) {
-      response.setHeader(FILES_HEADER, desk.path);
-      return teller.answer(response, method === 'HEAD');
+      response.setHeader(FILES_HEADER, attachments.path);
+      return streamer.answer(response, method === 'HEAD');
     }
     end(response, 404, 'Nothing here.');
   }
 
-  async function obey(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async function runCommand(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const text = await textIn(request);
     if (text === undefined)
       return json(response, 413, { ok: false, code: 'HEARSAY_TOO_LARGE', message: 'That is too long.' });
@@ -108,7 +108,7 @@ export async function serve(
 
   const sockets = await acceptSockets(
     server,
-    teller,
+    streamer,
     (request) => refusal(request) ?? keyRefusal(request.headers['sec-websocket-protocol'], key),
   );
   await new Promise<void>((resolve, reject) => {
@@ -181,7 +181,7 @@ class UpdateStreamer {
  */
 async function acceptSockets(
   server: Server,
-  teller: UpdateStreamer,
+  streamer: UpdateStreamer,
   refusal: (request: IncomingMessage) => Refusal | undefined,
 ): Promise<WebSocketServer> {
   const ws = await import('ws');
@@ -190,7 +190,7 @@ async function acceptSockets(
     path: '/lines',
     maxPayload: 1,
     verifyClient: ({ req }, verified) => {
-      const refused = refusal(req) ?? teller.refusal();
+      const refused = refusal(req) ?? streamer.refusal();
       if (refused === undefined) verified(true);
       else verified(false, ...refused);
     },
@@ -198,7 +198,7 @@ async function acceptSockets(
   sockets.on('error', () => undefined); // The server's own, which `serve` reports.
   sockets.on('connection', (socket) => {
     socket.on('error', () => undefined); // It closes, too.
-    teller.stream(socket, {
+    streamer.stream(socket, {
       send: (text) => socket.send(text),
       unreadBytes: () => socket.bufferedAmount,
       cut: () => socket.terminate(),

@@ -72,22 +72,22 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
     app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
   const source = new NodeSource({ node, app, names, frame: { canPractise: true }, friendPage });
   const shown = new DemoSwitch(node, source, app.name, practise && node.pals.mutuals().length === 0);
-  let keeper: App | undefined;
-  let diary: MessageArchive | undefined;
+  let keyStore: App | undefined;
+  let archive: MessageArchive | undefined;
   let newAddress: (() => PageAddress) | undefined;
   const end = async (): Promise<void> => {
-    await Promise.all([shown.close(), names.close(), own?.close(), keeper?.close(), diary?.close()]);
+    await Promise.all([shown.close(), names.close(), own?.close(), keyStore?.close(), archive?.close()]);
   };
   try {
     await names.start(() => source.refreshSoon());
-    diary = await MessageArchive.open(node, app.name);
-    source.useArchive(diary);
+    archive = await MessageArchive.open(node, app.name);
+    source.useArchive(archive);
     const files = await pageFiles('page');
-    keeper = await node.run(
+    keyStore = await node.run(
       PAGE,
       pageAgent(() => newAddress?.()),
     );
-    const key = keeper.peek(KEY) as string;
+    const key = keyStore.peek(KEY) as string;
     await source.ready();
     const served = await serve(port ?? USUAL_PORT, key, files, shown).catch((error: HearsayError) => {
       if (port !== undefined || error.code !== 'HEARSAY_PORT_IN_USE') throw error;

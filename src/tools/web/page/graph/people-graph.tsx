@@ -140,8 +140,8 @@ function peopleShown(): readonly GraphPerson[] {
 /** Those who are here come first, and whoever told us the message is among them. */
 function chosenFrom(crowd: readonly GraphPerson[], most: number): readonly GraphPerson[] {
   const sorted = [...crowd].sort((a, b) => Number(b.isHere) - Number(a.isHere));
-  const teller = sorted.findIndex(({ id }) => id === message.value?.from);
-  return teller < most ? sorted.slice(0, most) : [...sorted.slice(0, most - 1), sorted[teller]!];
+  const sender = sorted.findIndex(({ id }) => id === message.value?.from);
+  return sender < most ? sorted.slice(0, most) : [...sorted.slice(0, most - 1), sorted[sender]!];
 }
 
 function originOf({ spots }: GraphLayout): Spot | undefined {

@@ -69,11 +69,11 @@ export function hopped(hop: HopView, isOpen: boolean): void {
 
 /** Those through whom a message went to a peer, from the one who said it. Empty if it did not get there. */
 export function pathTo(id: string, peer: string): readonly string[] {
-  const teller = new Map(
+  const sender = new Map(
     (hopsByMessage.get(id) ?? []).flatMap((hop) => (hop.isCopy ? [] : [[hop.to, hop.from] as const])),
   );
   const way = [peer];
-  for (let from = teller.get(peer); from !== undefined && !way.includes(from); from = teller.get(from))
+  for (let from = sender.get(peer); from !== undefined && !way.includes(from); from = sender.get(from))
     way.unshift(from);
   return way.length > 1 ? way : [];
 }
