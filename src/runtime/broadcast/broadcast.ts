@@ -1,8 +1,10 @@
 /**
- * A topic: bytes for everybody on other nodes who knows its name, and bytes for one neighbour alone. Shell.
+ * The transport of a group: in-memory broadcast to all peers that know a topic's name, and unicast to one neighbour. It
+ * connects `flooder.ts` to the links. See docs/protocol/topics.md.
  *
- * We listen to all peers that may know the name: pals, and neighbours in the topic's overlay. They listen to us in the
- * same way. Nothing that travels is on disk. Whoever needs it saves it, and publishes only then: see values.ts.
+ * This node subscribes to every peer that may know the name: its pals, and its neighbours in the topic's overlay. They
+ * subscribe to it likewise. Messages never reach the disk here. A caller that needs durability saves a message first,
+ * with `durable-values.ts`, and then publishes it. I/O adapter.
  */
 import type { Report } from '../../base/agent.ts';
 import { Alarm } from '../../base/util/alarm.ts';
@@ -25,18 +27,21 @@ export interface BroadcastPort {
   readonly clock: Clock;
   readonly limits: Pick<NodeLimits, 'maxPayloadBytes'>;
   readonly peers: RemoteAgents;
-  /** The name of the topic on the wire. */
+  /** The hashed name of the topic on the wire. */
   readonly wireName: string;
-  /** Whether our user and that peer are pals, in one direction at least. */
+  /** Whether the user and that peer are pals, in one direction at least. */
   isPal(peer: PeerId): boolean;
   pals(): Iterable<PeerId>;
-  /** Joins the topic's overlay. @returns leaves it */
+  /**
+   * Joins the topic's overlay.
+   * @returns a function that leaves the overlay
+   */
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
   /** See {@link Broadcast.seek}. */
   seek(peer: PeerId): void;
-  /** {@link Broadcast.serve} is due at the end of the next turn. */
+  /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
   scheduleTurn(): void;
-  /** Knows whether anybody wants to hear of each message. Without it, somebody does. */
+  /** `isFollowed` says whether anybody reads per-message reports. Without an app, they are always made. */
   readonly app: { readonly isFollowed: boolean } | undefined;
   report(report: Report): void;
 }
@@ -47,39 +52,45 @@ export interface BroadcastMessage {
   readonly payload: Uint8Array;
 }
 
-/** What a topic tells whoever opened it. No call throws. */
+/** The callbacks of a broadcast's owner. They must not throw. */
 export interface BroadcastEvents {
-  /** A neighbour hears us from now on, or no longer. */
+  /** A neighbour subscribed to this node. `neighbourDown` follows when its subscription ends. */
   neighbourUp(peer: PeerId): void;
   neighbourDown(peer: PeerId): void;
-  /** Bytes for everybody, valid until the call returns. @returns whether they may travel on */
+  /**
+   * Receives a broadcast message. `payload` is valid only until the call returns.
+   * @returns whether the message may be forwarded
+   */
   received(mark: string, payload: Uint8Array, from: PeerId): boolean;
-  /** The new messages of one frame as a batch, in place of {@link received}. @returns whether each may be relayed */
+  /**
+   * Batch form of {@link received} for the new messages of one frame, and preferred if present.
+   * @returns for each message, whether it may be forwarded
+   */
   receivedAll?(all: readonly BroadcastMessage[], from: PeerId): readonly boolean[];
   /** Pre-verifies the signatures of a frame's messages, where WebCrypto is faster. Must change no state. */
   preverify?(all: readonly BroadcastMessage[], from: PeerId): Promise<unknown>;
-  /** The content of a neighbour's {@link Broadcast.sendReceipt}, valid until the call returns. */
+  /** Receives the content of a neighbour's {@link Broadcast.sendReceipt}, valid only until the call returns. */
   receivedReceipt?(from: PeerId, content: Uint8Array): void;
-  /** Bytes for us alone. Answer once what follows from them is on disk, or with a reason to refuse them. */
+  /** Receives a unicast message. Call `answer` once its effects are on disk, or with a reason to refuse it. */
   receivedUnicast(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
 }
 
-/** How far bytes may travel: to everybody, as long as fewer than this many friends are between us (Urbit). */
+/** The hop limit of a broadcast (Urbit's maximum). */
 const MAX_HOPS = 15;
-/** How long we wait after a kick, in ms (Urbit). */
+/** The delay before subscribing again after a kick, in ms (Urbit). */
 const KICKED_RETRY_MS = 15_000;
 
 export class Broadcast {
   readonly name: string;
-  /** Messages so far. */
+  /** Message counts since the broadcast was opened, for metrics. */
   readonly counts: Record<'published' | 'received' | 'relayed', number> = { published: 0, received: 0, relayed: 0 };
   readonly #port: BroadcastPort;
   readonly #events: BroadcastEvents;
   readonly #flooder: Flooder;
   readonly #overlay = new Set<PeerId>();
-  /** The peers that we listen to, and those that listen to us. */
+  /** This node's subscriptions, by peer. */
   readonly #subscriptions = new Map<PeerId, RemoteWatch>();
-  /** Peers that ended our subscription. We ask them again later. */
+  /** Peers that ended this node's subscription. Each has a retry timer in `#subscriptions`. */
   readonly #kicked = new Set<PeerId>();
   readonly #subscribers = new Map<PeerId, RemoteSubscriber>();
   readonly #verifying = new VerifyQueue();
@@ -101,7 +112,7 @@ export class Broadcast {
     });
   }
 
-  /** Call it once peers can find the topic here. */
+  /** Joins the overlay and subscribes to pals. Call it once incoming watches are routed to this broadcast. */
   start(): void {
     const { peers, wireName, join, pals } = this.#port;
     this.#leave = join((type, peer) => {
@@ -113,12 +124,12 @@ export class Broadcast {
     peers.reconsider(wireName);
   }
 
-  /** The peers that hear us directly. */
+  /** The peers that subscribe to this node. */
   get neighbours(): readonly PeerId[] {
     return [...this.#subscribers.keys()];
   }
 
-  /** Joins the overlay by way of a peer with a link: now, or when that peer opens the topic. */
+  /** Joins the overlay through a connected peer: now, or when that peer opens the topic. */
   seek(peer: PeerId): void {
     if (!this.#isClosed && !this.#subscribers.has(peer)) this.#port.seek(peer);
   }
@@ -128,8 +139,8 @@ export class Broadcast {
   }
 
   /**
-   * Sends bytes to everybody, at the end of this turn or of the next.
-   * @param hops how many relays may pass them on in a row. With 0, only neighbours get them
+   * Broadcasts a message at the end of this turn or the next.
+   * @param hops how many times in a row it may be forwarded. With 0, only neighbours receive it
    */
   publish(mark: string, payload: Uint8Array, hops: number = MAX_HOPS - 1): void {
     const id = rumorId(this.name, mark, payload);
@@ -142,24 +153,30 @@ export class Broadcast {
     this.#port.scheduleTurn();
   }
 
-  /** Sends bytes to one neighbour. @param answer called once: it has them, or why not */
+  /**
+   * Sends a message to one neighbour.
+   * @param answer called once, with a reason if the message was not accepted
+   */
   unicast(to: PeerId, mark: string, payload: Uint8Array, answer: (refused: string | undefined) => void): void {
     this.#port.peers.poke(to, this.#port.wireName, mark, payload, answer);
   }
 
-  /** Sends a receipt to a neighbour, with a frame that leaves anyway or soon. @returns `false` if it cannot read one */
+  /**
+   * Sends a receipt to a neighbour, piggybacked on another frame or after a short delay.
+   * @returns `false` if the neighbour does not read receipts
+   */
   sendReceipt(to: PeerId, content: Uint8Array): boolean {
     this.#port.scheduleTurn();
     return this.#flooder.sendReceipt(to, content, this.#port.clock.now());
   }
 
-  /** Receipts that wait leave at the end of this turn or of the next. */
+  /** Makes pending receipts leave at the end of this turn or the next. */
   hurryReceipts(): void {
     this.#flooder.hurryReceipts();
     this.#port.scheduleTurn();
   }
 
-  /** Says goodbye to the neighbours. */
+  /** Leaves the overlay, and ends all subscriptions in both directions. */
   close(): void {
     this.#isClosed = true;
     this.#alarm.stop();
@@ -168,9 +185,9 @@ export class Broadcast {
     for (const listener of [...this.#subscribers.values()]) listener.end('stopped');
   }
 
-  // For the node.
+  // Called by the host.
 
-  /** A peer subscribes to us, or to something that a topic does not have. */
+  /** Handles a peer's watch. Only the path of rumors exists; any other is refused. */
   watched(listener: RemoteSubscriber, answer: (refused?: string) => void): void {
     const { peer, path } = listener;
     if (path !== RUMORS_PATH) return answer('forbidden');
@@ -194,18 +211,18 @@ export class Broadcast {
       if (!this.#isClosed) this.#events.neighbourDown(peer);
     });
     this.#events.neighbourUp(peer);
-    // A peer that kicked us because it stopped runs the topic again when it asks.
+    // If the peer kicked this node because it stopped, its watch shows that it runs the topic again.
     if (this.#kicked.has(peer)) this.#subscribeTo(peer);
   }
 
-  /** A peer sends bytes to us alone. */
+  /** Handles a peer's unicast message. */
   poked(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
     // A link delivers in order: a poke must not overtake rumors that wait for pre-verification.
     this.#verifying.flush();
     this.#events.receivedUnicast(from, mark, payload, answer);
   }
 
-  /** A peer became a pal or a neighbour, or is it no longer. */
+  /** Subscribes to the peer or unsubscribes, after it became or ceased to be a pal or an overlay neighbour. */
   review(peer: PeerId): void {
     const isNear = peer !== this.#port.our && (this.#overlay.has(peer) || this.#port.isPal(peer));
     const watch = this.#subscriptions.get(peer);
@@ -217,7 +234,7 @@ export class Broadcast {
     watch?.end();
   }
 
-  /** Sends everything that waits. */
+  /** Sends all frames that are due, and sets the timer for the next ones. */
   serve(): void {
     if (this.#isClosed) return;
     const nowMs = this.#port.clock.now();
@@ -228,7 +245,7 @@ export class Broadcast {
 
   #subscribeTo(peer: PeerId): void {
     const { peers, wireName, clock } = this.#port;
-    // The wait after a kick.
+    // After a kick, `end` cancels the retry timer.
     if (this.#kicked.delete(peer)) this.#subscriptions.get(peer)?.end();
     const watch = peers.watch(peer, wireName, RUMORS_PATH, {
       acked: (refused) => {
@@ -258,7 +275,7 @@ export class Broadcast {
     this.#port.scheduleTurn();
   }
 
-  /** A frame of rumors. @throws RangeError when no honest peer sends it */
+  /** @throws RangeError for a frame that no honest peer sends */
   #receiveFrame(peer: PeerId, frame: Uint8Array): void {
     if (this.#events.preverify === undefined || primitives().ed25519Preverify === undefined)
       return this.#deliver(peer, frame);
@@ -288,7 +305,7 @@ export class Broadcast {
     this.#flooder.receive(peer, frame, this.#port.clock.now());
   }
 
-  /** See {@link SpreadPort.read}. */
+  /** See `FlooderPort.read`. */
   #read(half: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined {
     const read = this.#parse(half, body, from);
     return read && this.#events.received(read.mark, read.payload, from) && this.#count(read, from, hops);
@@ -302,7 +319,7 @@ export class Broadcast {
     return all.map((read, i) => read && verdicts[next++] === true && this.#count(read, from, arrivals[i]!.hops));
   }
 
-  /** @returns `undefined` if it is not the rumor with that id, `false` if we do not know its kind */
+  /** @returns `undefined` if the rumor is malformed or does not match its id, `false` if its kind is unknown */
   #parse(
     half: string,
     body: Uint8Array,

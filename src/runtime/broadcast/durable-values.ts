@@ -1,6 +1,6 @@
 /**
- * What somebody saves under the name of a topic, and everything that waits until it is on disk. Shell. The disk has the
- * same keys as for an agent of that name.
+ * The durable key-value state of a broadcast's owner, such as a group. Changes are visible at once, and their callbacks
+ * run in order once they are on disk. The disk layout is that of an agent with the same name. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -12,15 +12,15 @@ export interface DurableValuesPort {
   readonly store: Pick<Store, 'append' | 'readAgent'>;
   readonly clock: Pick<Clock, 'after'>;
   readonly limits: Pick<NodeLimits, 'maxSavedBytes' | 'maxQueuedEvents'>;
-  /** The disk is due at the end of the next turn. */
+  /** Requests a turn, at whose end the store commits. */
   scheduleTurn(): void;
 }
 
-/** The disk took something back. */
+/** Notifications after a failed write. */
 export interface DurableValuesEvents {
-  /** The values are again those on disk. */
+  /** The values were reloaded from disk, so uncommitted changes are gone. */
   reloaded(cause: Error): void;
-  /** They cannot be read any more. */
+  /** The values cannot be reloaded, and no further attempt follows. */
   gaveUp(error: HearsayError): void;
 }
 
@@ -32,14 +32,14 @@ const RETRY_MS = 1_000;
 export class DurableValues {
   readonly #name: string;
   readonly #port: DurableValuesPort;
-  /** Set this before the first {@link commit}. */
+  /** The owner must set this before the first {@link commit}. */
   events!: DurableValuesEvents;
   #view: SavedView;
-  /** What waits, by the change that it waits for. */
+  /** For each write in progress, in order: the callbacks that wait for it. */
   readonly #pendingCommits: Done[][] = [];
-  /** The commands in these changes. */
+  /** The number of commands in the writes in progress. */
   #queued = 0;
-  /** From a failure of the disk until we have read it again. */
+  /** True from a failed write until the values have been reloaded. */
   #isReloading = false;
   #waiting: (() => void)[] = [];
   #isClosed = false;
@@ -54,21 +54,21 @@ export class DurableValues {
     return new DurableValues(name, port, (await port.store.readAgent(name))?.saved ?? new Map());
   }
 
-  /** Also what is on its way to the disk. */
+  /** The current values, including changes that are not on disk yet. */
   get saved(): ReadonlyMap<string, unknown> {
     return this.#view;
   }
 
-  /** Calls back at once, or when we have recovered from a failure of the disk. */
+  /** Calls back at once, or after the reload that follows a failed write. */
   ready(run: () => void): void {
     if (this.#isReloading && this.#waiting.length < this.#port.limits.maxQueuedEvents) this.#waiting.push(run);
     else run();
   }
 
   /**
-   * Ask this before each change.
-   * @param count the commands that share it. Each counts against `limits.maxQueuedEvents`
-   * @throws HearsayError `HEARSAY_OVERLOADED` if too much waits, `HEARSAY_CLOSED`
+   * Admission control: call it before each {@link commit}.
+   * @param count the commands that share the commit. Each counts against `limits.maxQueuedEvents`
+   * @throws HearsayError `HEARSAY_OVERLOADED` if too much waits for the disk, `HEARSAY_CLOSED`
    */
   expectRoom(count: number = 1): void {
     const [field, value] = [this.#name, this.#queued];
@@ -78,10 +78,11 @@ export class DurableValues {
   }
 
   /**
-   * Saves, and then calls back, in the order of these calls. With an error, nothing of it is on disk.
+   * Saves the changes atomically. Callbacks run in the order of the calls, and an error means that none of the changes
+   * is on disk.
    * @param count as for {@link expectRoom}
-   * @param isErasure the values that were overwritten or deleted until now must leave the disk's files
-   * @throws HearsayError `HEARSAY_TOO_LARGE` if there is no room. Then nothing has changed
+   * @param isErasure values overwritten or deleted so far must be purged from the files on disk
+   * @throws HearsayError `HEARSAY_TOO_LARGE` beyond `limits.maxSavedBytes`. Then nothing has changed
    */
   commit(changes: readonly ValueChange[], done: Done, count: number = 1, isErasure?: boolean): void {
     const last = this.#pendingCommits.at(-1);
@@ -100,14 +101,14 @@ export class DurableValues {
     this.#port.scheduleTurn();
   }
 
-  /** Calls back once everything until now is on disk, or was lost. */
+  /** Calls back once all commits so far have succeeded or failed. */
   settled(done: () => void): void {
     const last = this.#pendingCommits.at(-1);
     if (last === undefined) done();
     else last.push(done);
   }
 
-  /** The disk has lost everything. */
+  /** Writes all values again after the store has lost its contents. Retries until the write succeeds. */
   saveAll(): void {
     this.#port.store.append({ agent: this.#name, saves: this.#view.changes }, (error) => {
       if (error !== undefined && !this.#isClosed) this.#port.clock.after(RETRY_MS, () => this.saveAll());
@@ -124,7 +125,7 @@ export class DurableValues {
     for (const run of this.#waiting.splice(0)) run();
   }
 
-  /** Others may rely on what was lost, so we begin again with what is on disk. */
+  /** Reloads the values from disk after a failed write, because subsequent changes may depend on the lost one. */
   async #reload(cause: Error): Promise<void> {
     if (this.#isReloading || this.#isClosed) return;
     this.#isReloading = true;
@@ -138,7 +139,7 @@ export class DurableValues {
       this.#resume();
     } catch (error) {
       this.#isReloading = false;
-      // The disk may work again later. Damage stays.
+      // An I/O failure may be transient, so retry. Corruption is permanent.
       if (error instanceof HearsayError && error.code === 'HEARSAY_STORE_FAILED') void this.#reload(error);
       else if (!this.#isClosed) this.events.gaveUp(error as HearsayError);
     }

@@ -1,13 +1,14 @@
 /**
- * Spreads messages among those who are online, from neighbour to neighbour. Pure. It speaks as `src/runtime/exchange` does, but
- * nothing waits for those who are away, and nothing is on disk.
+ * In-memory flooding with lazy push. It uses the wire format of `src/runtime/exchange` (docs/protocol/topics.md), but
+ * stores nothing on disk and retains nothing for offline peers.
  *
- * An author sends a new message whole. Others only offer it, since most neighbours have it from the author. Whoever
- * lacks it asks one of those who offered it, and then the next. Offers are lazy towards a neighbour that has its own
- * link to the author: they wait up to a second, so that they share a frame or become unnecessary.
+ * An author pushes a new message in full. Other nodes only send an Offer, since most neighbours already have the
+ * message from the author. A node that is missing it sends a Want to one offering peer at a time. Offers to a neighbour
+ * that has its own link to the author wait up to a second, so that they share a frame or become unnecessary.
  *
- * Receipts travel in the same frames (`receipt-records.ts`). In a busy topic they wait for the next one. In a quiet one
- * they leave at once, and the author then tells its neighbours who has the message, which cancels their lazy offers.
+ * Receipts travel in the same frames (`receipt-records.ts`). In a busy topic they piggyback on the next frame. In a
+ * quiet topic they leave at once, and the author then tells its neighbours who has the message, which cancels their
+ * delayed Offers. Sans-I/O.
  */
 import {
   ACK,
@@ -40,21 +41,24 @@ import {
 } from './receipt-records.ts';
 import type { RecordBody } from './receipt-records.ts';
 
-/** All calls are synchronous, and bytes are valid until they return. */
+/** The flooder's callbacks. All calls are synchronous, and byte arguments are valid only until the call returns. */
 export interface FlooderPort {
   /**
-   * Reads a new message.
-   * @param id the first half, in hex
-   * @returns whether it may travel on; `undefined` if it is not the message with that id
+   * Validates and delivers a new message.
+   * @param id the first half of the message id, in hex
+   * @returns whether the message may be forwarded; `undefined` if the body does not match the id
    */
   read(id: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined;
-  /** Reads the new messages of a frame as a batch, in place of {@link read}. @returns its result for each */
+  /** Batch form of {@link read} for all new messages of a frame, and preferred if present. Returns one result each. */
   readAll?(arrivals: readonly ReceivedRecord[], from: PeerId): readonly (boolean | undefined)[];
-  /** Reads the content of a neighbour's Receipt. Without this, no neighbour sends us one. */
+  /** Receives the content of a neighbour's Receipt. Without this callback, neighbours send no Receipts. */
   readReceipt?(from: PeerId, content: Uint8Array): void;
-  /** Sends a frame to a peer that listens to us. @returns `false` if its link is full now */
+  /**
+   * Sends a frame to a subscriber.
+   * @returns `false` if the link is now full
+   */
   send(to: PeerId, frame: Uint8Array): boolean;
-  /** Sends a frame to a peer that we listen to. */
+  /** Sends a frame of Acks and Wants to a peer that this node subscribes to. */
   reply(to: PeerId, frame: Uint8Array): void;
 }
 
@@ -66,23 +70,23 @@ export interface ReceivedRecord {
 }
 
 interface Message {
-  /** `undefined` if it stays here, and once it is too old to be asked for. */
+  /** The encoded message. `undefined` if it is not forwarded, or has been evicted. */
   record: Uint8Array | undefined;
-  /** How much further those may pass it on who get it from us; -1: it stays here. */
+  /** The hops left at the peers that receive the message from this node; -1 if it is not forwarded. */
   readonly hops: number;
   readonly isOurs: boolean;
   /** The neighbour that pushed the message without an offer, which only its author does. */
   readonly author: PeerId | undefined;
-  /** Those who have it, or were told of it. */
+  /** The peers that have the message, or were offered it. */
   readonly at: Set<PeerId>;
-  /** For one of ours: the neighbours whose prompt Receipts named it. */
+  /** Only for this node's own messages: the neighbours whose prompt Receipts named the message. */
   confirmed?: Set<PeerId>;
 }
 
-/** A message that we lack. */
+/** A message that was offered and is still missing. */
 interface Wanted {
   readonly id: Uint8Array;
-  /** Those who offered it. We have asked the first `asked` of them. */
+  /** The peers that offered the message. The first `asked` of them were sent a Want. */
   readonly from: PeerId[];
   asked: number;
   untilMs: number;
@@ -90,36 +94,36 @@ interface Wanted {
 
 const NO_ID: string = '00'.repeat(HALF_ID_BYTES);
 
-/** A peer that listens to us, or that we listen to. */
+/** The state for one peer that subscribes to this node, or that this node subscribes to. */
 class Neighbour {
   isSubscriber = false;
   isSubscribedTo = false;
-  /** Its link is full. */
+  /** Backpressure: the link to the peer is full. */
   isStalled = false;
-  /** For the peer, in order. */
+  /** Messages waiting to be sent or offered to the peer, in order. */
   queue: Message[] = [];
-  /** Authors among our neighbours that this peer has its own link to, judging by the hops of its offers. */
+  /** The neighbouring authors to which this peer has its own link, judging by the hops of its offers. */
   readonly linkedAuthors = new Set<PeerId>();
-  /** The deadline of the lazy offers in {@link news}. */
+  /** The deadline of the lazy offers in {@link queue}. */
   queueDueMs: number = Infinity;
-  /** We sent the peer an Ack with {@link NO_ACKS} on our current subscription. */
+  /** This node sent the peer an Ack with {@link NO_ACKS} on its current subscription. */
   knowsNoAcks = false;
-  /** The peer's last Ack had {@link NO_ACKS}. Once both flags are set, we stop acknowledging. */
+  /** The peer's last Ack had {@link NO_ACKS}. Once `knowsNoAcks` is also set, this node stops acknowledging. */
   needsNoAcks = false;
   /** The peer's last Ack had {@link READS_RECEIPTS}. */
   readsReceipts = false;
-  /** The id of the last message that came from the peer. */
+  /** The id of the last new message that came from the peer. */
   lastId: string = NO_ID;
-  /** Our Receipt and our Delivered that wait for the peer, by kind, and their deadline. */
+  /** The pending Receipt and Delivered records for the peer, by kind. `recordsDueMs` is their deadline. */
   readonly records = new Map<number, { readonly flags: number; readonly body: Uint8Array }>();
   recordsDueMs: number = Infinity;
-  /** Ids of messages that it asked for. */
+  /** Ids of the messages for which the peer has sent a Want. */
   asked: Uint8Array[] = [];
-  /** How many messages and offers came from it, and how many of them it knows that we have. */
+  /** The number of Rumors and Offers received from the peer. `acked` is how many of them were acknowledged. */
   received = 0;
   acked = 0;
   ackDueMs: number = Infinity;
-  /** Ids of messages that we are about to ask it for. */
+  /** Ids of the messages to request from the peer in the next frame. */
   wants: Uint8Array[] = [];
   readonly counts = { told: 0, heard: 0, copies: 0, spared: 0 };
 }
@@ -127,37 +131,37 @@ class Neighbour {
 /** Message ids retained for deduplication (our choice). */
 const MAX_MESSAGES = 8_192;
 /**
- * Records retained to answer Wants and to fill a link that stalled: the newest 256, and up to {@link MAX_QUEUED} while
- * all together fit into 1 MiB, so that a burst of small messages survives a relay (our choice).
+ * Records retained to answer Wants and to refill a stalled link: the newest 256, and up to {@link MAX_QUEUED} while
+ * they fit into 1 MiB together, so that a burst of small messages survives forwarding (our choice).
  */
 const MAX_RECORDS = 256;
 const MAX_RECORD_BYTES: number = 1_024 * 1_024;
-/** Messages that wait for one peer. One that reads more slowly misses the oldest (our choice). */
+/** The most messages queued for one peer. A slower peer misses the oldest (our choice). */
 const MAX_QUEUED = 2_048;
-/** How long lazy offers wait, and how many may wait for one peer: fewer than keep their record (our choice). */
+/** The delay of lazy offers, and how many may wait for one peer: fewer than `MAX_RECORDS` (our choice). */
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
 /** How long a Receipt waits for another frame (our choice: half as long as the offers that it can cancel). */
 export const RECEIPT_MS = 500;
-/** A flag in the hops byte of an Ack: its sender needs no Acks. `src/runtime/exchange` needs them, and ignores that byte. */
+/** Flag in the hops byte of an Ack: its sender needs no Acks. The durable exchange needs them, and ignores the byte. */
 const NO_ACKS = 1;
-/** How long we wait for one peer before we ask the next (our choice). */
+/** How long a Want may go unanswered before the next offering peer is asked (our choice). */
 const WANT_TIMEOUT_MS = 2_000;
 
-// One of each serves all topics: no frame waits half read or half written.
+// All topics share one reader and one writer, which is safe because each frame is processed synchronously.
 const reader = new RumorFrameReader();
 const writer = new RumorFrameWriter();
 
 export class Flooder {
   readonly #port: FlooderPort;
-  /** By the first half of their ids, in hex. */
+  /** Known messages, by the first half of their id in hex. */
   readonly #messages = new Map<string, Message>();
   readonly #wanted = new Map<string, Wanted>();
   readonly #neighbours = new Map<PeerId, Neighbour>();
-  /** Messages with a record, oldest first. */
+  /** The messages that still have their record, oldest first. */
   readonly #recent: Message[] = [];
   #recentBytes = 0;
-  /** For received records, which are evicted in the order in which they came. */
+  /** Memory for received records. A slab suits them, because they are evicted in arrival order. */
   readonly #slab = new Slab();
   #lastReceiptMs = -Infinity;
 
@@ -169,7 +173,7 @@ export class Flooder {
     return [...this.#neighbours].map(([peer, { counts, queue }]) => ({ peer, ...counts, waiting: queue.length }));
   }
 
-  /** The peer listens to us from now on, or no longer. */
+  /** Notes that the peer's subscription to this node began or ended, and resets the sending state. */
   setSubscriber(peer: PeerId, isSubscriber: boolean): void {
     const neighbour = this.#neighbourOf(peer);
     Object.assign(neighbour, {
@@ -184,7 +188,7 @@ export class Flooder {
     this.#forgetIfUnused(peer);
   }
 
-  /** We listen to the peer from now on, or no longer. */
+  /** Notes that this node's subscription to the peer began or ended, and resets the receiving state. */
   setSubscribedTo(peer: PeerId, isSubscribedTo: boolean): void {
     Object.assign(this.#neighbourOf(peer), {
       isSubscribedTo,
@@ -195,26 +199,26 @@ export class Flooder {
       knowsNoAcks: false,
     });
     if (!isSubscribedTo) for (const { linkedAuthors } of this.#neighbours.values()) linkedAuthors.delete(peer);
-    // It may be the one that we wait for.
+    // An outstanding Want may have gone to this peer, so all of them time out now.
     for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
     this.#forgetIfUnused(peer);
   }
 
-  /** The peer's link has room again. */
+  /** Resumes sending to a peer whose link has room again. */
   drained(peer: PeerId): void {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour !== undefined) neighbour.isStalled = false;
   }
 
-  /** @param hops how many friends may be between us and those who get it */
+  /** @param hops how many times in a row the message may be forwarded */
   publish(id: Uint8Array, body: Uint8Array, hops: number): void {
     this.#add(readHex(id, 0, HALF_ID_BYTES), recordOf(id, body), hops, true);
   }
 
   /**
-   * Sends a Receipt to a neighbour, in place of any that waits.
+   * Queues a Receipt for a neighbour, replacing any pending one.
    * @param content up to a few KB
-   * @returns `false` if that peer cannot read one
+   * @returns `false` if the neighbour does not read Receipts
    */
   sendReceipt(to: PeerId, content: Uint8Array, nowMs: number): boolean {
     const neighbour = this.#neighbours.get(to);
@@ -226,12 +230,15 @@ export class Flooder {
     return true;
   }
 
-  /** Receipts leave with the next {@link serve}. */
+  /** Makes pending Receipts leave with the next {@link serve}. */
   hurryReceipts(): void {
     for (const neighbour of this.#neighbours.values()) neighbour.recordsDueMs = 0;
   }
 
-  /** Reads news from a peer that we listen to. @throws RangeError when no honest peer sends it */
+  /**
+   * Processes a frame from a peer that this node subscribes to.
+   * @throws RangeError for a frame that no honest peer sends
+   */
   receive(from: PeerId, frame: Uint8Array, nowMs: number): void {
     const neighbour = this.#neighbours.get(from);
     if (neighbour?.isSubscribedTo !== true) return;
@@ -260,7 +267,10 @@ export class Flooder {
     if (receipt !== undefined) this.#port.readReceipt?.(from, receipt.rest);
   }
 
-  /** Reads what a peer answers that listens to us. @throws RangeError when no honest peer sends it */
+  /**
+   * Processes a subscriber's frame of Acks and Wants.
+   * @throws RangeError for a frame that no honest peer sends
+   */
   receiveReply(from: PeerId, frame: Uint8Array): void {
     const neighbour = this.#neighbours.get(from);
     for (reader.open(frame); reader.next();) {
@@ -278,7 +288,10 @@ export class Flooder {
     }
   }
 
-  /** Sends to everybody. @returns in how many ms the next call is due, if nothing happens before */
+  /**
+   * Sends all frames that are due.
+   * @returns the ms until the next call is due, if nothing happens before
+   */
   serve(nowMs: number): number {
     let dueMs = this.#wanted.size === 0 ? Infinity : this.#ask(nowMs);
     for (const [peer, neighbour] of this.#neighbours) {
@@ -305,13 +318,16 @@ export class Flooder {
     return queue.some(({ author }) => author === undefined || !linkedAuthors.has(author));
   }
 
-  /** An offer with as many hops as ours shows that the peer also got the message straight from its author. */
+  /** An offer with the same hops as this node's shows that the peer also got the message straight from its author. */
   #learnRoute(neighbour: Neighbour, { author, hops }: Message, offeredHops: number): void {
     if (author !== undefined && offeredHops === hops && this.#neighbours.get(author)?.isSubscribedTo === true)
       neighbour.linkedAuthors.add(author);
   }
 
-  /** Reads the Receipt or the Delivered at which the reader stands. @returns a Receipt */
+  /**
+   * Processes the Receipt or Delivered record at the reader's position.
+   * @returns the body if the record is a Receipt
+   */
   #readRecord(from: PeerId): RecordBody | undefined {
     const body = readBody(reader.bytes.subarray(reader.end - reader.length, reader.end));
     const message = this.#messages.get(body.id);
@@ -323,7 +339,10 @@ export class Flooder {
     return body;
   }
 
-  /** Once every neighbour who sends Receipts has one of our messages, they need not offer it to each other. */
+  /**
+   * Sends Delivered once every neighbour that uses Receipts has confirmed a message of this node, so that the
+   * neighbours do not offer it to each other.
+   */
   #confirm(id: string, message: Message, by: PeerId): void {
     const confirmed = (message.confirmed ??= new Set());
     const peers = [...this.#neighbours].flatMap(([peer, { readsReceipts }]) => (readsReceipts ? peer : []));
@@ -355,7 +374,7 @@ export class Flooder {
     if (!isSubscriber && !isSubscribedTo) this.#neighbours.delete(peer);
   }
 
-  /** The peer no longer has a message that we asked for. */
+  /** The peer that was asked no longer has the message, so the next peer is asked at once. */
   #gone(id: string): void {
     const wanted = this.#wanted.get(id);
     if (wanted !== undefined) wanted.untilMs = 0;
@@ -380,7 +399,7 @@ export class Flooder {
     const kept = hops < 0 ? undefined : isOurs ? record : this.#slab.copy(record);
     const message: Message = { record: kept, hops, isOurs, author, at: new Set(at) };
     this.#messages.set(id, message);
-    // Many at once, since each look for the oldest key of a map passes all that were deleted.
+    // Evict in batches, because finding the oldest key of a Map skips over all deleted entries.
     if (this.#messages.size > MAX_MESSAGES + MAX_RECORDS) keepNewest(this.#messages, MAX_MESSAGES);
     if (hops < 0) return;
     this.#recentBytes += record.length;
@@ -402,7 +421,10 @@ export class Flooder {
     keepNewest(this.#wanted, MAX_MESSAGES);
   }
 
-  /** Asks the next peer for each message that did not come. @returns when to look again */
+  /**
+   * Asks the next peer for each message whose Want timed out.
+   * @returns the time of the next timeout
+   */
   #ask(nowMs: number): number {
     let dueMs = Infinity;
     for (const [id, wanted] of this.#wanted) {
@@ -447,7 +469,10 @@ export class Flooder {
     if (!writer.hasRoom(bytes)) neighbour.isStalled = !this.#port.send(to, writer.take());
   }
 
-  /** Asks for messages, and acknowledges others. Not those that we may still ask for: then it would not give them. */
+  /**
+   * Sends Wants and an Ack. The Ack is held back while a message that this peer offered is still missing, because the
+   * peer would not serve an acknowledged Offer.
+   */
   #reply(to: PeerId, neighbour: Neighbour, nowMs: number): void {
     for (const id of neighbour.wants.splice(0)) {
       if (!writer.hasRoom(HEAD_BYTES)) this.#port.reply(to, writer.take());

@@ -1,6 +1,6 @@
 /**
- * The two records that only members of groups put into frames of rumors. Pure. A node sends them only to a subscriber
- * whose Ack had {@link READS_RECEIPTS}.
+ * Codec of the Receipt and Delivered records, which only group members put into frames of rumors. A node sends them
+ * only to a subscriber whose last Ack had {@link READS_RECEIPTS}. See docs/protocol/topics.md. Sans-I/O.
  *
  *     Receipt    id 16 · content   The sender has stored the receiver's own messages, of which this rumor came last.
  *     Delivered  id 16 · peers     These peers have sent a Receipt for this rumor of the sender's, 32 bytes each.
@@ -10,15 +10,15 @@ import type { PeerId } from '../../base/ids.ts';
 
 export const RECEIPT = 6;
 export const DELIVERED = 7;
-/** A flag of an Ack. */
+/** Flag of an Ack: its sender understands Receipt and Delivered records. */
 export const READS_RECEIPTS = 2;
-/** A flag of a Receipt: it left at once, since the topic was quiet. Only such receipts are answered with Delivered. */
+/** Flag of a Receipt: it was sent at once, because the topic was quiet. Only such Receipts trigger a Delivered. */
 export const PROMPT = 1;
-/** Peers in one Delivered: as many as send receipts in a group. */
+/** The most peers in one Delivered record: as many as send receipts in a group. */
 export const MAX_DELIVERED = 16;
 const PEER_BYTES = 32;
 
-/** A received record. `rest` is a view of the frame. */
+/** The body of a received Receipt or Delivered. `rest` is a view of the frame. */
 export interface RecordBody {
   /** The first half of a rumor's id, in hex. */
   readonly id: string;
@@ -38,13 +38,13 @@ export function deliveredBody(id: string, peers: readonly PeerId[]): Uint8Array 
   return receiptBody(id, rest);
 }
 
-/** @throws RangeError if it has no id */
+/** @throws RangeError if the body is too short for an id */
 export function readBody(body: Uint8Array): RecordBody {
   if (body.length < HALF_ID_BYTES) throw new RangeError('malformed receipt');
   return { id: readHex(body, 0, HALF_ID_BYTES), rest: body.subarray(HALF_ID_BYTES) };
 }
 
-/** The peers of a Delivered, up to {@link MAX_DELIVERED}. */
+/** Reads the peer ids in a Delivered record, up to {@link MAX_DELIVERED}. */
 export function peersIn({ rest }: RecordBody): readonly PeerId[] {
   const length = Math.min(MAX_DELIVERED, Math.floor(rest.length / PEER_BYTES));
   return Array.from({ length }, (_, i) => readHex(rest, PEER_BYTES * i) as PeerId);

@@ -1,15 +1,15 @@
-/** What topics and agents need of other nodes. Types only. */
+/** The interfaces through which broadcasts and agents reach other nodes. The network layer implements them. */
 import type { PeerId } from '../../base/ids.ts';
 
-/** The topics and agents on other nodes, by the names that they have on the wire. */
+/** Access to the agents and broadcasts of other nodes. `topic` is always the hashed name that is used on the wire. */
 export interface RemoteAgents {
-  /** Subscribes. */
+  /** Subscribes to a path at a peer. */
   watch(peer: PeerId, topic: string, path: string, watcher: Watcher): RemoteWatch;
-  /** Ends the link to a peer that uses up what others need. */
+  /** Closes the link to a peer that exhausts a shared resource. */
   disconnect(peer: PeerId, reason: string): void;
-  /** Calls {@link Host.watched} again for watches that were refused: of these paths or all, by that peer or all. */
+  /** Calls `Host.watched` again for refused watches. `paths` and `peer` narrow the selection; the default is all. */
   reconsider(topic: string, paths?: readonly string[], peer?: PeerId): void;
-  /** Calls `answer` once. */
+  /** Sends a poke to a peer, and calls `answer` exactly once. */
   poke(
     peer: PeerId,
     topic: string,
@@ -20,40 +20,46 @@ export interface RemoteAgents {
 }
 
 /**
- * The other side's answers to a watch. After a refusal, `acked` may come again without one. Nothing comes after
- * `kicked`.
+ * Receives a peer's replies to a watch. After a refusal, `acked` may be called again with an acceptance. No call
+ * follows `kicked`.
  */
 export interface Watcher {
   acked(refused: string | undefined): void;
   fact(mark: string, payload: Uint8Array): void;
-  /** A frame of rumors came. @throws RangeError when no honest peer sends it */
+  /**
+   * Receives a frame of rumors.
+   * @throws RangeError for a frame that no honest peer sends
+   */
   rumors(frame: Uint8Array): void;
-  /** The link is down. The peer answers again on the next one. */
+  /** The link went down. The peer acknowledges the watch again on the next link. */
   lost(): void;
   kicked(reason: string): void;
 }
 
-/** A watch at another node. */
+/** This node's subscription at another node. */
 export interface RemoteWatch {
-  /** Answers the peer's rumors. */
+  /** Sends a frame of Acks and Wants in reply to the peer's rumors. */
   receipts(frame: Uint8Array): void;
   end(): void;
 }
 
-/** A peer that subscribes to us. */
+/** A peer's subscription at this node. */
 export interface RemoteSubscriber {
   readonly peer: PeerId;
   readonly path: string;
   readonly sink: {
-    /** Sends a frame of rumors, which is valid until the call returns. @returns `false` if the link is full now */
+    /**
+     * Sends a frame of rumors. The frame is valid only until the call returns.
+     * @returns `false` if the link is now full
+     */
     rumors?(frame: Uint8Array): boolean;
   };
-  /** Gets the peer's answers to rumors. */
+  /** Receives the subscriber's frames of Acks and Wants. */
   receipts: (frame: Uint8Array) => void;
-  /** Called when the link has room again. */
+  /** Called when a full link has room again. */
   onDrained: () => void;
-  /** Ends it. With a reason, the peer gets a kick. */
+  /** Ends the subscription. With a reason, the peer receives a kick. */
   end(kickReason?: string): void;
-  /** Calls back when it ends, or at once if it has ended. */
+  /** Calls back when the subscription ends, or at once if it has already ended. */
   onEnd(ending: () => void): void;
 }

@@ -1,6 +1,4 @@
-/**
- * The saved values of an agent, as its handlers see them.
- */
+/** The in-memory view of the key-value state that an agent or a group has saved. */
 import { HearsayError, assert } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { RESERVED } from '../../marks/reserved-paths.ts';
@@ -18,8 +16,8 @@ export class SavedView implements ReadonlyMap<string, unknown> {
   #size = 0;
 
   /**
-   * @param saved belongs to the view from then on
-   * @param maxBytes for all keys and values, without those of wrappers, which bound their own
+   * @param saved the view takes ownership of this map
+   * @param maxBytes the quota for all keys and values. Reserved keys do not count, because wrappers bound their own
    */
   constructor(saved: ReadonlyMap<string, Uint8Array>, maxBytes: number) {
     this.#bytes = saved as Map<string, Uint8Array>;
@@ -31,7 +29,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
     return this.#bytes.size;
   }
 
-  /** What {@link apply} needs to make the same view. */
+  /** The whole state as a list of changes, from which {@link apply} rebuilds it. */
   get changes(): readonly ValueChange[] {
     return [...this.#bytes].map(([key, value]) => ({ key, value }));
   }
@@ -51,7 +49,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
     return value;
   }
 
-  /** All keys, with the bytes of their values. Nothing is read for that. */
+  /** Yields each key with the encoded size of its value in bytes, without decoding any value. */
   *lengths(): MapIterator<[string, number]> {
     for (const [key, { length }] of this.#bytes) yield [key, length];
   }
@@ -76,7 +74,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
     for (const [key, value] of this) visit(value, key, this);
   }
 
-  /** Call {@link check} first. */
+  /** Applies changes without checking the quota, so call {@link check} first. */
   apply(changes: readonly ValueChange[]): void {
     for (const { key, value } of changes) {
       this.#size += sizeOf(key, value) - sizeOf(key, this.#bytes.get(key));
@@ -86,7 +84,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
     }
   }
 
-  /** @throws HearsayError `HEARSAY_TOO_LARGE` if the values would take too much room with these changes */
+  /** @throws HearsayError `HEARSAY_TOO_LARGE` if these changes would exceed the quota */
   check(changes: readonly ValueChange[]): void {
     let size = this.#size;
     // If a key changes more than once, the last change counts.

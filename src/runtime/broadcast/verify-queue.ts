@@ -1,6 +1,7 @@
 /**
- * A bounded FIFO queue of received frames that wait for the asynchronous pre-verification of their signatures. Shell.
- * Pre-verification only saves time, so a frame may be delivered before it has finished, but never out of order.
+ * A bounded FIFO queue of received frames that wait for the asynchronous pre-verification of their signatures.
+ * Pre-verification only saves time, so a frame may be delivered before it has finished, but never out of order. I/O
+ * adapter.
  */
 
 /** Past either bound the queue is flushed. Synchronous verification then applies backpressure (our choice). */

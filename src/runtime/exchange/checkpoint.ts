@@ -1,29 +1,30 @@
 /**
  * A checkpoint of the rumor table, as in the recovery of a write-ahead log: a start takes the table from the newest
- * one, and replays only the entries behind it. Pure.
+ * one, and replays only the entries after it.
  *
- * It holds the table's arrays as they lie in RAM, so reading it visits no rumor. It holds no bodies, and nothing that
- * the entries before it do not say too. Any reader can skip it and replay those.
+ * It holds the table's arrays in their in-memory layout, so loading it visits no rumor. It holds no bodies, and only
+ * repeats information of the entries before it. Any reader may skip it and replay those entries instead.
  *
  *     0  9 × f64  see {@link encodeCheckpoint}
  *    72  the arrays, in the order of {@link ARRAYS}
  *
  * Numbers have the byte order of the machine. Another machine finds no capacity that fits, and skips the checkpoint.
+ * Sans-I/O.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { TableImage } from './rumor-table.ts';
 
 export interface Checkpoint {
   readonly table: TableImage;
-  /** See `RumorLog.privateTo`. */
+  /** The newest rumor from a time when the topic was not public: `RumorLog.privateTo`. */
   readonly privateTo: number;
-  /** No rumor's source is higher, but for `FRIEND` and `STRANGER`. */
+  /** An upper bound on the `source` of all rumors, except for `FRIEND` and `STRANGER`. */
   readonly columns: number;
-  /** The bytes of all parts before the checkpoint. If the journal has fewer, it has dropped or lost some. */
+  /** The total size of all parts before the checkpoint. If the journal has less, it has dropped or lost some. */
   readonly offset: number;
 }
 
-/** Where a part of the log lies in the journal. */
+/** The location of one part of the log in the journal, in bytes. */
 export interface Span {
   readonly position: number;
   readonly length: number;
@@ -31,7 +32,7 @@ export interface Span {
 
 const FIELDS = 9;
 const FIELDS_BYTES = 8 * FIELDS;
-/** Each with its type and its elements per slot. The widest come first, so that all are aligned. */
+/** Name, type and elements per slot of each array. The widest types come first, so that all arrays are aligned. */
 const ARRAYS = [
   ['numbers', Float64Array, 1],
   ['positions', Float64Array, 1],
@@ -56,7 +57,10 @@ export function encodeCheckpoint({ table, privateTo, columns, offset }: Checkpoi
   return concat(arrays.map(({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength)));
 }
 
-/** @param bytes the table's arrays are views of them @returns `undefined` if they hold no table of such a size */
+/**
+ * @param bytes the arrays of the decoded table are views of these bytes
+ * @returns `undefined` if the bytes hold no table, or one larger than `maxCapacity`
+ */
 export function decodeCheckpoint(bytes: Uint8Array, maxCapacity: number): Checkpoint | undefined {
   if (bytes.length < FIELDS_BYTES) return undefined;
   const aligned = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
@@ -73,7 +77,10 @@ export function decodeCheckpoint(bytes: Uint8Array, maxCapacity: number): Checkp
   return { table: table as unknown as TableImage, privateTo, columns, offset };
 }
 
-/** @param spans in order */
+/**
+ * Whether a position lies in one of the spans, by binary search.
+ * @param spans sorted by position
+ */
 export function isWithin(spans: readonly Span[], position: number): boolean {
   let [low, high] = [0, spans.length];
   while (low < high) {

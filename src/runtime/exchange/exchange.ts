@@ -1,17 +1,18 @@
 /**
- * The exchange: moves one topic's rumors between this node, its peers, its journal and its app. Pure.
+ * Durable flooding with per-peer cursors: moves one topic's rumors between this node, its peers, its journal (the
+ * write-ahead log) and its app. docs/protocol/topics.md specifies it under "The exchange".
  *
- * A turn of the event loop is the unit, and always has the same order:
+ * Each turn of the event loop has the same order:
  *
- *   1. `heard` and `answered` read the frames that came, in place.
- *   2. `record` returns the turn's part of the journal. Nothing leaves before it is on disk.
- *   3. `serve` writes one frame to each peer, then hands new rumors to the app. So no relay waits for a handler.
+ * 1. `receive` and `receiveReply` process the incoming frames, without copying.
+ * 2. `record` returns the turn's part of the journal. Nothing is sent before that part is on disk.
+ * 3. `serve` sends to each peer, then hands new rumors to the app, so forwarding never waits for a handler.
  *
- * Every peer reads the same numbered log at its own pace, and so does the app: each has a cursor. One loop in
- * telling.ts relays new rumors, sends missed ones, and spreads a longer reach.
+ * Each peer and the app read the same numbered log, each at its own cursor. One loop in rumor-sender.ts forwards new
+ * rumors, sends missed ones, and announces a longer reach (the hops that a rumor has left at this node).
  *
- * Duties of the caller: perform the calls of the port at once, and close a link whose frame makes `heard` or `answered`
- * throw.
+ * The caller must perform the calls of `ExchangeIo` at once, and close a link whose frame makes `receive` or
+ * `receiveReply` throw. Sans-I/O.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { checkpointBytes } from './checkpoint.ts';
@@ -43,23 +44,26 @@ import {
   WANT,
 } from './wire.ts';
 
-/** A rumor as the node read it. */
+/** The forwarding decision for a validated rumor. */
 export interface RelayTerms {
-  /** When it may leave this node: 0 at once, `Infinity` never. */
+  /** The delay before the rumor may leave this node: 0 for none, `Infinity` for never. */
   readonly delayMs: number;
-  /** The shortest reach it has here, whatever hops it came with. Mostly 0. */
+  /** The minimum reach of the rumor at this node, whatever hops it arrived with. Usually 0. */
   readonly leastReach: number;
 }
 
-/** The node's side of the exchange. All calls are synchronous, and frames are valid until they return. */
+/** The callbacks of the exchange. All calls are synchronous, and frames are valid only until the call returns. */
 export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
-  /** Whether we had a rumor that the log has forgotten. @param idAt where its id lies */
+  /**
+   * Whether the seen-set has a rumor that the log no longer has.
+   * @param idAt the offset of the id in `bytes`
+   */
   remembers(bytes: Uint8Array, idAt: number): boolean;
   /**
-   * Checks hash and schema of a new rumor.
-   * @param from `undefined`: no longer known
-   * @param isNew it just came, and we never had it
-   * @returns `undefined` if it does not match its id
+   * Checks the hash and the schema of a rumor.
+   * @param from the sender; `undefined` if it is no longer known
+   * @param isNew the rumor just arrived for the first time, and is not being read again from the journal
+   * @returns `undefined` if the rumor is malformed or does not match its id
    */
   read(
     bytes: Uint8Array,
@@ -70,56 +74,56 @@ export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
     hops: number,
     isNew: boolean,
   ): Rumor | undefined;
-  /** Sends an answer to a peer that we subscribe to. */
+  /** Sends a frame of Acks and Wants to a peer that this node subscribes to. */
   reply(to: Peer, frame: Uint8Array): void;
   /**
    * Hands a rumor to the app.
-   * @param reach how far it may still go from here
-   * @returns `false` if the app needs longer. Call {@link Exchange.handled} once it is done
+   * @param reach the hops that the rumor has left at this node
+   * @returns `false` if the app finishes asynchronously. Then call {@link Exchange.handled} once it is done
    */
   deliver(rumor: Rumor, number: number, reach: number, from: Peer | undefined): boolean;
-  /** Reads from the journal. Answer with {@link Exchange.loaded}, at once or later. */
+  /** Reads a record from the journal. Answer with {@link Exchange.loaded}, at once or later. */
   load(number: number, position: number, bytes: number): void;
-  /** We missed `count` rumors of that peer, and it no longer has them. */
+  /** This node missed `count` rumors of the peer, and the peer no longer has them. */
   missed(from: Peer, count: number): void;
-  /** The app is so far behind that the log lost a rumor for it. */
+  /** The log evicted a rumor before the app had received it. */
   lagged(): void;
-  /** That peer has too many open offers. Close its link. */
+  /** The peer has too many open offers. The callee must close its link. */
   tooManyOffers(from: Peer): void;
 }
 
 export interface ExchangeConfig extends LogConfig, SenderConfig {
   /**
-   * Backpressure: while more rumors than this wait for the app, we acknowledge none, so each peer stops after its
-   * window. Without it relays never wait, and an app that falls behind by `maxRumors` loses the oldest.
+   * Backpressure: while more rumors than this wait for the app, none is acknowledged, so each peer stops when its
+   * window is full. Without it forwarding never waits, and an app that falls behind by `maxRumors` loses the oldest.
    */
   readonly maxUnhanded?: number;
 }
 
 /**
- * Several longer reaches are sent together, since each time all peers look through the log again. Only the newest
- * rumors get a longer reach.
+ * Longer reaches are announced in batches, because each announcement makes all peers scan the log again. Only those of
+ * the newest `MAX_EXTENDED` rumors are announced.
  */
 const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
-/** A discreet node forgets after this time which peers told it of a rumor, or after twice this time at most. */
+/** A discreet node forgets which peers sent it a rumor after one to two times this interval. */
 const DISCREET_MS = 120_000;
 /**
- * Known peers (our choice: four times the links of a node). Past it we forget the pal that has been away longest, and
- * owe it nothing more.
+ * The most known peers (our choice: four times the links of a node). Beyond it, the pal that has been offline longest
+ * is forgotten, and loses its durable subscription.
  */
 const MAX_PEERS = 1_024;
 
-// One of each serves all topics: no frame waits half read or half written.
+// All topics share one reader and one writer, which is safe because each frame is processed synchronously.
 const reader = new RumorFrameReader();
 const writer = new RumorFrameWriter();
 
 export class Exchange<Rumor extends RelayTerms> {
-  /** How far others' rumors may go from here, 0 to 14. */
+  /** The upper bound on the reach of received rumors, 0 to 14. */
   maxRelayHops = 14;
-  /** Whether all rumors stay here. */
+  /** While true, no rumor is sent to any peer. */
   isSilent = false;
-  /** Whether the disk may not name the peers that told us of a rumor. They are also forgotten soon. */
+  /** While true, the disk does not record which peer sent a rumor, and RAM forgets it soon. */
   isDiscreet = false;
   readonly #port: ExchangeIo<Rumor>;
   readonly #offerFromBytes: number;
@@ -131,21 +135,21 @@ export class Exchange<Rumor extends RelayTerms> {
   readonly #peers: TopicPeers;
   readonly #spam: SpamDetector;
   readonly #freeRiders = new FreeRiderDetector<Peer>();
-  /** Rumors that peers brought. */
+  /** The number of new rumors received from peers. */
   #receivedCount = 0;
   /** Time of the current call, ms since 1970. */
   #nowMs = 0;
-  /** The app is done with everything up to this number. */
+  /** The app's cursor: it has handled every rumor up to this number. */
   #handed = 0;
-  /** The rumor that the app is working on; 0: none. */
+  /** The number of the rumor that the app is handling; 0 if there is none. */
   #delivering = 0;
-  /** The oldest rumor whose longer reach has yet to be sent, and when to send it. */
+  /** The oldest rumor whose longer reach is not announced yet. `#extendedDueMs` is the time of the announcement. */
   #extendedFrom = Infinity;
   #extendedDueMs = Infinity;
-  /** When delayed rumors leave, by number. */
+  /** The release time of each delayed rumor, by rumor number. */
   readonly #delayed = new Map<number, number>();
   /**
-   * The peers that brought rumors up to `#forgotten` are forgotten. Those up to `#nextForgotten` follow at
+   * Discreet mode: the senders of rumors up to `#forgotten` are forgotten. Rumors up to `#nextForgotten` follow at
    * `#forgetAtMs`.
    */
   #forgotten = 0;
@@ -169,16 +173,16 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#spam = new SpamDetector(this.#rumors, this.#peers);
   }
 
-  /** Follows each step of each rumor. `undefined`: nobody wants to know, and it costs nothing. */
+  /** Sets a callback for each step of each rumor. With `undefined`, tracing costs nothing. */
   set trace(trace: Tracer | undefined) {
     this.#sender.trace = trace;
   }
 
   /**
-   * Reads a part that begins with a checkpoint, in place of {@link restore} for it and for all parts before it.
-   * @param part belongs to the exchange from then on
-   * @param place `offset` is the bytes of the parts before it
-   * @param spans of all parts, in order
+   * Recovers from a part that begins with a checkpoint. It replaces {@link restore} for that part and all before it.
+   * @param part the exchange takes ownership of these bytes
+   * @param span the part's location. `offset` is the total size of the parts before it
+   * @param spans the locations of all parts, in order
    * @returns `false` if the checkpoint does not fit. Then nothing has changed
    */
   resume(part: Uint8Array, span: Span & { readonly offset: number }, spans: readonly Span[]): boolean {
@@ -188,8 +192,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Reads a part of the journal. Call it for all parts, oldest first, before anything else.
-   * @param position where the part lies
+   * Replays one part of the journal. Call it for all parts, oldest first, before any other method.
+   * @param position the part's position in the journal
    */
   restore(part: Uint8Array, position: number): void {
     const rumors = this.#rumors;
@@ -215,7 +219,10 @@ export class Exchange<Rumor extends RelayTerms> {
     });
   }
 
-  /** All of the journal is read. @param handed the saved {@link handed} */
+  /**
+   * Ends recovery, after the whole journal is replayed.
+   * @param handed the saved {@link handed}
+   */
   restored(handed: number): void {
     this.#log.restored(handed);
     this.#peers.restored(this.#log.restoredColumns);
@@ -223,35 +230,35 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#handed = handed;
   }
 
-  /** The app is done with every rumor up to this number. */
+  /** The app's cursor: it has handled every rumor up to this number. */
   get handed(): number {
     return this.#handed;
   }
 
-  /** The newest number. */
+  /** The number of the newest rumor. */
   get last(): number {
     return this.#rumors.last;
   }
 
-  /** The app failed, and starts again from its saved state. */
+  /** Moves the app's cursor back, because the app restarts from its saved state. */
   rewind(handed: number): void {
     this.#handed = handed;
     this.#delivering = 0;
   }
 
-  /** Finds or adds a peer. A new one gets the rumors from now on. */
+  /** Finds or adds a peer. A new peer's cursor starts at the end of the log. */
   peer(id: string, isPal: boolean): Peer {
     const peer = this.#peers.get(id) ?? this.#add(id);
     if (peer.isPal !== isPal) this.#setPal(peer, isPal);
     return peer;
   }
 
-  /** The peer, if it subscribes to us, we subscribe to it, or we owe it rumors. */
+  /** Finds a peer that has a subscription in either direction, or is a pal. */
   known(id: string): Peer | undefined {
     return this.#peers.get(id);
   }
 
-  /** The user added or dropped the peer. */
+  /** Notes that the user added or dropped the peer as a pal. */
   setPal(id: string, isPal: boolean): void {
     const peer = this.#peers.get(id);
     if (peer === undefined || peer.isPal === isPal) return;
@@ -259,7 +266,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#forgetIfUnused(peer);
   }
 
-  /** Whether anybody may hear us from now on. */
+  /** Sets whether the rumors from now on are open to any subscriber (`tell: 'anybody'`). */
   set isPublic(isPublic: boolean) {
     this.#log.isPublic = isPublic;
   }
@@ -272,62 +279,68 @@ export class Exchange<Rumor extends RelayTerms> {
     return Math.min(number - 1, rumors.last);
   }
 
-  /** The peer subscribes to us. @param greetedTo its first answers know of no rumor behind this number */
+  /**
+   * Starts sending to a new subscriber.
+   * @param greetedTo the subscriber's first answers cover no rumor after this number
+   */
   startSending(to: Peer, nowMs: number, greetedTo: number = this.last): void {
     this.#sender.start(to, nowMs, greetedTo);
   }
 
-  /** The peer may not hear us any more: it is owed nothing. */
+  /** Stops retaining rumors for a peer that may no longer subscribe. */
   endDurableSubscription(to: Peer): void {
     if (to.isDurable) this.#log.entries.cursor(to.id, to.column, -1);
     to.isDurable = false;
   }
 
-  /** The peer's subscription ended. */
+  /** Stops sending to a peer whose subscription ended. */
   stopSending(to: Peer, nowMs: number): void {
     to.awaySinceMs = nowMs;
     this.#sender.stop(to);
     this.#forgetIfUnused(to);
   }
 
-  /** We subscribe to the peer. */
+  /** Notes that this node's subscription to the peer began. */
   startReceiving(from: Peer, nowMs: number): void {
     this.#wanted.left(from, nowMs);
     from.startReceiving();
   }
 
-  /** Our subscription to the peer ended. */
+  /** Notes that this node's subscription to the peer ended. */
   stopReceiving(from: Peer, nowMs: number): void {
     from.isSubscribedTo = false;
     this.#wanted.left(from, nowMs);
     this.#forgetIfUnused(from);
   }
 
-  /** The subscribers that have yet to acknowledge rumors up to number `last`, each with the count of those. */
+  /** Counts, for each subscriber that has any, the unacknowledged rumors up to number `last`. */
   unacknowledged(last: number): ReadonlyMap<Peer, number> {
     const told = this.isSilent ? [] : [...this.#peers.all()].filter(({ isSubscriber: isTold }) => isTold);
     const counts = told.map((peer) => [peer, this.#peers.unacknowledged(peer, last)] as const);
     return new Map(counts.filter(([, count]) => count > 0));
   }
 
-  /** Sends delayed acknowledgements with the next turn, since a peer waits. @returns whether there are any */
+  /**
+   * Makes delayed Acks leave with the next turn, because a peer waits for them.
+   * @returns whether there are any
+   */
   expediteAcks(): boolean {
     return [...this.#peers.all()].filter((peer) => peer.isSubscribedTo && peer.expediteAck()).length > 0;
   }
 
-  /** The peer's socket has room again. */
+  /** Resumes sending to a peer whose link has room again. */
   drained(to: Peer): void {
     to.isStalled = false;
   }
 
   /**
-   * Publishes a rumor. The same data are the same rumor, so a second time only its reach can grow.
-   * @param id at least its first 16 bytes
-   * @param reach how far it may go, 1 to 15
-   * @param by who asked us to: `us` is our own app, and a peer that we have forgotten is `somebody`. The app also gets
-   *   the rumors of all others
-   * @param isHidden it has to look like a relayed rumor
-   * @returns whether it is new
+   * Publishes a rumor. Rumors are content-addressed, so publishing one again can only extend its reach.
+   * @param id at least the first 16 bytes of the rumor id
+   * @param reach the hops that the rumor may travel, 1 to 15
+   * @param by the origin: `us` is this node's app, and `somebody` a peer that is no longer known. Rumors of any origin
+   *   but `us` are also handed to the app
+   * @param isHidden the rumor must be indistinguishable from a forwarded one
+   * @returns whether the rumor is new
    */
   publish(
     id: Uint8Array,
@@ -347,37 +360,40 @@ export class Exchange<Rumor extends RelayTerms> {
     return true;
   }
 
-  /** Takes back a rumor that is not on disk yet. */
+  /** Withdraws a published rumor that is not on disk yet. */
   withdraw(id: Uint8Array): void {
     const slot = this.#rumors.find(id, 0);
     if (slot >= 0) this.#log.withdraw(slot);
   }
 
-  /** Sends a rumor of any age to one new subscriber. @returns `false` if too much waits for it */
+  /**
+   * Queues a rumor of any age for one new subscriber.
+   * @returns `false` if the subscriber's queue is full
+   */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
     return this.#sender.firstAnswer(to, id, body, hops);
   }
 
-  /** How far a rumor may still go from here; -1: it is not among the newest. */
+  /** The hops that a rumor has left at this node; -1 if it is not in the log. */
   reachOf(id: Uint8Array): number {
     const slot = this.#rumors.find(id, 0);
     return slot < 0 ? -1 : this.#rumors.reach[slot]!;
   }
 
-  /** The way of a rumor through this node; `undefined`: it is not among the newest. */
+  /** The route of a rumor through this node; `undefined` if it is not in the log. */
   routeOf(id: Uint8Array): RumorRoute | undefined {
     const slot = this.#rumors.find(id, 0);
     return slot < 0 ? undefined : routeOf(slot, this.#rumors, this.#peers, this.isSilent);
   }
 
-  /** For `way.ts`. */
+  /** Exposed for the diagnostics in `rumor-route.ts`. */
   get peers(): TopicPeers {
     return this.#peers;
   }
 
   /**
-   * Reads a frame from a peer that we subscribe to, in place.
-   * @throws RangeError when no honest peer sends it, or there is no room for its rumors
+   * Processes a frame from a peer that this node subscribes to, without copying it.
+   * @throws RangeError for a frame that no honest peer sends, or if there is no room for its rumors
    */
   receive(from: Peer, frame: Uint8Array, nowMs: number): void {
     this.#nowMs = nowMs;
@@ -389,12 +405,15 @@ export class Exchange<Rumor extends RelayTerms> {
     }
   }
 
-  /** Whether most of what a peer sent lately is of no use. Call it after {@link receive}. */
+  /** Whether most of a peer's recent traffic is spam. Call it after {@link receive}. */
   isUseless(peer: Peer): boolean {
     return this.#spam.isUseless(peer);
   }
 
-  /** Strangers that pass hardly anything on, while others do not do enough either. Call it after {@link receive}. */
+  /**
+   * Strangers that forward almost nothing, while too few other neighbours make up for it. Call it after
+   * {@link receive}.
+   */
   silentPeers(): readonly Peer[] {
     return this.#freeRiders.find(this.#nowMs, this.#receivedCount, () =>
       [...this.#peers.all()].flatMap((neighbour) => {
@@ -404,12 +423,17 @@ export class Exchange<Rumor extends RelayTerms> {
     );
   }
 
-  /** Reads a subscriber's frame, in place. @throws RangeError when no honest peer sends it */
+  /**
+   * Processes a subscriber's frame of Acks and Wants.
+   * @throws RangeError for a frame that no honest peer sends
+   */
   receiveReply(from: Peer, frame: Uint8Array): void {
     if (from.isSubscriber) this.#sender.receiveReply(from, frame);
   }
 
-  /** @returns the turn's part of the journal. Write it, then call {@link wrote} or {@link failed}, and {@link serve} */
+  /**
+   * Returns the turn's parts of the journal. Write them, then call {@link wrote} or {@link failed}, then {@link serve}.
+   */
   record(): readonly Uint8Array[] {
     if (this.#log.isWriting) return this.#log.take();
     this.#saveCursors();
@@ -419,29 +443,32 @@ export class Exchange<Rumor extends RelayTerms> {
     return parts;
   }
 
-  /** The part is on disk. @param position where it begins */
+  /**
+   * The parts from {@link record} are on disk.
+   * @param position where they begin in the journal
+   */
   wrote(position: number): void {
     this.#log.wrote(position);
     this.#recorded();
   }
 
-  /** The disk took nothing. A node whose disk is full is as good as away: it neither acknowledges nor relays. */
+  /** The write failed. Until a retry succeeds, the node acts as if offline: it neither acknowledges nor forwards. */
   failed(): void {
     this.#log.failed();
   }
 
   /**
-   * Begins the next part with a checkpoint, unless something waits for the disk.
-   * @param leastRumors it has to spare a start the replay of this many
-   * @param maxBytes it may be this large
-   * @returns whether it did
+   * Begins the next part with a checkpoint, unless entries wait for the disk.
+   * @param leastRumors skip the checkpoint if it saves recovery the replay of fewer rumors than this
+   * @param maxBytes skip the checkpoint if it would be larger than this
+   * @returns whether a checkpoint was added
    */
   checkpoint(leastRumors: number, maxBytes: number): boolean {
     const log = this.#log;
     if (log.sinceCheckpoint < leastRumors || this.hasUnwritten || checkpointBytes(this.#rumors.capacity) > maxBytes)
       return false;
     log.checkpoint(this.#peers.columns);
-    // A start takes the first cursor of a pal for the place where it began to listen.
+    // Recovery takes a pal's first cursor entry as the number at which its subscription began.
     for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
       if (isOwed) log.entries.cursor(id, column, since);
     this.newFile();
@@ -449,15 +476,15 @@ export class Exchange<Rumor extends RelayTerms> {
     return true;
   }
 
-  /** The journal begins a new file, which needs every cursor again. */
+  /** Marks all cursors as unsaved, because each new file of the journal has to repeat them. */
   newFile(): void {
     for (const peer of this.#peers.all()) peer.savedCursor = -Infinity;
   }
 
   /**
-   * The newest rumors, up to `maxBytes`, that pals or the app still need from a part of the journal that is about to be
-   * deleted. Call {@link rewrite} for each.
-   * @param position where the rest of the journal begins
+   * Lists the newest rumors, up to `maxBytes`, that pals or the app still need from the section of the journal that is
+   * about to be deleted. Call {@link rewrite} for each.
+   * @param position where the surviving section of the journal begins
    */
   neededBefore(position: number, maxBytes: number): readonly number[] {
     const { numbers, positions, sizes } = this.#rumors;
@@ -483,7 +510,10 @@ export class Exchange<Rumor extends RelayTerms> {
     return !this.#log.entries.isEmpty || this.#log.isWriting;
   }
 
-  /** Writes a rumor into the journal again. @returns `false` while it is being read: call this again */
+  /**
+   * Copies a rumor to the end of the journal.
+   * @returns `false` while the rumor is being loaded: call this again
+   */
   rewrite(number: number): boolean {
     const slot = this.#rumors.slotOf(number);
     const record = slot < 0 ? null : this.#log.read(slot);
@@ -491,12 +521,15 @@ export class Exchange<Rumor extends RelayTerms> {
     return record !== undefined;
   }
 
-  /** The answer to `load`. @param record `undefined`: it is not there any more */
+  /**
+   * Completes `ExchangeIo.load`.
+   * @param record `undefined` if the journal no longer has it
+   */
   loaded(number: number, record: Uint8Array | undefined): void {
     this.#log.loaded(number, record);
   }
 
-  /** The app is done with the rumor that `deliver` left open. */
+  /** Completes a call of `ExchangeIo.deliver` that returned `false`. */
   handled(): void {
     this.#handed = this.#delivering;
     this.#delivering = 0;
@@ -517,7 +550,8 @@ export class Exchange<Rumor extends RelayTerms> {
       const { sent } = peer;
       if (peer.isSubscriber && !this.isSilent) this.#sender.sendTo(peer);
       if (!peer.isSubscribedTo) continue;
-      // News and an Ack share a frame of the link. An Ack with every frame would cost more than it saves.
+      // An Ack piggybacks on outgoing rumors once half its delay is over. One on every frame would cost more than it
+      // saves.
       this.#reply(peer, mayAck, peer.sent > sent && peer.ackDueMs - nowMs <= ACK_DELAY_MS / 2);
       if (mayAck) dueMs = Math.min(dueMs, peer.ackDueMs);
     }
@@ -543,7 +577,7 @@ export class Exchange<Rumor extends RelayTerms> {
     else this.endDurableSubscription(peer);
   }
 
-  /** Forgets a stranger without a subscription. */
+  /** Forgets a peer that is no pal and has no subscription in either direction. */
   #forgetIfUnused(peer: Peer): void {
     if (!peer.isPal && !peer.isSubscriber && !peer.isSubscribedTo) this.#peers.forget(peer);
   }
@@ -570,7 +604,6 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#peers.dropped(slot);
   }
 
-  /** A Rumor or an Offer. */
   #onRumorOrOffer(from: Peer, record: RumorFrameReader): void {
     from.received += 1;
     const slot = this.#rumors.find(record.bytes, record.idAt);
@@ -582,7 +615,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#wanted.offered(from, record, hops, this.#nowMs);
   }
 
-  /** The peer with most open offers pays. */
+  /** Makes room for another wanted rumor by disconnecting the peer with the most open offers. */
   #makeRoom(from: Peer): void {
     let most = from;
     for (const peer of this.#peers.all()) if (peer.openCount > most.openCount) most = peer;
@@ -591,7 +624,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#port.tooManyOffers(most);
   }
 
-  /** The peer has a rumor that we have, too. */
+  /** Handles a duplicate: the peer sent or offered a rumor that is already in the log. */
   #onCopy(from: Peer, slot: number, hops: number): void {
     this.#peers.countCopy(from, slot);
     this.#noteSender(from, slot, hops, true);
@@ -626,19 +659,19 @@ export class Exchange<Rumor extends RelayTerms> {
       this.#nowMs,
     );
     this.#rumors.unread[slot] = rumor;
-    // We missed it, so other peers may have it and not have said so yet. It is offered, like rumors that waited.
+    // This node had missed the rumor, so other peers may already have it. Delaying it makes it leave as an Offer.
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;
     this.#receivedCount += 1;
     this.#noteSender(from, slot, hops, false);
     if (wanted === undefined) return;
-    // Other peers offered it, perhaps with more hops left.
+    // Record the other peers' offers of this rumor as duplicates, since they may have more hops left.
     for (const offer of wanted.offers) if (offer.from !== from) this.#onCopy(offer.from, slot, offer.hops);
     this.#wanted.end(wanted, this.#rumors.numbers[slot]!);
   }
 
-  /** Uses a longer reach. Peers learn of it a little later, since it may grow again. */
+  /** Extends a rumor's reach. Peers learn of it after a short delay, since the reach may grow again. */
   #extend(slot: number, reach: number): void {
     const rumors = this.#rumors;
     if (reach <= rumors.reach[slot]! || rumors.hold[slot] === Hold.stays) return;
@@ -650,7 +683,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#extendedDueMs = Math.min(this.#extendedDueMs, this.#nowMs + EXTENDED_DELAY_MS);
   }
 
-  /** Sends longer reaches to all peers, also to those that are away. */
+  /** Rewinds the cursors of all peers, also of offline ones, so that they are offered the longer reaches. */
   #sendExtended(): void {
     for (const peer of this.#peers.all()) peer.goBack(this.#extendedFrom);
     this.#extendedFrom = this.#extendedDueMs = Infinity;
@@ -662,8 +695,9 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Releases rumors whose delay is over. Own and relayed ones leave alike, as if the peers had missed them.
-   * @returns when the next one is due, ms
+   * Releases rumors whose delay is over. Own and forwarded rumors leave in the same form, as if the peers had missed
+   * them.
+   * @returns the time of the next release, in ms since 1970
    */
   #release(): number {
     let dueMs = Infinity;
@@ -681,7 +715,10 @@ export class Exchange<Rumor extends RelayTerms> {
     return dueMs;
   }
 
-  /** Acknowledges rumors that are on our disk, and asks for offered ones. @param isFree a frame leaves anyway */
+  /**
+   * Acknowledges rumors that are on disk, and sends Wants for offered ones.
+   * @param isFree another frame is leaving, on which the Ack can piggyback
+   */
   #reply(to: Peer, mayAck: boolean, isFree: boolean): void {
     const ack = mayAck ? to.ack(this.#log.written, this.#nowMs, isFree || to.asks.length > 0) : undefined;
     if (ack !== undefined) writer.count(ACK, ack);
@@ -709,11 +746,14 @@ export class Exchange<Rumor extends RelayTerms> {
     }
   }
 
-  /** A rumor from before a restart. `undefined`: it is being read from the journal. */
+  /**
+   * Validates a rumor again whose parsed form is not in RAM, as after a restart.
+   * @returns `undefined` while it is being loaded from the journal, `null` if it is gone or invalid
+   */
   #readAgain(slot: number): Rumor | null | undefined {
     const found = this.#log.read(slot);
     if (!isBytes(found)) return found;
-    // The log may use its memory again before the app gets to this rumor.
+    // The log may reuse the record's memory before the app handles this rumor.
     const record = found.slice();
     return (
       this.#port.read(
@@ -730,7 +770,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   #saveCursors(): void {
     for (const peer of this.#peers.all()) {
-      // Not past a rumor whose longer reach the peer does not know yet.
+      // The saved cursor must not pass a rumor whose longer reach is not announced yet.
       const cursor = Math.min(peer.cursor, this.#extendedFrom - 1);
       if (peer.hasMoved(cursor)) this.#log.entries.cursor(peer.id, peer.column, (peer.savedCursor = cursor));
     }

@@ -1,23 +1,26 @@
 /**
- * Finds neighbours that pass nothing on, so that another one can get the place of one of them. Pure.
+ * Detects free riders: neighbours that forward almost nothing, so that the overlay can replace one of them.
  *
- * An honest neighbour is silent, too, if it always hears from us first. So we only name them while hardly
- * anybody else brings us anything, and once a minute.
+ * An honest neighbour is silent too, if it always receives rumors from this node first. So free riders are reported
+ * only while few other neighbours contribute, and at most once a minute. Sans-I/O.
  */
 
 const CHECK_INTERVAL_MS = 60_000;
-/** We judge a neighbour after this many rumors of others (our choice: it tells four in five from one in eight). */
+/** The sample size for a verdict, in received rumors (our choice: it tells four in five from one in eight). */
 const JUDGE_AFTER = 16;
-/** Whoever brings less than this share is silent (our choice; among many authors it is four in five). */
+/**
+ * A neighbour that sends less than this share of the rumors is silent (our choice; among many authors, an honest one
+ * sends four in five).
+ */
 const SHARE = 1 / 8;
-/** Neighbours that bring something and are enough (our choice: with two each, a topic can still be in pieces). */
+/** With this many contributing neighbours, none is reported (our choice: with two each, a topic can be partitioned). */
 const ENOUGH = 3;
 
 export interface Contribution<Neighbour> {
   readonly neighbour: Neighbour;
-  /** Rumors that it has brought so far, also those that we had. */
+  /** The rumors that the neighbour has sent so far, including duplicates. */
   readonly brought: number;
-  /** Pals always keep their place. */
+  /** Pals are never reported. */
   readonly isPal: boolean;
 }
 
@@ -32,9 +35,9 @@ export class FreeRiderDetector<Neighbour> {
   #nextMs = -Infinity;
 
   /**
-   * @param heard how many rumors of others we have got so far
-   * @param all asked at most once a minute; the oldest neighbour first
-   * @returns those that are silent, if others do not bring enough either
+   * @param heard the number of new rumors received so far
+   * @param all lists the neighbours, oldest first. Called at most once a minute
+   * @returns the silent neighbours, if too few others contribute
    */
   find(nowMs: number, heard: number, all: () => readonly Contribution<Neighbour>[]): readonly Neighbour[] {
     if (nowMs < this.#nextMs) return [];

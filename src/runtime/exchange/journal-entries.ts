@@ -1,45 +1,46 @@
 /**
- * A topic's entries in the journal: one part for each turn. Pure. Rumors have the same layout as on the wire, and stay
- * in RAM in the part's buffer. So one copy of a rumor serves the journal, the log and every frame.
+ * Encodes and decodes a topic's entries in the journal (the write-ahead log). The entries of one turn form a part.
+ * Rumors have their wire layout, and stay in RAM inside the part's buffer, so one copy of a rumor serves the journal,
+ * the log and every frame.
  *
  *     0  u8   kind
  *     1  u8   Rumor and Offer: its reach, and {@link STAYS}
- *     2  u16  Rumor: the column of the peer that brought it, plus 1; Cursor: the peer's column;
- *             Number: 1 if anybody could hear the rumors behind it
+ *     2  u16  Rumor: the column of the peer that sent it, plus 1; Cursor: the peer's column;
+ *             Number: 1 if anybody could hear the rumors after it
  *     4  u32  bytes of the rest
  *     8  Rumor and Offer: 16 bytes of id, then the body. All others: a number, f64, then the rest
  *
  * A Rumor entry is a new rumor. An Offer entry gives a known one a longer reach.
  *
  * A checkpoint (checkpoint.ts) is the body of an Offer for the id 0, with {@link IS_CHECKPOINT} in place of a reach. No
- * rumor has that id, so every release skips the entry. It is always the first of its part.
+ * rumor has that id, so every release skips the entry. It is always the first of its part. Sans-I/O.
  */
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
 import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './wire.ts';
 
 /**
- * The number of the next Rumor, and the second in which it and those behind it came. Without this entry, a Rumor
- * follows the one before.
+ * Entry kind: the number of the next Rumor, and the second in which it and its successors arrived. Without this entry,
+ * a Rumor has the number after that of the previous one.
  */
 const NUMBER = 6;
-/** A pal has everything up to this number; -1: we owe it nothing any more. The rest is its id. */
+/** Entry kind: a pal's cursor, followed by its id. A cursor of -1 ends the pal's durable subscription. */
 const CURSOR = 7;
-/** A Rumor that was withdrawn before it was written. */
+/** Entry kind: a Rumor that was withdrawn before it was written. */
 const VOID = 8;
 
-/** The rumor never leaves this node. */
+/** Flag beside the reach: the rumor never leaves this node. */
 export const STAYS = 0x80;
 const REACH = 0x0f;
 const IS_CHECKPOINT = 0x40;
 /** The first two bytes of a part that begins with a checkpoint, little-endian. */
 export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
-/** Size of a Number and of a Cursor, without the rest. */
+/** The fixed size of a Number or Cursor entry, without its variable tail. */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;
 const SECOND_BYTES = 4;
 
-/** A quiet topic begins with a small buffer. The largest holds a thousand small rumors. */
+/** Write buffers start small for quiet topics, and double up to a size that holds a thousand small rumors. */
 const FIRST_BUFFER_BYTES = 4 * 1024;
 const BUFFER_BYTES = 256 * 1024;
 const NOTHING = new Uint8Array(0);
@@ -54,13 +55,13 @@ export class Entries {
   #end = 0;
   /** Full buffers that wait to be written. */
   #full: Part[] = [];
-  /** Bytes of all parts so far, but for the open one. Positions are counted from the very first. */
+  /** The total size of all closed parts. Positions count from the first part that this object made. */
   #before = 0;
 
-  /** Where the next parts from {@link take} begin, counted from the very first. */
+  /** The position at which the parts of the next {@link take} begin. */
   taken = 0;
 
-  /** Where the next entry begins, counted in the same way. */
+  /** The position at which the next entry begins. */
   get position(): number {
     return this.#before + this.#end - this.#start;
   }
@@ -70,8 +71,8 @@ export class Entries {
   }
 
   /**
-   * Takes everything that waits to be written. The bytes do not change afterwards, except by {@link withdraw}. Once a
-   * part is on disk, give its buffer back.
+   * Takes all parts that wait to be written. Their bytes do not change afterwards, except by {@link withdraw}. Call
+   * `giveBack` on a part's buffer once it is on disk.
    */
   take(): readonly Part[] {
     this.#close();
@@ -81,25 +82,28 @@ export class Entries {
     return parts;
   }
 
-  /** @returns the rumor's record, in this buffer. Give that back when the record leaves the RAM */
+  /**
+   * Appends a Rumor entry.
+   * @returns a view of the record. Call `giveBack` on its buffer when the record leaves RAM
+   */
   rumor(id: Uint8Array, idAt: number, body: Uint8Array, reach: number, source: number): Part {
     const at = this.#head(RUMOR, reach, source, body.length, id, idAt, body.length);
     this.#bytes.set(body, at + HEAD_BYTES);
     return this.#use(at);
   }
 
-  /** A known rumor has a longer reach. */
+  /** Appends an entry that gives a known rumor a longer reach. */
   extended(id: Uint8Array, reach: number): void {
     this.#head(OFFER, reach, 0, 0, id, 0, 0);
   }
 
-  /** Call it only while this {@link isEmpty}. */
+  /** Appends a checkpoint. It must be the first entry of its part, so call this only while {@link isEmpty}. */
   checkpoint(body: Uint8Array): void {
     const at = this.#head(OFFER, IS_CHECKPOINT, 0, body.length, new Uint8Array(HALF_ID_BYTES), 0, body.length);
     this.#bytes.set(body, at + HEAD_BYTES);
   }
 
-  /** The next rumor has this number. */
+  /** Appends a Number entry, which gives the next rumor this number. */
   number(number: number, second: number, isPublic: boolean): void {
     const at = this.#entry(NUMBER, Number(isPublic), number, SECOND_BYTES);
     this.#view.setUint32(at + ENTRY_BYTES, second, true);
@@ -136,7 +140,10 @@ export class Entries {
     return at;
   }
 
-  /** Makes room for an entry. @returns where it begins */
+  /**
+   * Reserves room for an entry.
+   * @returns its offset in the current buffer
+   */
   #claim(bytes: number): number {
     if (this.#end + bytes > this.#bytes.length) {
       this.#close();
@@ -158,25 +165,31 @@ export class Entries {
     this.#start = this.#end;
   }
 
-  /** @returns everything from there on, for one more user of the buffer */
+  /** Returns a view from `from` to the end of the written bytes, and takes a reference on the pooled buffer. */
   #use(from: number): Part {
     share(this.#bytes.buffer);
     return this.#bytes.subarray(from, this.#end);
   }
 }
 
-/** Turns a rumor that is not on disk yet into nothing. @param record as {@link Entries.rumor} gave it */
+/**
+ * Turns a Rumor entry that is not on disk yet into a void entry.
+ * @param record as {@link Entries.rumor} returned it
+ */
 export function withdraw(record: Uint8Array): void {
   record[0] = VOID;
 }
 
-/** @param part begins with {@link CHECKPOINT_HEAD} */
+/**
+ * Extracts the body of a checkpoint.
+ * @param part must begin with {@link CHECKPOINT_HEAD}
+ */
 export function checkpointIn(part: Uint8Array): Uint8Array {
   const length = new DataView(part.buffer, part.byteOffset, part.length).getUint32(LENGTH_AT, true);
   return part.subarray(HEAD_BYTES, HEAD_BYTES + length);
 }
 
-/** Called by {@link readEntries}, once for each entry. */
+/** The visitor of {@link readEntries}, called once for each entry. */
 export interface EntryReader {
   /** @param at where the record begins in the part */
   rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;

@@ -1,5 +1,6 @@
 /**
- * The numbered log of one topic: its newest rumors, their bytes in RAM, and their way into the journal. Pure.
+ * The numbered log of one topic: a bounded window of its newest rumors, a RAM cache of their bytes, and their writes to
+ * the journal. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
@@ -13,78 +14,81 @@ import type { RumorHashKey } from './rumor-table.ts';
 import { HEAD_BYTES, ID_AT } from './wire.ts';
 
 export interface LogConfig {
-  /** Rumors in the log. A power of two, from 64 on. */
+  /** The capacity of the log: a power of two, at least 64. */
   readonly maxRumors: number;
-  /** Their bytes in RAM. The others are read from the journal. */
+  /** The size of the RAM cache of records, in bytes. Other records are read from the journal. */
   readonly maxBytes: number;
 }
 
-/** The exchange's side of the log. */
+/** The log's callbacks into the exchange. */
 export interface LogPort {
-  /** Whether a pal still lacks the rumor in that slot. */
+  /** Whether the rumor in that slot is still pending for a pal. */
   isPending(slot: number): boolean;
-  /** The rumor in that slot goes, to make room. */
+  /** The rumor in that slot is about to be evicted. */
   dropped(slot: number): void;
   /** Reads a record from the journal. Answer with {@link RumorLog.loaded}, at once or later. */
   load(number: number, position: number, bytes: number): void;
-  /** Whether the disk may tell neither who brought a rumor nor when. */
+  /** Whether the disk must hide who sent a rumor, and its exact arrival time. */
   isDiscreet(): boolean;
-  /** The `source` that names no peer. */
+  /** Anonymises a rumor's `source` to `FRIEND` or `STRANGER`. */
   kindOf(source: number): number;
 }
 
 /** One write to the journal. */
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  /** Where it begins, as `Entries` counts. */
+  /** The position of the write's first byte, as {@link Entries} counts positions. */
   readonly from: number;
   readonly numbers: readonly number[];
-  /** The newest rumor in it. */
+  /** The number of the newest rumor that the write covers. */
   readonly last: number;
 }
 
-/** Old rumors that are kept for pals take at most this share of the log. */
+/** The largest share of the log that is taken by overage rumors retained for pals. */
 const RETAINED_SHARE = 1 / 4;
 const HOUR_SECONDS = 3_600;
-/** Records from the journal that stay in RAM, since several peers may ask for the same one. */
+/** Records loaded from the journal that stay cached, since several peers may ask for the same one. */
 const MAX_LOADED = 16;
-/** Our choice: as much as may wait in an agent's queue. Past it the disk is full, or too slow. */
+/**
+ * The bound on bytes waiting for the disk (our choice: as much as may wait in an agent's queue). Beyond it, the disk is
+ * full or too slow.
+ */
 const MAX_UNWRITTEN_BYTES: number = 16 * 1024 * 1024;
 
 export class RumorLog<Rumor> {
   readonly rumors: RumorTable<Rumor>;
   readonly entries: Entries = new Entries();
-  /** The newest rumor on disk. Nothing newer leaves this node or reaches the app. */
+  /** The number of the newest rumor on disk. No newer rumor leaves this node or reaches the app. */
   written = 0;
-  /** The newest rumor from a time when not everybody could hear us. No stranger is offered it, or an older one. */
+  /** The newest rumor from a time when the topic was not public. Strangers are offered only newer ones. */
   privateTo = 0;
-  /** The number of rumors in the journal behind the newest checkpoint. A start replays them. */
+  /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
   sinceCheckpoint = 0;
-  /** No rumor from the journal has a higher source, but for `FRIEND` and `STRANGER`. */
+  /** An upper bound on the `source` of all recovered rumors, except for `FRIEND` and `STRANGER`. */
   restoredColumns = 0;
-  /** The bytes of all parts that were read from the journal or skipped there, and of those written since. */
+  /** The total size of all parts that recovery read or skipped, and of those written since. */
   #offset = 0;
-  /** The newest number at the last discreet write. RAM may know more of older rumors than the disk may. */
+  /** The newest number at the last discreet write. A checkpoint must anonymise the rumors up to it. */
   #discreetTo = 0;
   #isPublic = false;
   readonly #config: LogConfig;
   readonly #port: LogPort;
-  /** Rumors that wait to be written. */
+  /** The numbers of the rumors that wait to be written. */
   #fresh: number[] = [];
   #write: Write | undefined;
   #hasFailed = false;
   /**
-   * The next rumor has to be written with its number. So has the first one of each part, since the parts before it may
-   * be gone.
+   * The next rumor needs a Number entry. The first rumor of each part always does, since the parts before it may be
+   * deleted.
    */
   #isNumberDue = true;
   #second = 0;
-  /** A pal still lacked each rumor in the slots of the next numbers before this one. */
+  /** Caches the last search for a free slot: the slots of the next numbers before this one held pending rumors. */
   #pendingTo = 0;
-  /** The oldest rumor whose bytes may be in RAM, and how many bytes there are. */
+  /** The oldest rumor whose record may be in RAM. `#bytesInRam` is the total size of those records. */
   #oldestInRam = 1;
   #bytesInRam = 0;
-  /** By number. `undefined`: it is being read. */
+  /** Records loaded from the journal, by rumor number. `undefined` while loading, and empty if the record is gone. */
   readonly #loaded = new Map<number, Uint8Array | undefined>();
 
   constructor(config: LogConfig, key: RumorHashKey, port: LogPort) {
@@ -93,7 +97,7 @@ export class RumorLog<Rumor> {
     this.rumors = new RumorTable(config.maxRumors, key);
   }
 
-  /** Whether anybody may hear us. The journal notes it for each rumor, so {@link privateTo} survives a restart. */
+  /** Whether anybody may subscribe. The journal notes it for each rumor, so {@link privateTo} survives a restart. */
   get isPublic(): boolean {
     return this.#isPublic;
   }
@@ -104,7 +108,11 @@ export class RumorLog<Rumor> {
     this.#isPublic = isPublic;
   }
 
-  /** Adds a rumor. @returns its slot @throws RangeError when too much waits for the disk */
+  /**
+   * Appends a rumor.
+   * @returns its slot
+   * @throws RangeError when too much waits for the disk
+   */
   add(
     id: Uint8Array,
     idAt: number,
@@ -139,7 +147,7 @@ export class RumorLog<Rumor> {
     this.#record(slot, record, ID_AT, record.subarray(HEAD_BYTES));
   }
 
-  /** Takes back a rumor that is not on disk yet. */
+  /** Withdraws a rumor, unless it is already on disk. */
   withdraw(slot: number): void {
     const record = this.rumors.records[slot];
     if (record === undefined || this.rumors.numbers[slot]! <= this.written) return;
@@ -147,7 +155,7 @@ export class RumorLog<Rumor> {
     this.#forget(slot);
   }
 
-  /** @returns the parts to write; none while a write is under way. Answer with {@link wrote} or {@link failed} */
+  /** Returns the parts to write, or none while a write is in progress. Answer with {@link wrote} or {@link failed}. */
   take(): readonly Uint8Array[] {
     if (this.#write !== undefined) {
       const isRetry = this.#hasFailed;
@@ -162,7 +170,10 @@ export class RumorLog<Rumor> {
     return this.#write.parts;
   }
 
-  /** The parts from {@link take} are on disk. @param position where they begin there */
+  /**
+   * The parts from {@link take} are on disk.
+   * @param position where they begin in the journal
+   */
   wrote(position: number): void {
     if (this.#write === undefined) return;
     const { numbers, from, last } = this.#write;
@@ -182,7 +193,7 @@ export class RumorLog<Rumor> {
     this.#write = undefined;
   }
 
-  /** The disk took nothing. The next {@link take} returns the same parts. */
+  /** The write failed. The next {@link take} returns the same parts. */
   failed(): void {
     this.#hasFailed = this.#write !== undefined;
   }
@@ -204,7 +215,10 @@ export class RumorLog<Rumor> {
     return record?.length === 0 ? null : record;
   }
 
-  /** The answer to `load`. @param record `undefined`: it is not there any more */
+  /**
+   * Completes `LogPort.load`.
+   * @param record `undefined` if the journal no longer has it
+   */
   loaded(number: number, record: Uint8Array | undefined): void {
     this.#loaded.delete(number);
     this.#loaded.set(number, record ?? new Uint8Array(0));
@@ -213,7 +227,7 @@ export class RumorLog<Rumor> {
 
   /**
    * Begins the next part with a checkpoint.
-   * @param columns no rumor has a higher source, but for `FRIEND` and `STRANGER`
+   * @param columns an upper bound on the `source` of all rumors, except for `FRIEND` and `STRANGER`
    */
   checkpoint(columns: number): void {
     assert(this.entries.isEmpty && !this.isWriting, 'a checkpoint holds only rumors that are on disk');
@@ -230,9 +244,9 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Takes the table from the checkpoint at the start of a part, without the rumors that the journal no longer has.
-   * @param offset the bytes of the parts before this one
-   * @param spans of all parts
+   * Loads the table from the checkpoint at the start of a part, without the rumors that the journal no longer has.
+   * @param offset the total size of the parts before this one
+   * @param spans the locations of all parts
    * @returns `false` if the checkpoint does not fit this log. Then nothing has changed
    */
   resume(part: Uint8Array, offset: number, spans: readonly Span[]): boolean {
@@ -246,17 +260,21 @@ export class RumorLog<Rumor> {
     if (offset === checkpoint.offset) return true;
     for (let slot = 0; slot < rumors.capacity; slot += 1)
       if (!isWithin(spans, rumors.positions[slot]!)) rumors.drop(slot);
-    // The next checkpoint spares later starts this search.
+    // Force a new checkpoint, which saves future recoveries this scan.
     this.sinceCheckpoint = Infinity;
     return true;
   }
 
-  /** Call it for each part that is read from the journal. */
+  /** Counts a part's size. Recovery calls it for each part that it replays. */
   restoring(part: Uint8Array): void {
     this.#offset += part.length;
   }
 
-  /** A rumor from the journal. @param position where it lies there @returns its number */
+  /**
+   * Replays one rumor from the journal.
+   * @param position the record's position in the journal
+   * @returns the rumor's number
+   */
   restore(
     record: Uint8Array,
     position: number,
@@ -281,21 +299,24 @@ export class RumorLog<Rumor> {
     return assigned;
   }
 
-  /** The journal is read. @param last numbers up to here were used, also if the journal has nothing left of them */
+  /**
+   * Ends recovery.
+   * @param last numbers up to this one were used, even if the journal no longer has their rumors
+   */
   restored(last: number): void {
     this.rumors.restored(last);
     this.written = this.rumors.last;
     this.#oldestInRam = this.rumors.last + 1;
   }
 
-  /** The journal has a number without a rumor. */
+  /** Replays a withdrawn rumor, whose number stays unused. */
   skip(): void {
     this.rumors.last += 1;
   }
 
   /**
-   * The next number, whose slot is free then. Rumors that a pal still lacks keep their slots. But where there are only
-   * such rumors, the oldest goes.
+   * Chooses the next number and frees its slot. Slots whose rumors are pending for a pal are skipped, unless they
+   * exceed `RETAINED_SHARE`: then the oldest rumor is evicted.
    */
   #nextNumber(): number {
     const { rumors } = this;
@@ -351,7 +372,7 @@ export class RumorLog<Rumor> {
     this.rumors.drop(slot);
   }
 
-  /** Frees the rumor's bytes in RAM. */
+  /** Evicts the rumor's record from RAM. */
   #freeBytes(slot: number): void {
     const { records, unread, sizes } = this.rumors;
     const record = records[slot];
@@ -361,7 +382,7 @@ export class RumorLog<Rumor> {
     this.#bytesInRam -= sizes[slot]!;
   }
 
-  /** Frees the oldest bytes that are on disk. */
+  /** Evicts the oldest records from RAM until the cache fits `maxBytes`. Unwritten records stay. */
   #trim(): void {
     const { rumors } = this;
     while (this.#bytesInRam > this.#config.maxBytes && this.#oldestInRam <= this.written) {
@@ -373,7 +394,7 @@ export class RumorLog<Rumor> {
   }
 }
 
-/** The hour does not show in which order nodes had a rumor. */
+/** Rounds a time down to the hour, so that it does not reveal the order in which nodes received a rumor. */
 function hourOf(second: number): number {
   return second - (second % HOUR_SECONDS);
 }

@@ -1,110 +1,110 @@
 /**
- * How far one peer is with the rumors of a topic: what it was sent, what it acknowledged, and what it is still owed.
- * Pure.
+ * The per-peer state of the exchange: the peer's cursor in the log, and a sliding window with cumulative Acks in each
+ * direction. Every Rumor and Offer has an implicit sequence number within its subscription. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import { ACK_AT, ACK_DELAY_MS, ID_AT, keyOf } from './wire.ts';
 
 /**
- * Places sent and not acknowledged (our choice: several turns of a busy node). Past it the peer reads too slowly, and
- * gets the rest later, from the log.
+ * The flow-control window, in unacknowledged records (our choice: several turns of a busy node). A slower peer receives
+ * the rest later, from the log.
  */
 const WINDOW = 2_048;
 /**
- * Places for everything sent and not acknowledged. A rumor that the peer asks for needs one, even when offers fill the
- * window.
+ * The hard bound on unacknowledged records. It exceeds the window, because the reply to a Want must fit even when
+ * Offers fill the window.
  */
 export const MAX_IN_FLIGHT: number = 2 * WINDOW;
-/** Memory for the places of a quiet subscription. Doubles as needed. */
+/** The initial capacity of the ring of unacknowledged records. It doubles as needed. */
 const INITIAL_RING_SIZE = 64;
 /** A pal's cursor is saved when it has moved this far. After a crash, up to this many rumors are offered again. */
 const SAVE_CURSOR_AT = 64;
 
-/** A rumor for one new subscriber. The log need not have it. */
+/** A rumor with which the app greets one new subscriber. It need not be in the log. */
 export interface FirstAnswer {
-  /** In the layout of the journal. */
+  /** The rumor in the record layout of wire.ts. */
   readonly record: Uint8Array;
   readonly hops: number;
 }
 
-/** A rumor that the peer offered and we lacked then. */
+/** A rumor that the peer offered while this node was missing it. */
 export interface OpenOffer {
   readonly id: Uint8Array;
-  /** The rumor's number once we have it; 0: no peer has it any more. */
+  /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
   readonly number: number | undefined;
 }
 
 export class Peer {
   readonly id: string;
-  /** Its column in the table of rumors and peers. */
+  /** The peer's column in the `RumorTable`. */
   readonly column: number;
-  /** Our user added it. */
+  /** The user added this peer as a pal. */
   isPal: boolean;
-  /** It subscribes to us. */
+  /** The peer subscribes to this node. */
   isSubscriber = false;
-  /** It is a pal that subscribes to us, or did until its link went down. */
+  /** The peer is a pal whose subscription outlives its link, so rumors are retained for it while it is offline. */
   isDurable = false;
-  /** We subscribe to it. */
+  /** This node subscribes to the peer. */
   isSubscribedTo = false;
-  /** Its socket is full. */
+  /** Backpressure: the link to the peer is full. */
   isStalled = false;
-  /** The peer has every rumor up to this number that it is to get. */
+  /** The peer has every rumor up to this number that it is meant to receive. */
   cursor: number;
-  /** The cursor as the journal has it. */
+  /** The last value of {@link cursor} that was written to the journal. */
   savedCursor: number = -Infinity;
-  /** The next number to look at. */
+  /** The number of the next rumor to consider for sending. */
   next: number;
-  /** How many rumors it was owed that the log no longer has. */
+  /** The count of pending rumors that were evicted before the peer received them, until a Lost record reports it. */
   lost = 0;
-  /** When its last subscription ended, ms. */
+  /** When the peer's last subscription ended, in ms since 1970. */
   awaySinceMs = 0;
-  /** It began to listen after this number. */
+  /** The peer's subscription began after the rumor with this number. */
   since: number;
-  /** After a restart: it had everything up to this number that it was to get. */
+  /** The cursor that recovery read from the journal; 0 if there was none. */
   restoredTo = 0;
 
-  // For people, since we know the peer.
-  /** Rumors that we sent or offered. */
+  // Counters for metrics, since the peer became known.
+  /** Rumors sent or offered to the peer. */
   told = 0;
-  /** Rumors that it brought first. */
+  /** Rumors that came first from this peer. */
   heard = 0;
-  /** Rumors that it brought when we had them. */
+  /** Duplicates received from the peer. */
   copies = 0;
-  /** Rumors that we did not have to send, since it had them. */
+  /** Rumors that did not have to be sent, because the peer had them. */
   spared = 0;
 
-  // Sending. Places count from the start of its subscription.
+  // Sending. Sequence numbers count from the start of the peer's subscription.
   sent = 0;
   acked = 0;
-  /** By place, as a ring: the number of the rumor, and the reach that we told the peer, plus 1. */
+  /** A ring indexed by sequence number: the number of each unacknowledged rumor. `#told` has the hops sent, plus 1. */
   #numbers = new Float64Array(INITIAL_RING_SIZE);
   #told = new Uint8Array(INITIAL_RING_SIZE);
-  /** Rumors that it asked for: by number if they are in the log, otherwise by id. */
+  /** The peer's unanswered Wants: rumor numbers for rumors in the log, and ids in `askedIds` for all others. */
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
-  /** First answers that wait for room. */
+  /** First answers that wait for room in the window. */
   readonly answers: FirstAnswer[] = [];
-  /** Bytes of first answers that wait, or that it may still ask for. */
+  /** The total size of the first answers that wait, or that the peer may still request. */
   answerBytes = 0;
-  /** First answers that it may still ask for, by id; and their places, in order. */
+  /** Offered first answers that the peer may still request, by id. `#offeredOrder` lists them by sequence number. */
   readonly #offered = new Map<string, FirstAnswer>();
   readonly #offeredOrder: { readonly sequence: number; readonly key: string; readonly bytes: number }[] = [];
 
-  // Receiving. Places count from the start of our subscription.
+  // Receiving. Sequence numbers count from the start of this node's subscription.
   received = 0;
-  /** Places whose rumors are in the last part of the journal, and those that are on our disk. */
+  /** The count of received records that the last write to the journal covers. `written` counts those on disk. */
   recorded = 0;
   written = 0;
   #acknowledged = 0;
   ackDueMs: number = Infinity;
-  /** The peer waits for the acknowledgement of the places up to this one, so it is not delayed. */
+  /** The Ack for records up to this count is not delayed, because the peer waits for it. */
   #urgentTo = 0;
-  /** Offers of rumors that we still lack, and their places. We acknowledge no place behind the first. */
+  /** The peer's offers of rumors that are still missing. An Ack never passes the first of their `#openSequences`. */
   readonly #open: OpenOffer[] = [];
   readonly #openSequences: number[] = [];
-  /** Rumors that we are about to ask it for. */
+  /** The rumors to request from the peer in the next frame. */
   readonly asks: OpenOffer[] = [];
-  /** It kept us waiting: until then we ask others beside it. */
+  /** The peer let a Want time out. Until this time, a second peer is asked in parallel. */
   unreliableUntilMs = 0;
 
   constructor(id: string, column: number, isPal: boolean, cursor: number) {
@@ -119,7 +119,7 @@ export class Peer {
     return this.sent - this.acked < WINDOW && !this.isStalled;
   }
 
-  /** Whether there is room for a rumor that it asked for. */
+  /** Whether the reply to a Want may be sent now. */
   get hasRoomForWanted(): boolean {
     return this.sent - this.acked < MAX_IN_FLIGHT && !this.isStalled;
   }
@@ -130,8 +130,8 @@ export class Peer {
   }
 
   /**
-   * Sends a rumor again, because it was released or has a longer reach. The journal has that too, so after a restart
-   * the cursor goes back by itself.
+   * Rewinds the cursor to send a rumor again, because it was released or has a longer reach. The journal records a
+   * longer reach too, so recovery repeats the rewind.
    */
   goBack(number: number): void {
     this.next = Math.min(this.next, number);
@@ -139,7 +139,7 @@ export class Peer {
     this.savedCursor = Math.min(this.savedCursor, this.cursor);
   }
 
-  /** It subscribes. */
+  /** Resets the sending window for a new subscription of the peer. */
   startSending(): void {
     this.isSubscriber = true;
     this.isStalled = false;
@@ -154,7 +154,7 @@ export class Peer {
     this.#offered.clear();
   }
 
-  /** We subscribe. */
+  /** Resets the receiving window for a new subscription to the peer. */
   startReceiving(): void {
     this.isSubscribedTo = true;
     this.received = this.recorded = this.written = this.#acknowledged = this.#urgentTo = 0;
@@ -162,7 +162,10 @@ export class Peer {
     this.#open.length = this.#openSequences.length = this.asks.length = 0;
   }
 
-  /** A rumor takes the next place. @param number 0: a first answer that is not among the newest */
+  /**
+   * Gives an outgoing record the next sequence number.
+   * @param number the rumor's number; 0 for a first answer or a rumor that is not in the log
+   */
   addInFlight(number: number, told: number): void {
     if (this.sent - this.acked === this.#told.length) this.#grow();
     const at = this.sent % this.#told.length;
@@ -171,7 +174,7 @@ export class Peer {
     this.sent += 1;
   }
 
-  /** A first answer is offered at the next place. */
+  /** Remembers a first answer that is offered under the next sequence number. */
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);
     this.#offered.set(key, answer);
@@ -196,7 +199,7 @@ export class Peer {
     }
   }
 
-  /** The rumor at a place that is not acknowledged yet. */
+  /** The number of the rumor in an unacknowledged record. */
   numberAt(sequence: number): number {
     return this.#numbers[sequence % this.#numbers.length]!;
   }
@@ -205,20 +208,23 @@ export class Peer {
     return this.#told[sequence % this.#told.length]!;
   }
 
-  /** Acknowledges what has come so far without delay, once it is on disk. @returns whether there is anything */
+  /**
+   * Acknowledges the records so far as soon as they are on disk.
+   * @returns whether any is unacknowledged
+   */
   expediteAck(): boolean {
     this.#urgentTo = this.received;
     return this.received > this.#acknowledged;
   }
 
-  /** How many offers of the peer are open. */
+  /** The number of the peer's offers that still hold back an Ack. */
   get openCount(): number {
     return this.#open.length;
   }
 
   /**
-   * The last record that came offers a rumor that we lack.
-   * @throws RangeError when the peer leaves more open than it may
+   * Notes that the last received record offers a missing rumor, which holds back the Ack.
+   * @throws RangeError when the peer exceeds {@link MAX_IN_FLIGHT} open offers
    */
   wait(wanted: OpenOffer): void {
     if (this.#open.length >= MAX_IN_FLIGHT) throw new RangeError('more offers than the window has places');
@@ -227,9 +233,10 @@ export class Peer {
   }
 
   /**
-   * @param written the newest rumor on our disk
-   * @param isFree another frame leaves anyway
-   * @returns the places to acknowledge now; `undefined` if that can wait
+   * Decides on a delayed, cumulative Ack.
+   * @param written the number of the newest rumor on disk
+   * @param isFree another frame is leaving, on which the Ack can piggyback
+   * @returns the record count to acknowledge now; `undefined` if the Ack can wait
    */
   ack(written: number, nowMs: number, isFree: boolean): number | undefined {
     if (this.#open.length > 0) this.#close(written);

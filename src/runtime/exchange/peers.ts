@@ -1,21 +1,22 @@
 /**
- * The peers of one topic, and the rumors that we owe them. Pure.
+ * The peers of one topic: assigns their columns in the rumor table, and finds the rumors that are pending for them.
+ * Sans-I/O.
  */
 import { Peer } from './peer.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 
-/** In place of a column: ourselves or a pal. The peer is forgotten, or must not be named. */
+/** An anonymous `source` of a rumor: this node or a pal, which is forgotten or must not be named. */
 export const FRIEND = 0xfffe;
-/** In place of a column: a stranger that we have forgotten. */
+/** An anonymous `source` of a rumor: a peer that is no pal, or no longer known. */
 export const STRANGER = 0xffff;
 
-/** Pals are owed a rumor for seven days. */
+/** A rumor is retained for offline pals for seven days. */
 const RETENTION_SECONDS = 7 * 24 * 3_600;
 
 export class TopicPeers {
   readonly #rumors: RumorTable<unknown>;
-  /** A pal keeps its column while it is away. */
+  /** Peers by column. A pal retains its column while it is offline. */
   readonly #byColumn: (Peer | undefined)[] = [];
   readonly #byId = new Map<string, Peer>();
 
@@ -27,7 +28,7 @@ export class TopicPeers {
     return this.#byId.size;
   }
 
-  /** Every peer's column is lower. */
+  /** An exclusive upper bound on the columns in use. */
   get columns(): number {
     return this.#byColumn.length;
   }
@@ -41,8 +42,8 @@ export class TopicPeers {
   }
 
   /**
-   * @param source as {@link RumorTable} has it
-   * @returns the peer that brought the rumor; `undefined`: ourselves, or no longer known
+   * @param source a value of `RumorTable.source`
+   * @returns the peer that first sent the rumor; `undefined` for this node, or a peer that is no longer known
    */
   senderOf(source: number): Peer | undefined {
     return this.#byColumn[source - 1];
@@ -54,7 +55,10 @@ export class TopicPeers {
     return this.#put(new Peer(id, free < 0 ? this.#byColumn.length : free, false, this.#rumors.last));
   }
 
-  /** A pal's cursor from the journal. @param number -1: we owe it nothing any more */
+  /**
+   * Replays a pal's cursor from the journal.
+   * @param number -1 ends the pal's durable subscription
+   */
   restore(id: string, column: number, number: number): void {
     const before = this.#byId.get(id);
     if (before !== undefined) this.#byColumn[before.column] = undefined;
@@ -67,15 +71,16 @@ export class TopicPeers {
   }
 
   /**
-   * Forgets peers that the journal does not name. Their columns are free, so rumors must not point to them.
-   * @param columns rumors point to lower ones only
+   * Ends recovery: rumors must not point to the columns of peers without a saved cursor, because those columns are
+   * free.
+   * @param columns recovered rumors point only to lower columns
    */
   restored(columns: number): void {
     for (let column = 0; column < columns; column += 1)
       if (this.#byColumn[column] === undefined) this.#forgetSource(column + 1);
   }
 
-  /** Another peer may get its column. */
+  /** Removes a peer, and frees its column for another. */
   forget({ id, column }: Peer): void {
     this.#byId.delete(id);
     this.#byColumn[column] = undefined;
@@ -91,13 +96,13 @@ export class TopicPeers {
     return longest;
   }
 
-  /** {@link FRIEND} for our own rumors and those of pals, {@link STRANGER} for all others. */
+  /** Anonymises a `source`: {@link FRIEND} for this node and its pals, {@link STRANGER} for all others. */
   kindOf(source: number): number {
     if (source === 0 || source >= FRIEND) return source === STRANGER ? STRANGER : FRIEND;
     return this.senderOf(source)?.isPal === true ? FRIEND : STRANGER;
   }
 
-  /** Whether a pal still lacks the rumor in that slot. We owe nobody the rumors of strangers. */
+  /** Whether a pal is still missing the rumor in that slot. Rumors from strangers are never pending. */
   isPending(slot: number, nowMs: number): boolean {
     const { source, seconds } = this.#rumors;
     if (nowMs / 1_000 > seconds[slot]! + RETENTION_SECONDS || this.kindOf(source[slot]!) !== FRIEND) return false;
@@ -105,19 +110,19 @@ export class TopicPeers {
     return false;
   }
 
-  /** Counts the rumor in that slot as lost for each pal that lacks it. */
+  /** Counts the rumor in that slot as lost for each pal that is missing it. */
   dropped(slot: number): void {
     for (const peer of this.all()) if (this.#lacks(peer, slot)) peer.lost += 1;
   }
 
-  /** The peer brings a rumor that we have. Only the first time counts. */
+  /** Counts a duplicate from the peer, once for each rumor. */
   countCopy(from: Peer, slot: number): void {
     if (this.#rumors.isReceivedFrom(slot, from.column)) return;
     from.copies += 1;
     if (from.isSubscriber && this.#isUnsent(from, slot)) from.spared += 1;
   }
 
-  /** How many rumors a peer has yet to get, now or when it is back. */
+  /** Counts the rumors that have yet to be sent to a peer, now or when it is back online. */
   waitingFor(peer: Peer): number {
     const rumors = this.#rumors;
     if (!peer.isSubscriber && !peer.isDurable) return 0;
@@ -128,7 +133,9 @@ export class TopicPeers {
     return count;
   }
 
-  /** How many rumors up to number `last` a subscriber has yet to acknowledge. Those that `pass` delays do not count. */
+  /**
+   * Counts the rumors up to number `last` that a subscriber has yet to acknowledge, except those that `pass` delays.
+   */
   unacknowledged(peer: Peer, last: number): number {
     const rumors = this.#rumors;
     let count = 0;

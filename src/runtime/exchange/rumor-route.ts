@@ -1,6 +1,4 @@
-/**
- * The way of one rumor through this node, for people: which peers have it, and why others do not. Pure.
- */
+/** Diagnostics for `app.explain` and metrics: which peers have a rumor, and why others do not. Sans-I/O. */
 import type { PeerExplanation, WhyNot } from '../../base/delivery-explanation.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { PeerMetrics } from '../../base/metrics.ts';
@@ -10,21 +8,21 @@ import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 
 export interface RumorRoute {
-  /** We published it. */
+  /** This node published the rumor. */
   readonly isOurs: boolean;
-  /** The peer that brought it; `undefined`: ourselves, or no longer known. */
+  /** The peer that first sent the rumor; `undefined` for this node, or a peer that is no longer known. */
   readonly from: PeerId | undefined;
-  /** When it came, in ms since 1970. */
+  /** The arrival time, in ms since 1970. */
   readonly at: number;
-  /** How far it may still go from here. */
+  /** The hops that the rumor has left at this node. */
   readonly hops: number;
-  /** Why it goes no further, whoever asks. */
+  /** The reason why the rumor is forwarded to no peer at all, if there is one. */
   readonly stops: WhyNot | undefined;
-  /** The peers that have it, and all that listen to us or did when they left. */
+  /** The peers that have the rumor, all subscribers, and the offline pals with a durable subscription. */
   readonly peers: readonly PeerExplanation[];
 }
 
-/** @param isSilent nothing leaves this node */
+/** @param isSilent this node sends no rumors (`hops: 0`) */
 export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicPeers, isSilent: boolean): RumorRoute {
   const [reach, source] = [rumors.reach[slot]!, rumors.source[slot]!];
   const stops =
@@ -44,7 +42,7 @@ export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicP
   };
 }
 
-/** The peers that get a rumor which waits for a proxy. */
+/** The peers that will receive a rumor which is still held for proxy passing. */
 export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
   const listeners = [...peers.all()].filter(({ isSubscriber: isTold, isDurable: isOwed }) => isTold || isOwed);
   return listeners.map(({ id, isSubscriber: isTold }) => ({
@@ -54,7 +52,7 @@ export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
   }));
 }
 
-/** What we and each peer told each other. */
+/** The traffic counters of each peer. */
 export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
   return [...peers.all()].map((peer) => {
     const { id, told, heard, copies, spared } = peer;
@@ -64,7 +62,7 @@ export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
 
 type PeerState = Omit<PeerExplanation, 'peer'>;
 
-/** `undefined`: the peer does not have it. */
+/** The state of a peer that has the rumor, or was sent it; `undefined` for any other peer. */
 function stateAt(
   { column, restoredTo, since }: Peer,
   slot: number,
@@ -74,14 +72,14 @@ function stateAt(
   const hops = told === 0 ? {} : { hops: told - 1 };
   if (rumors.isReceivedFrom(slot, column) || rumors.source[slot] === column + 1) return { state: 'had', ...hops };
   if (told > 0) return { state: rumors.isSettled(slot, column) ? 'has' : 'sent', ...hops };
-  // Of the time before a restart, the journal only knows how far the peer was.
+  // For the time before a restart, the journal has only the peer's cursor.
   const number = rumors.numbers[slot]!;
   return number > since && number <= restoredTo && rumors.reach[slot]! > 0 && rumors.hold[slot] === Hold.none
     ? { state: 'has' }
     : undefined;
 }
 
-/** What happens next between a rumor and a peer that does not have it. `undefined`: the peer does not listen to us. */
+/** Explains why a peer is still missing the rumor; `undefined` if the peer has no subscription. */
 function next(
   { isSubscriber: isTold, isDurable: isOwed, since, hasRoom }: Peer,
   slot: number,

@@ -1,6 +1,6 @@
 /**
- * The sending half of the exchange: sends news to subscribers, gives them the rumors they ask for, and reads their
- * acknowledgements. Pure.
+ * The sending half of the exchange: sends rumors and offers to subscribers within their flow-control windows, serves
+ * their Wants, and processes their Acks. Sans-I/O.
  */
 import type { RumorLog } from './log.ts';
 import { MAX_IN_FLIGHT } from './peer.ts';
@@ -21,23 +21,27 @@ import {
 } from './wire.ts';
 
 export interface SenderConfig {
-  /** Relayed rumors of this size or more are offered first. */
+  /** Forwarded rumors of this many bytes or more are offered before they are sent. */
   readonly offerFromBytes: number;
-  /** First answers that may wait for one subscriber. */
+  /** The most bytes of first answers that may wait for one subscriber. */
   readonly maxAnswerBytes: number;
 }
 
-/** The node's side of sending. Frames are valid until the call returns. */
+/** The sender's callbacks. Frames are valid only until the call returns. */
 export interface SenderPort {
-  /** Sends news to a subscriber. @returns `false`: its socket is full. Once it is not, call `Exchange.drained` */
+  /**
+   * Sends a frame to a subscriber.
+   * @returns `false` if the link is now full. Call `Exchange.drained` once it has room again
+   */
   send(to: Peer, frame: Uint8Array): boolean;
-  /** The log no longer has `count` rumors that a pal was owed. */
+  /** The log evicted `count` rumors that were pending for a pal. */
   lost(to: Peer, count: number): void;
 }
 
 /**
- * Called for each step of a rumor: a peer brought it, we sent or offered it, it is on the peer's disk.
- * @param id valid until the call returns
+ * Called for each step of a rumor: `came` from a peer, `went` to a peer as a Rumor or an Offer, or `arrived` on the
+ * peer's disk.
+ * @param id valid only until the call returns
  */
 export type Tracer = (
   step: 'came' | 'went' | 'arrived',
@@ -48,32 +52,32 @@ export type Tracer = (
 ) => void;
 
 /**
- * A missed rumor is offered, since another peer may have sent it meanwhile. A smaller one is sent, because an offer
- * costs as much.
+ * A missed rumor is offered first, since another peer may have sent it meanwhile. Below this size it is sent in full,
+ * because an Offer costs as much.
  */
 const TINY_BYTES = 64;
 
-/** Where anybody may hear us, a new subscriber also gets the rumors of this time (our choice). */
+/** On a public topic, a new subscriber also receives the rumors of this recent period (our choice). */
 const RECENT_SECONDS = 600;
 /**
- * The most of them that others have been told of (our choice), so that a peer that subscribes over and over costs
- * little.
+ * Bounds on the already published rumors that a new subscriber receives (our choice), so that a peer which subscribes
+ * over and over costs little.
  */
 const MAX_RECENT = 256;
 const MAX_RECENT_BYTES: number = 256 * 1024;
 
-// One of each serves all topics: no frame waits half read or half written.
+// All topics share one reader and one writer, which is safe because each frame is processed synchronously.
 const reader = new RumorFrameReader();
 const writer = new RumorFrameWriter();
 
 export class RumorSender {
-  /** The newest rumor when subscribers were last served. */
+  /** The number of the newest written rumor when subscribers were last served. */
   served = 0;
-  /** See `Exchange.trace`. */
+  /** The callback for each step of each rumor; `undefined` while tracing is off. */
   trace: Tracer | undefined;
-  /** The newest rumor that subscribers could know of before this turn. */
+  /** The number of the newest rumor that subscribers could know of before this turn. */
   #known = 0;
-  /** The same, with this turn. */
+  /** The value that `#known` takes at the end of this turn. */
   #knownNow = 0;
   readonly #log: RumorLog<unknown>;
   readonly #rumors: RumorTable<unknown>;
@@ -87,12 +91,15 @@ export class RumorSender {
     this.#port = port;
   }
 
-  /** The journal is read. */
+  /** Ends recovery: all rumors from the journal count as already served. */
   restored(): void {
     this.served = this.#known = this.#knownNow = this.#rumors.last;
   }
 
-  /** It subscribes. @param greetedTo it gets at least the rumors behind this number */
+  /**
+   * Starts sending to a new subscriber.
+   * @param greetedTo the subscriber receives at least the rumors after this number
+   */
   start(to: Peer, nowMs: number, greetedTo: number): void {
     if (!to.isSubscriber && !to.isDurable) to.since = to.cursor = Math.min(greetedTo, this.#beforeRecent(nowMs));
     this.stop(to);
@@ -100,7 +107,7 @@ export class RumorSender {
     to.isDurable = to.isPal;
   }
 
-  /** Its subscription ended. Rumors on their way may not have arrived, and are sent again. */
+  /** Stops sending to a peer. Unacknowledged rumors may not have arrived, so they count as unsent again. */
   stop(to: Peer): void {
     const rumors = this.#rumors;
     to.isSubscriber = false;
@@ -112,8 +119,8 @@ export class RumorSender {
   }
 
   /**
-   * A new subscriber that is owed nothing begins behind this number. Where anybody may hear us, that is before the
-   * latest rumors: perhaps nobody was there to get them, or the only subscriber left before it passed them on.
+   * The initial cursor of a subscriber without a durable subscription. On a public topic it lies before the recent
+   * rumors: perhaps no peer was there to receive them, or the only subscriber left before it forwarded them.
    */
   #beforeRecent(nowMs: number): number {
     const { last, capacity, seconds, sizes } = this.#rumors;
@@ -133,7 +140,10 @@ export class RumorSender {
     return before;
   }
 
-  /** @returns `false` if too much waits for the subscriber */
+  /**
+   * Queues a first answer for a new subscriber.
+   * @returns `false` if its queue is full
+   */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
     const slot = this.#rumors.find(id, 0);
     if (!to.isSubscriber || (slot >= 0 && this.#rumors.toldOf(slot, to.column) > hops)) return true;
@@ -144,7 +154,10 @@ export class RumorSender {
     return true;
   }
 
-  /** Reads a subscriber's answer in place. @throws RangeError when no honest peer sends it */
+  /**
+   * Processes a subscriber's frame of Acks and Wants.
+   * @throws RangeError for a frame that no honest peer sends
+   */
   receiveReply(from: Peer, frame: Uint8Array): void {
     for (reader.open(frame); reader.next();) {
       if (reader.kind === ACK) this.#onAck(from, reader.length);
@@ -153,7 +166,7 @@ export class RumorSender {
     }
   }
 
-  /** Writes news to a subscriber, as far as there is room. Call {@link endTurn} once all had their turn. */
+  /** Sends to one subscriber as much as its window allows. Call {@link endTurn} after the last subscriber. */
   sendTo(to: Peer): void {
     this.#knownNow = this.#log.written;
     if (to.lost > 0) {
@@ -172,7 +185,7 @@ export class RumorSender {
     this.#known = this.#knownNow;
   }
 
-  /** Sends rumors that just came, that the subscriber missed, or whose reach grew. */
+  /** Sends or offers the rumors that are new, that the subscriber missed, or whose reach grew. */
   #sendLog(to: Peer): void {
     const rumors = this.#rumors;
     for (
@@ -192,7 +205,8 @@ export class RumorSender {
   }
 
   /**
-   * Whether to send the body at once. A large rumor is offered first, unless it is ours and nobody else can have it.
+   * Whether to push the body without an Offer. A large rumor is offered first, unless it is this node's own and no peer
+   * can have it yet.
    */
   #isSentWhole(number: number, slot: number): boolean {
     if (number > this.#known && this.#rumors.source[slot] === 0) return true;
@@ -217,7 +231,7 @@ export class RumorSender {
     to.asked.splice(0, given);
   }
 
-  /** Sends a first answer, or says that the rumor is gone. */
+  /** Serves a Want by id: sends the first answer, or an empty Rumor to say that the rumor is gone. */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {
     const answer = to.offeredAnswer(id);
     if (!writer.hasRoom(answer?.record.length ?? HEAD_BYTES)) this.#flushFrame(to);
@@ -251,7 +265,7 @@ export class RumorSender {
     this.#noteSent(to, number, slot, reach);
   }
 
-  /** An Offer, or a Rumor that is gone. */
+  /** Writes a record without a body: an Offer, or a Rumor that is gone. */
   #writeHead(to: Peer, number: number, slot: number, kind: number): void {
     const reach = this.#rumors.reach[slot]!;
     if (!writer.hasRoom(HEAD_BYTES)) this.#flushFrame(to);
@@ -260,7 +274,7 @@ export class RumorSender {
   }
 
   #noteSent(to: Peer, number: number, slot: number, reach: number): void {
-    // A rumor that was offered before it is given goes once.
+    // A rumor that is first offered and then sent is traced only once.
     if (this.trace !== undefined && this.#rumors.toldOf(slot, to.column) !== reach)
       this.trace('went', this.#rumors.idOf(slot), to, reach - 1, false);
     to.addInFlight(number, reach);
@@ -271,7 +285,7 @@ export class RumorSender {
     to.isStalled = !this.#port.send(to, writer.take());
   }
 
-  /** A rumor that we did not offer is not given: the peer may not have it, or has it already. */
+  /** Only a rumor with an Offer in flight is served from the log. Any other is not meant for the peer, or it has it. */
   #onWant(from: Peer, record: RumorFrameReader): void {
     if (from.asked.length + from.askedIds.length >= MAX_IN_FLIGHT)
       throw new RangeError('wants more than it was offered');

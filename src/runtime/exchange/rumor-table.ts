@@ -1,35 +1,33 @@
 /**
- * The newest rumors of one topic: ids, reach, and which peer has which. Pure.
- *
- * Rumors are numbered from 1 on, and number n lies at n modulo the capacity: its slot. Peers and the app read the same
- * numbers, each at its own pace. Everything lies in typed arrays, so finding a copy and noting its sender allocates
+ * The index of one topic's newest rumors: their ids, their reach, and which peer has which. It is a ring buffer with an
+ * open-addressing hash table. All data are in typed arrays, so detecting a duplicate and noting its sender allocates
  * nothing.
  *
- * How far a rumor may go is counted in three ways: `reach` is the hops that are left here, `hops` in a frame are those
- * left at its receiver, `reach - 1`, and `told` is what a peer knows, with 0 for a rumor that it lacks. So a peer that
- * we send a rumor to is told our `reach`, and one that brings it with `hops` was told `hops + 2`.
+ * Rumors are numbered from 1, and number n has the slot n modulo the capacity. When all slots are taken, a new rumor
+ * evicts the oldest. Some overage rumors can be retained, and new numbers then skip their slots.
  *
- * When all slots are taken, a new rumor takes the slot of the oldest. Some old rumors can be kept: new numbers then
- * skip their slots.
+ * The hop limit appears in three forms. `reach` is the hops left at this node. `hops` in a frame are those left at the
+ * receiver: `reach - 1`. `told` is the reach that a peer knows of, plus 1, and 0 if it is missing the rumor. So sending
+ * a rumor sets the peer's `told` to `reach`, and receiving one with `hops` sets the sender's to `hops + 2`. Sans-I/O.
  */
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 
 const WORDS = HALF_ID_BYTES / 4;
-/** A quiet topic begins with these. Both double as needed. */
+/** The initial number of slots and of peer columns. Both double as needed. */
 const FIRST_CAPACITY = 64;
 const FIRST_WIDTH = 8;
-/** The highest value of half a byte. */
+/** The highest value of four bits, and their mask. */
 const NIBBLE = 15;
 
-/** Two odd secret numbers. Without them an author could craft ids that all land in one place of the table. */
+/** Two secret odd multipliers of the id hash. They prevent hash flooding with crafted ids. */
 export type RumorHashKey = readonly [number, number];
 
 /** Whether a rumor may leave this node. */
 export const Hold = {
   none: 0,
-  /** Not until it is released. Passing delays relays, so that nobody can tell them from our own rumors. */
+  /** Delayed until released. Proxy passing delays forwarded rumors, so that they look like this node's own. */
   waits: 1,
-  /** Never: its schema refuses it. */
+  /** Never sent, because the app refused the rumor. */
   stays: 2,
 } as const;
 
@@ -51,64 +49,64 @@ export interface TableImage {
 }
 
 export class RumorTable<Rumor> {
-  /** The newest number; 0: there is none. */
+  /** The number of the newest rumor; 0 if there is none. */
   last = 0;
-  /** The number of the newest rumor that the schema refused; 0: there is none. */
+  /** The number of the newest refused rumor; 0 if there is none. */
   lastRefused = 0;
-  /** No rumor from the journal has a lower number, so {@link restored} need not look at every slot. */
+  /** A lower bound on the numbers of recovered rumors, so that {@link restored} need not scan every slot. */
   lowest: number = Infinity;
-  /** A power of two. */
+  /** The number of slots: a power of two. */
   capacity = 0;
-  /** By slot. 0: free. */
+  /** The rumor number in each slot; 0 for a free slot. The arrays below are indexed by slot, too. */
   numbers: Float64Array = new Float64Array(0);
-  /** How many hops a rumor may still go from here. */
+  /** The hops that each rumor has left at this node. */
   reach: Uint8Array = new Uint8Array(0);
-  /** See {@link Hold}. */
+  /** The {@link Hold} of each rumor. */
   hold: Uint8Array = new Uint8Array(0);
-  /** The column of the peer that brought it, plus 1. 0: our own. */
+  /** The column of the peer that first sent each rumor, plus 1. 0 is this node; see also `FRIEND` and `STRANGER`. */
   source: Uint16Array = new Uint16Array(0);
-  /** When it came, in seconds since 1970. */
+  /** The arrival time of each rumor, in seconds since 1970. */
   seconds: Uint32Array = new Uint32Array(0);
-  /** Bytes of each record, head and body. */
+  /** The size of each record in bytes, with head and body. */
   sizes: Int32Array = new Int32Array(0);
-  /** Where each record lies in the journal. */
+  /** The position of each record in the journal. */
   positions: Float64Array = new Float64Array(0);
-  /** The newest records. Older ones are read from the journal. */
+  /** The records that are cached in RAM. The others are read from the journal. */
   records: (Uint8Array<ArrayBuffer> | undefined)[] = [];
-  /** Rumors that the app has yet to get. */
+  /** The parsed rumors that the app has yet to receive. */
   unread: (Rumor | undefined)[] = [];
   readonly #maxCapacity: number;
   #key: RumorHashKey;
   #ids: Int32Array = new Int32Array(0);
-  /** Slot + 1 by hash; 0 is free. At most half full. */
+  /** The hash table from id to slot + 1, with linear probing. 0 is an empty bucket. It is at most half full. */
   #table: Int32Array = new Int32Array(0);
   #shift = 0;
   /**
-   * A row for each rumor, a byte for each peer. Lower half: the reach that we told the peer, or it told us, plus 1; 0:
-   * it does not have the rumor. Upper half: the same, once it is on the peer's disk. If the halves are equal, nothing
-   * is under way.
+   * A matrix with a row for each rumor and a byte for each peer. The low nibble is the `told` value that was sent or
+   * received, and the high nibble the one that is known to be on the peer's disk. If both are equal, nothing is in
+   * flight.
    */
   #known = new Uint8Array(0);
-  /** A bit for each rumor and peer: whether the peer told us of the rumor. */
+  /** A bit for each rumor and peer: whether the peer sent or offered the rumor to this node. */
   #receivedFrom = new Uint8Array(0);
   #width = FIRST_WIDTH;
-  /** Numbers of old rumors whose slots are skipped, in order. */
+  /** The numbers of the overage rumors whose slots new numbers skip, in ascending order. */
   #retained: number[] = [];
 
-  /** @param maxCapacity a power of two, from 64 on */
+  /** @param maxCapacity a power of two, at least 64 */
   constructor(maxCapacity: number, key: RumorHashKey) {
     this.#maxCapacity = maxCapacity;
     this.#key = key;
     this.#resize(FIRST_CAPACITY, FIRST_WIDTH);
   }
 
-  /** @returns the slot of a number; -1: that rumor is not here */
+  /** @returns the slot of the rumor with this number; -1 if it is not in the table */
   slotOf(number: number): number {
     const slot = number & (this.capacity - 1);
     return this.numbers[slot] === number ? slot : -1;
   }
 
-  /** @returns the number of the first rumor here from this number on; `last + 1` or more if there is none */
+  /** @returns the lowest number in the table that is at least `number`; more than `last` if there is none */
   from(number: number): number {
     const oldest = this.last - this.capacity + 1;
     if (number < oldest) {
@@ -119,7 +117,11 @@ export class RumorTable<Rumor> {
     return next;
   }
 
-  /** @param at where its id lies @returns the rumor's slot; -1: it is not here */
+  /**
+   * Looks up a rumor by id.
+   * @param at the offset of the id in `bytes`
+   * @returns the rumor's slot; -1 if it is not in the table
+   */
   find(bytes: Uint8Array, at: number): number {
     const a = wordAt(bytes, at);
     const b = wordAt(bytes, at + 4);
@@ -135,7 +137,7 @@ export class RumorTable<Rumor> {
     }
   }
 
-  /** The number of the next rumor. Its slot may still be taken, if there is no more room to grow. */
+  /** Returns the next number, and grows the table to free its slot. At the maximum capacity, the slot may be taken. */
   next(): number {
     const number = this.last + 1;
     while (this.numbers[number & (this.capacity - 1)] !== 0 && this.capacity < this.#maxCapacity)
@@ -143,7 +145,10 @@ export class RumorTable<Rumor> {
     return number;
   }
 
-  /** All of them are read from disk. @param last numbers up to here were used */
+  /**
+   * Ends recovery, and finds the retained rumors.
+   * @param last numbers up to this one were used
+   */
   restored(last: number): void {
     this.last = Math.max(this.last, last);
     const oldest = this.last - this.capacity + 1;
@@ -155,7 +160,10 @@ export class RumorTable<Rumor> {
     this.#retained.sort((a, b) => a - b);
   }
 
-  /** A copy, as a replay would build it: no rumor waits, refused ones have no reach, and free slots are blank. */
+  /**
+   * Copies the table as a replay would rebuild it: no rumor is delayed, refused ones have no reach, and free slots are
+   * blank.
+   */
   image(): TableImage {
     const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
     const live = { numbers, positions, ids: this.#ids, table: this.#table, seconds, sizes, source, reach, hold };
@@ -172,32 +180,33 @@ export class RumorTable<Rumor> {
     return { last, lastRefused, lowest, key: this.#key, ...copy };
   }
 
-  /** Makes the image's arrays those of this table, which has to be empty. */
+  /** Takes over the arrays of an image. The table must be empty. */
   adopt({ key, ids, table, ...fields }: TableImage): void {
     Object.assign(this, fields);
     [this.#key, this.#ids, this.#table] = [key, ids, table];
     this.#allocate(fields.numbers.length, this.#width);
   }
 
-  /** The rumor in that number's slot stays. The number is skipped. */
+  /** Skips this number, so that the rumor which occupies its slot is retained. */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // Older ones are known.
+    // A lower number is already in the list.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
 
-  /** How many old rumors are kept. */
   get retainedCount(): number {
     return this.#retained.length;
   }
 
-  /** The number of the oldest rumor that is kept. */
   get oldestRetained(): number | undefined {
     return this.#retained[0];
   }
 
-  /** Adds a rumor, in place of the one in its slot. @returns the slot */
+  /**
+   * Adds a rumor, evicting the one in its slot.
+   * @returns the slot
+   */
   put(
     number: number,
     bytes: Uint8Array,
@@ -221,13 +230,13 @@ export class RumorTable<Rumor> {
     return slot;
   }
 
-  /** The schema refuses the rumor in that slot, so it never leaves this node. */
+  /** Marks the rumor in that slot as refused, so it never leaves this node. */
   refuse(slot: number): void {
     this.hold[slot] = Hold.stays;
     this.lastRefused = Math.max(this.lastRefused, this.numbers[slot]!);
   }
 
-  /** Forgets the rumor in a slot. An empty slot is fine. */
+  /** Removes the rumor in a slot. Does nothing for a free slot. */
   drop(slot: number): void {
     const number = this.numbers[slot]!;
     if (number === 0) return;
@@ -246,24 +255,24 @@ export class RumorTable<Rumor> {
     return new Uint8Array(this.#ids.buffer, this.#ids.byteOffset + slot * HALF_ID_BYTES, HALF_ID_BYTES);
   }
 
-  /** The reach that the peer knows of, plus 1; 0: it does not have the rumor. */
+  /** The reach that the peer knows of, plus 1; 0 if the peer is missing the rumor. */
   toldOf(slot: number, column: number): number {
     return this.#known[slot * this.#width + column]! & NIBBLE;
   }
 
-  /** Whether no news of the rumor is on its way to the peer. */
+  /** Whether no Rumor or Offer for this rumor is in flight to the peer. */
   isSettled(slot: number, column: number): boolean {
     const known = this.#known[slot * this.#width + column]!;
     return known >> 4 === (known & NIBBLE);
   }
 
-  /** News of the rumor is on its way to the peer. */
+  /** Notes that a Rumor or an Offer was sent to the peer. */
   markInFlight(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;
     this.#known[at] = (this.#known[at]! & 0xf0) | told;
   }
 
-  /** The rumor is on the peer's disk. */
+  /** Notes that the rumor is on the peer's disk. */
   settle(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;
     const known = this.#known[at]!;
@@ -271,13 +280,13 @@ export class RumorTable<Rumor> {
     this.#known[at] = (Math.max(most, known >> 4) << 4) | Math.max(most, known & NIBBLE);
   }
 
-  /** News that was on its way to the peer may not have arrived. */
+  /** Forgets an unacknowledged Rumor or Offer, because it may not have arrived. */
   clearInFlight(slot: number, column: number): void {
     const at = slot * this.#width + column;
     this.#known[at] = (this.#known[at]! & 0xf0) | (this.#known[at]! >> 4);
   }
 
-  /** The peer told us of the rumor. */
+  /** Notes that the peer sent or offered the rumor. */
   markReceivedFrom(slot: number, column: number): void {
     const bit = slot * this.#width + column;
     this.#receivedFrom[bit >> 3] = this.#receivedFrom[bit >> 3]! | (1 << (bit & 7));
@@ -288,7 +297,7 @@ export class RumorTable<Rumor> {
     return (this.#receivedFrom[bit >> 3]! & (1 << (bit & 7))) !== 0;
   }
 
-  /** Forgets which peers told us of the rumor. */
+  /** Forgets which peers sent or offered the rumor. */
   forgetSenders(slot: number): void {
     clear(this.#receivedFrom, (slot * this.#width) >> 3, ((slot + 1) * this.#width) >> 3);
   }
@@ -320,7 +329,7 @@ export class RumorTable<Rumor> {
     table[bucket] = slot + 1;
   }
 
-  /** Frees the place and moves up the entries behind it, so that no search ends too early. */
+  /** Backward-shift deletion: empties the slot's bucket and moves up the entries after it, so no probe ends early. */
   #unlink(slot: number): void {
     const table = this.#table;
     const mask = table.length - 1;
@@ -335,7 +344,7 @@ export class RumorTable<Rumor> {
     table[hole] = 0;
   }
 
-  /** Makes the arrays that no image has. */
+  /** Allocates the arrays that a {@link TableImage} does not include. */
   #allocate(capacity: number, width: number): void {
     this.records = new Array<Uint8Array<ArrayBuffer> | undefined>(capacity).fill(undefined);
     this.unread = new Array<Rumor | undefined>(capacity).fill(undefined);
@@ -378,17 +387,17 @@ export class RumorTable<Rumor> {
   }
 }
 
-/** A row is short, and `set` would need a view of it. */
+/** A plain loop, because a row is short and `set` would allocate a view of it. */
 function copy<Row extends Uint8Array | Int32Array>(from: Row, at: number, into: Row, to: number, count: number): void {
   for (let i = 0; i < count; i += 1) into[to + i] = from[at + i]!;
 }
 
-/** A row is short, and `fill` takes ten times as long to begin. */
+/** A plain loop, because a row is short and `fill` has ten times the start-up cost. */
 function clear(bytes: Uint8Array, from: number, to: number): void {
   for (let at = from; at < to; at += 1) bytes[at] = 0;
 }
 
-/** Little-endian, as in the array of ids. */
+/** Reads a 32-bit word, little-endian as in the array of ids. */
 function wordAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }

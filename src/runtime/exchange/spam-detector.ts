@@ -1,11 +1,11 @@
 /**
- * Finds strangers who mostly send what is of no use: rumors that our app refuses, or that they sent before. Pure. It
- * only reads what the exchange knows anyway.
+ * Spam detection: finds peers that mostly send rumors which the app's schema refuses, or repeat themselves. It only
+ * reads state that the exchange has anyway.
  *
- * An old version of an app refuses newer data, and must not cut itself off from everybody who has them. So a refused
- * rumor counts against a peer only if nobody else brings it: an honest peer does not relay what its own app refuses.
- * Once two peers bring several of the same, our app is probably the older one, and stays so until it is restarted. From
- * then on we only judge a peer that does not have what several others bring.
+ * An outdated version of an app refuses newer data, and must not cut itself off from all peers that have them. So a
+ * refused rumor counts against a peer only if no other peer sends it: an honest peer does not forward what its own app
+ * refuses. Once two peers send several of the same refused rumors, this node's app is assumed to be outdated until it
+ * restarts. From then on, only a peer that is missing the rumors which several others send is judged. Sans-I/O.
  */
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { Peer } from './peer.ts';
@@ -13,15 +13,15 @@ import type { TopicPeers } from './peers.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 
-/** We look at a peer after this many records of it, and need as many refused rumors (our choice). */
+/** A peer is checked each time it has sent this many records. A verdict needs as many refused rumors (our choice). */
 const SAMPLE_RECORDS = 64;
-/** The newest rumors, among which we look (our choice: half a second's work a day, if a peer never pauses). */
+/** How many of the newest rumors a check scans (our choice: half a second's work a day, if a peer never pauses). */
 const LOOK_BACK = 1_024;
-/** Refused rumors of two peers that make our app the older one (our choice). */
+/** If two peers both sent this many refused rumors, this node's app counts as outdated (our choice). */
 const COMMON = 8;
 /**
- * Of this many records, one in eight has to tell something new of a peer. An honest one needs up to four: an offer, the
- * rumor, and longer reaches.
+ * Of this many records from a peer, one in eight must name a rumor that it has not named before. An honest peer needs
+ * up to four records for a rumor: an Offer, the Rumor, and longer reaches.
  */
 const REPEATS = 1_024;
 const NEWS_SHARE = 1 / 8;
@@ -29,7 +29,10 @@ const NEWS_SHARE = 1 / 8;
 const MAX_REFUSED = 8;
 
 interface PeerSample {
-  /** Records of the peer when we last looked, and when we last counted repeats; and what it had brought by then. */
+  /**
+   * The peer's record count at the last check. `countedFrom` and `brought` are its record count and its count of
+   * distinct rumors at the last check for repetition.
+   */
   received: number;
   countedFrom: number;
   brought: number;
@@ -39,7 +42,9 @@ export class SpamDetector {
   readonly #rumors: RumorTable<unknown>;
   readonly #peers: TopicPeers;
   readonly #samples = new WeakMap<Peer, PeerSample>();
-  /** By peer, the rumors for which we found it useless: it may be gone when another one brings them. */
+  /**
+   * For recently convicted peers, the refused rumors. Such a peer may be gone when a second peer sends the same ones.
+   */
   readonly #refused = new Map<string, ReadonlySet<number>>();
   #isOutdated = false;
 
@@ -48,11 +53,11 @@ export class SpamDetector {
     this.#peers = peers;
   }
 
-  /** Call it after each frame. @returns whether most of what the peer sent lately is of no use */
+  /** Whether most of the peer's recent traffic is spam. Call it after each frame. */
   isUseless(peer: Peer): boolean {
     const { received } = peer;
     let sample = this.#samples.get(peer);
-    // It counts anew with each subscription.
+    // `received` starts from 0 with each subscription.
     if (sample === undefined || received < sample.received)
       this.#samples.set(peer, (sample = { received: 0, countedFrom: received, brought: peer.heard + peer.copies }));
     if (received - sample.received < SAMPLE_RECORDS) return false;
@@ -74,7 +79,10 @@ export class SpamDetector {
     const rumors = this.#rumors;
     const oldest = Math.max(0, rumors.last - LOOK_BACK);
     if (rumors.lastRefused <= oldest) return false;
-    /** Those that the peer alone brought; that it and others brought; and that several others did. */
+    /**
+     * Refused rumors that only this peer sent. `common` counts those that it and others sent, and `others` those that
+     * several other peers sent.
+     */
     const refused = new Set<number>();
     let [useful, common, others] = [0, 0, 0];
     for (let number = rumors.last; number > oldest; number -= 1) {
@@ -88,7 +96,7 @@ export class SpamDetector {
       const senders = this.#otherSenders(peer, slot, number);
       if (senders > 1) others += 1;
       if (hasIt && senders > 0) common += 1;
-      // Otherwise it came first from a peer that we have forgotten, perhaps this one.
+      // With another source, the rumor came first from a forgotten peer, which may have been this one.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }
     this.#isOutdated ||= common >= COMMON;

@@ -1,30 +1,33 @@
 /**
- * Rumors that peers offered and we lack. One peer is asked at a time; the others wait until it has delivered. Pure.
+ * The pull side of the exchange: tracks rumors that peers offered and this node is missing. It asks one peer at a time,
+ * and the next after a timeout. Sans-I/O.
  */
 import type { Peer } from './peer.ts';
 import { keyOf } from './wire.ts';
 import type { RumorFrameReader } from './wire.ts';
 
 /**
- * How long we wait for one peer: a second for several round trips, and up to another one for the size. A peer can claim
- * any size.
+ * The timeout of a Want: a second for several round trips, and up to another second for the size. The cap is needed
+ * because a peer can claim any size.
  */
 const wantTimeoutMs = (bytes: number): number => 1_000 + Math.min(bytes, 2 ** 20) / 1_024;
-/** For how long a peer that kept us waiting is only asked together with another. */
+/** For this long after a timeout, a peer is only asked in parallel with another. */
 const DISTRUST_MS = 600_000;
-/** Our choice: eight full windows. Past it the peer with most open offers loses its link. */
+/**
+ * The most wanted rumors (our choice: eight full windows). Beyond it, the peer with most open offers loses its link.
+ */
 const MAX_WANTED = 16_384;
 
-/** One rumor that we lack. */
+/** One missing rumor, and the peers that offered it. */
 export interface Wanted {
   readonly key: string;
   readonly id: Uint8Array;
   readonly bytes: number;
-  /** In the order in which they came. The peers before `next` were asked. */
+  /** The offers in arrival order. The peers before index `next` were sent a Want. */
   readonly offers: { readonly from: Peer; hops: number }[];
   next: number;
   untilMs: number;
-  /** The number under which we have it now; 0: no peer has it any more. `undefined`: it is still wanted. */
+  /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
   number: number | undefined;
 }
 
@@ -36,12 +39,15 @@ export class WantedRumors {
     return this.#byId.size >= MAX_WANTED;
   }
 
-  /** @param record about that rumor */
+  /** Looks up the rumor that the reader's current record names. */
   find(record: RumorFrameReader): Wanted | undefined {
     return this.#byId.size === 0 ? undefined : this.#byId.get(keyOf(record.bytes, record.idAt));
   }
 
-  /** A peer offers a rumor that we lack. Check {@link isFull} first. @throws RangeError when it offers too much */
+  /**
+   * Notes a peer's offer of a missing rumor. Check {@link isFull} first.
+   * @throws RangeError when the peer has too many open offers
+   */
   offered(from: Peer, offer: RumorFrameReader, hops: number, nowMs: number): void {
     const wanted = this.find(offer) ?? this.#add(offer);
     from.wait(wanted);
@@ -53,13 +59,16 @@ export class WantedRumors {
     else this.#askNext(wanted, nowMs);
   }
 
-  /** @param number under which we have it; 0: no peer has it any more */
+  /**
+   * Stops wanting a rumor.
+   * @param number its number in the log; 0 if no peer has it any more
+   */
   end(wanted: Wanted, number: number): void {
     wanted.number = number;
     this.#byId.delete(wanted.key);
   }
 
-  /** That peer cannot deliver: its link is down, or the rumor is gone there. */
+  /** Drops the offer of a peer that cannot deliver: its link is down, or it no longer has the rumor. */
   lost(from: Peer, wanted: Wanted, nowMs: number): void {
     const index = wanted.offers.findIndex((offer) => offer.from === from);
     if (index < 0) return;
@@ -69,12 +78,15 @@ export class WantedRumors {
     else if (wanted.next === 0) this.#askNext(wanted, nowMs);
   }
 
-  /** We do not hear that peer any more. */
+  /** Drops all offers of a peer, because the subscription to it ended. */
   left(from: Peer, nowMs: number): void {
     for (const wanted of this.#byId.values()) this.lost(from, wanted, nowMs);
   }
 
-  /** Asks further peers if the first ones keep us waiting. @returns when to look again, ms */
+  /**
+   * Asks further peers for rumors whose Want timed out.
+   * @returns the time of the next timeout, in ms since 1970
+   */
   retryOverdue(nowMs: number): number {
     if (nowMs < this.#dueMs) return this.#dueMs;
     this.#dueMs = Infinity;

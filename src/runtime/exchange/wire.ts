@@ -1,31 +1,31 @@
 /**
- * Frames between two nodes: any number of records, one behind the other. Pure. The journal holds rumors in the same
- * form.
+ * The wire format of rumors (docs/protocol/topics.md): a frame is a sequence of records. The journal stores rumors in
+ * the same layout.
  *
  *     0  u8   kind
- *     1  u8   hops: how much further the receiver may pass the rumor on
+ *     1  u8   hops: how much further the receiver may forward the rumor
  *     2  u16  0
  *     4  u32  bytes of the body; the count of an Ack or a Lost, which end here
  *     8  16 B the first half of the rumor's id
  *    24  body: a byte with the length of the mark, the mark, the payload. Only a Rumor has one
  *
- * Records of other kinds are for later versions. Of them we only know that as many bytes as they say follow the length.
+ * Records of other kinds are extensions: `length` bytes follow the length field, and a reader may skip them.
  *
- * Numbers are little-endian. Every Rumor and Offer takes the next place on its subscription.
+ * Numbers are little-endian. Every Rumor and Offer takes the next sequence number of its subscription. Sans-I/O.
  */
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 
-/** A rumor. Without a body: the sender no longer has it. */
+/** Record kind: a rumor. Without a body, it says that the sender no longer has the rumor. */
 export const RUMOR = 1;
-/** The sender has this rumor. If the receiver has it too, its reach may grow. */
+/** Record kind: the sender has this rumor. If the receiver has it too, its reach may grow. */
 export const OFFER = 2;
-/** The count of rumors that the receiver missed and the sender no longer has. */
+/** Record kind: the count of rumors that the receiver missed and the sender no longer has. */
 export const LOST = 3;
-/** Asks for a rumor that was offered. */
+/** Record kind: requests a rumor that was offered. */
 export const WANT = 4;
-/** The count of places that the subscriber is done with: their rumors are on its disk. */
+/** Record kind: a cumulative count of the Rumors and Offers whose rumors are on the subscriber's disk. */
 export const ACK = 5;
-/** This many places are acknowledged at once. Fewer wait for another frame to the peer, or for a second. */
+/** An Ack leaves as soon as it covers this many records. Otherwise it piggybacks, or leaves after `ACK_DELAY_MS`. */
 export const ACK_AT = 256;
 export const ACK_DELAY_MS = 1_000;
 
@@ -36,21 +36,21 @@ export const ID_AT = 8;
 export const HEAD_BYTES = 24;
 const COUNT_BYTES = 8;
 
-/** The transport cuts messages of more than 32 KiB, and the receiver has to join them again. */
+/** The usual bound on a frame. The transport fragments messages above 32 KiB, and reassembly costs the receiver. */
 const FRAME_BYTES = 32_000;
 const NOTHING = new Uint8Array(0);
 
-/** Reads a frame in place. One reader serves all frames, since each is read to its end before the next. */
+/** A zero-copy cursor over the records of a frame. It can be reused once a frame has been read to its end. */
 export class RumorFrameReader {
   bytes: Uint8Array = NOTHING;
   view: DataView = new DataView(NOTHING.buffer);
   kind = 0;
   hops = 0;
-  /** Bytes of the body; or the count. */
+  /** The size of the current record's body in bytes, or the count of an Ack or a Lost. */
   length = 0;
-  /** Where the record begins. */
+  /** The offset of the current record in the frame. */
   at = 0;
-  /** Where it ends. */
+  /** The offset just past the current record. */
   end = 0;
 
   open(frame: Uint8Array): void {
@@ -59,7 +59,11 @@ export class RumorFrameReader {
     this.end = 0;
   }
 
-  /** Moves to the next record of a known kind. @returns `false` at the end @throws RangeError for a malformed frame */
+  /**
+   * Advances to the next record whose kind is at most `lastKind`.
+   * @returns `false` at the end of the frame
+   * @throws RangeError for a malformed frame
+   */
   next(lastKind: number = ACK): boolean {
     do if (!this.#next()) return false;
     while (this.kind > lastKind);
@@ -87,7 +91,7 @@ export class RumorFrameReader {
     return this.at + HEAD_BYTES;
   }
 
-  /** A copy of the id. */
+  /** A copy of the rumor id in the current record. */
   get id(): Uint8Array {
     return this.bytes.slice(this.idAt, this.idAt + HALF_ID_BYTES);
   }
@@ -98,7 +102,7 @@ function bytesOf(kind: number, length: number): number {
   return kind === ACK || kind === LOST ? COUNT_BYTES : HEAD_BYTES + (kind === RUMOR ? length : 0);
 }
 
-/** Builds a frame. One writer serves all links, since each frame is sent before the next begins. */
+/** Builds frames in one reused buffer, so each frame must be sent before the next begins. */
 export class RumorFrameWriter {
   #bytes = new Uint8Array(FRAME_BYTES);
   #view = new DataView(this.#bytes.buffer);
@@ -108,12 +112,15 @@ export class RumorFrameWriter {
     return this.#end === 0;
   }
 
-  /** An empty frame has room for anything. */
+  /** Whether a record of this size fits the frame. An empty frame takes a record of any size. */
   hasRoom(bytes: number): boolean {
     return this.isEmpty || this.#end + bytes <= FRAME_BYTES;
   }
 
-  /** @param record in the layout of the journal */
+  /**
+   * Appends a Rumor.
+   * @param record as the journal stores it; the first four bytes are replaced
+   */
   rumor(record: Uint8Array, hops: number): void {
     if (this.#end + record.length > this.#bytes.length) this.#grow(record.length);
     const at = this.#end;
@@ -122,7 +129,7 @@ export class RumorFrameWriter {
     this.#end = at + record.length;
   }
 
-  /** An Offer, a Want, or a Rumor that is gone. */
+  /** Appends a record without a body: an Offer, a Want, or a Rumor that is gone. */
   head(kind: number, hops: number, length: number, id: Uint8Array, idAt = 0): void {
     const at = this.#end;
     this.#view.setUint32(at, kind | (hops << 8), true);
@@ -131,21 +138,21 @@ export class RumorFrameWriter {
     this.#end = at + HEAD_BYTES;
   }
 
-  /** An Ack or a Lost. */
+  /** Appends an Ack or a Lost. */
   count(kind: number, count: number): void {
     this.#view.setUint32(this.#end, kind, true);
     this.#view.setUint32(this.#end + LENGTH_AT, count, true);
     this.#end += COUNT_BYTES;
   }
 
-  /** A record of a kind above {@link ACK}. Its body must fit the frame. */
+  /** Appends a record of a kind above {@link ACK}. Its body must fit the frame. */
   other(kind: number, body: Uint8Array): void {
     this.count(kind, body.length);
     this.#bytes.set(body, this.#end);
     this.#end += body.length;
   }
 
-  /** Ends the frame. The next record overwrites it. */
+  /** Returns the finished frame as a view, which the next record overwrites. */
   take(): Uint8Array {
     const frame = this.#bytes.subarray(0, this.#end);
     this.#end = 0;
@@ -160,7 +167,10 @@ export class RumorFrameWriter {
   }
 }
 
-/** A rumor as the journal and frames have it. @param id at least its first 16 bytes */
+/**
+ * Encodes a Rumor record for a frame or the journal.
+ * @param id at least the first 16 bytes of the rumor id
+ */
 export function recordOf(id: Uint8Array, body: Uint8Array): Uint8Array {
   const record = new Uint8Array(HEAD_BYTES + body.length);
   new DataView(record.buffer).setUint32(LENGTH_AT, body.length, true);
@@ -170,7 +180,7 @@ export function recordOf(id: Uint8Array, body: Uint8Array): Uint8Array {
   return record;
 }
 
-/** An id as a key for maps. */
+/** Turns the 16 id bytes at `idAt` into a string, for use as a Map key. */
 export function keyOf(bytes: Uint8Array, idAt: number): string {
   let key = '';
   for (let i = idAt; i < idAt + HALF_ID_BYTES; i += 1) key += String.fromCharCode(bytes[i]!);

@@ -1,4 +1,4 @@
-/** What a host needs of its node. Types only. */
+/** The interfaces through which the host uses its node. Types only. */
 import type { Report, Trust } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { HearsayError } from '../../base/errors.ts';
@@ -7,13 +7,13 @@ import type { NodeLimits } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';
 import type { Store } from '../../store/store.ts';
 
-/** Our user's pals, and those who added our user. */
+/** Read access to the friend graph: the peers that the user added, and those that added the user. */
 export interface PalsLookup {
-  /** Whether our user added this peer. Only those get what they missed. */
+  /** Whether the user added this peer. Only such peers are sent the rumors that they missed while offline. */
   isPal(peer: PeerId): boolean;
-  /** Whether our user added this peer, or it added our user. */
+  /** Whether the user added this peer, or the peer added the user. */
   isNear(peer: PeerId): boolean;
-  /** All of those, and perhaps others. */
+  /** Contains every peer for which {@link isNear} holds, and perhaps others. */
   readonly known: ReadonlyMap<PeerId, unknown>;
 }
 
@@ -28,27 +28,29 @@ export interface HostPort {
   sign(agent: string, message: Uint8Array): Uint8Array;
   isAdmin(peer: PeerId): boolean;
   pals(): PalsLookup;
-  /** Without it, nobody is blocked or labelled. */
+  /** The user's blocks and labels. Without it, no peer is blocked or labelled. */
   readonly trust?: Trust;
-  /** `count` rumors that we owed a pal are gone. */
+  /** `count` rumors that were pending for a pal were evicted. */
   lost(peer: PeerId, count: number): void;
-  /** Reports to the agent's app. */
+  /** Passes a report to the agent's app, the handle that the user holds. */
   report(agent: string, report: Report): void;
-  /** The agent's app, which knows whether somebody looks at its rumors. Without one, somebody does. */
+  /** The agent's app. `isFollowed` says whether anybody reads its rumor streams, and counts as true without an app. */
   app?(agent: string): { readonly isFollowed: boolean; changed(): void } | undefined;
   /** An agent could not restart after a failure of the disk, and runs no more. It can be run again. */
   stopped?(agent: string, error: HearsayError): void;
 }
 
-/** Calls `acked` first, then `fact` for each fact, and `kicked` at most once, at the end. */
+/**
+ * A subscriber within this process. `acked` is called first, then `fact` for each fact, and last `kicked` at most once.
+ */
 export interface LocalWatcher {
   acked(refused?: string, error?: Error): void;
   fact(mark: string, data: unknown): void;
   kicked(reason: string): void;
 }
 
-/** Something that our agents can watch like an agent. The node itself answers, at once. */
+/** A service of the node that agents can watch as if it were an agent. It answers synchronously. */
 export interface LocalSource {
-  /** @returns ends the subscription */
+  /** @returns a function that ends the subscription */
   watch(path: string, watcher: LocalWatcher): () => void;
 }

@@ -1,5 +1,6 @@
 /**
- * Runs all agents of a node, and connects them with each other, with the app and with peers.
+ * The agent runtime, modelled on Urbit's Gall: runs all agents and broadcasts of a node, and routes pokes, watches and
+ * facts between them, the app and peers. See docs/agents.md.
  */
 import type { Agent, Sign } from '../../base/agent.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
@@ -27,7 +28,7 @@ import { Subscriber } from './subscriptions/subscriber.ts';
 import type { Watch, WatchName } from './subscriptions/watches.ts';
 import { TurnScheduler } from './turn-scheduler.ts';
 
-/** Only agents that gossip need the exchange. */
+/** The exchange loads on demand, because only agents that gossip need it. */
 const loadRumors = /* @__PURE__ */ lazily(() => import('./rumors/agent-rumors.ts'));
 
 export class Host {
@@ -35,13 +36,13 @@ export class Host {
   readonly #maxWireBytes: number;
   readonly #running = new Map<string, HostedAgent>();
   readonly #byTopic = new Map<string, HostedAgent>();
-  /** Agents whose state is being read, unless they were stopped meanwhile. */
+  /** A token for each agent or broadcast whose state is being loaded. Removing the token cancels the start. */
   readonly #starting = new Map<string, object>();
   readonly #turns: TurnScheduler;
   #isDroppingRumors = false;
   #peers!: RemoteAgents;
   #agentHost!: AgentHost;
-  /** By name. No agent can have it. */
+  /** The node's own services, by name. No agent may take one of these names. */
   #sources: ReadonlyMap<string, LocalSource> = new Map();
   readonly #broadcasts: OpenBroadcasts;
 
@@ -56,7 +57,7 @@ export class Host {
     };
   }
 
-  /** Call this before anything runs. The host and the peers need each other, so one has to come later. */
+  /** Call this before anything runs. The host and the network depend on each other, so the constructor cannot do it. */
   connect(
     peers: RemoteAgents,
     sources: ReadonlyMap<string, LocalSource> = new Map(),
@@ -74,7 +75,7 @@ export class Host {
       scheduleTurn: (agent) => this.#turns.schedule(agent),
       perform: (from, effect, answering) => this.#perform(from, effect, answering),
       gaveUp: (agent, error) => {
-        // An agent of this name may run again meanwhile.
+        // Another agent of this name may have started meanwhile.
         if (this.#running.get(agent.name) !== agent) return;
         this.stop(agent.name);
         this.#port.stopped?.(agent.name, error);
@@ -132,8 +133,8 @@ export class Host {
   }
 
   /**
-   * Opens a topic, without an agent.
-   * @param begin gets what is saved under its name, and returns who hears of everything
+   * Opens a broadcast, which has no agent.
+   * @param begin receives the values saved under the name, and returns the owner's callbacks
    */
   async openBroadcast(
     name: string,
@@ -144,7 +145,7 @@ export class Host {
     return this.#broadcasts.open(name, begin, () => this.#starting.get(name) === start && this.#starting.delete(name));
   }
 
-  /** The oldest part of the journal goes once every agent has taken out what is still needed. */
+  /** Truncates the journal before `position`, once every agent has copied forward the rumors that are still needed. */
   #makeRoomForRumors(position: number): void {
     if (this.#isDroppingRumors) return;
     const isSaved = [...this.#running.values()].map(({ rumors }) => rumors?.saveBefore(position) ?? true);
@@ -153,7 +154,7 @@ export class Host {
     const over = (): void => void (this.#isDroppingRumors = false);
     this.#port.store.dropRumors(position).then((isDropped) => {
       over();
-      // Perhaps more came meanwhile.
+      // The journal may have grown again meanwhile, and each turn ends by checking its size.
       if (isDropped) this.#turns.atEnd(() => undefined);
     }, over);
   }
@@ -169,7 +170,7 @@ export class Host {
     running.stop();
   }
 
-  /** Agents that are not up yet never start. */
+  /** Cancels the start of all agents and broadcasts that are still loading. */
   cancelStarts(): void {
     this.#starting.clear();
   }
@@ -179,7 +180,7 @@ export class Host {
   }
 
   /**
-   * Pokes an agent from our own process. Resolves once the event is committed.
+   * Pokes an agent from within this process. Resolves once the event is committed.
    * @throws HearsayError `HEARSAY_REFUSED`, or the error from the handler
    */
   poke(name: string, mark: string, data: unknown): Promise<void> {
@@ -190,12 +191,12 @@ export class Host {
     });
   }
 
-  /** All topics that are open, by their names on the wire. */
+  /** The wire names of all running agents and open broadcasts. */
   get topics(): Iterable<string> {
     return [...this.#byTopic.keys(), ...this.#broadcasts.wireNames];
   }
 
-  /** `undefined` if it is not open, or has an agent. */
+  /** The open broadcast of this name; `undefined` if there is none. */
   broadcast(name: string): Broadcast | undefined {
     return this.#broadcasts.at(topicOf(this.#port.networkId, name));
   }
@@ -204,7 +205,7 @@ export class Host {
     return this.#running.get(name)?.runner.peek(path);
   }
 
-  /** `undefined` if no agent of that name runs, or it does not gossip. */
+  /** An agent's rumors; `undefined` if no agent of that name runs, or it does not gossip. */
   rumors(name: string): AgentRumors | undefined {
     return this.#running.get(name)?.rumors;
   }
@@ -213,7 +214,10 @@ export class Host {
     return this.#running.get(name)?.listeners;
   }
 
-  /** Subscribes from our own process. @returns ends the subscription */
+  /**
+   * Subscribes from within this process.
+   * @returns a function that ends the subscription
+   */
   watch(name: string, path: string, on: LocalWatcher): () => void {
     const source = this.#sources.get(name);
     if (source !== undefined) return source.watch(path, on);
@@ -225,12 +229,12 @@ export class Host {
     return () => subscriber.end();
   }
 
-  /** A peer subscribes. */
+  /** Routes a peer's watch to the broadcast or the agent with this wire name. */
   watched(topic: string | undefined, subscriber: Subscriber, answer: (refused?: string) => void): void {
     const open = this.#broadcasts.at(topic);
     if (open !== undefined) return open.watched(subscriber, answer);
     const running = this.#byTopic.get(topic ?? '');
-    // The same answer in both cases, so that strangers do not learn which agents run.
+    // A missing agent and a closed path get the same answer, so that strangers do not learn which agents run.
     if (running === undefined || !isOpenPath(running.open, subscriber.path)) return answer('forbidden');
     this.#enqueueWatch(running, subscriber, (refused) => {
       answer(this.#reasonFor(subscriber.peer, running, refused));
@@ -240,7 +244,7 @@ export class Host {
     });
   }
 
-  /** A peer pokes. */
+  /** Routes a peer's poke to the broadcast or the agent with this wire name. */
   poked(
     topic: string | undefined,
     src: PeerId,
@@ -268,13 +272,13 @@ export class Host {
     return refusalFor(this.#port.pals().isPal(peer), runner.name, refused);
   }
 
-  /** A peer became a pal in one direction, or is it no longer. */
+  /** Tells all agents and broadcasts that a peer became or ceased to be a pal, in either direction. */
   palChanged(peer: PeerId): void {
     for (const { rumors } of this.#running.values()) rumors?.setPal(peer, this.#port.pals().isPal(peer));
     this.#broadcasts.palChanged(peer);
   }
 
-  /** Each agent that gossips reviews its peers, before it handles any later event. */
+  /** Makes each gossiping agent review its peers after a change of blocks or labels, before any subsequent event. */
   trustChanged(): void {
     for (const running of this.#running.values())
       if (running.rumors !== undefined)
@@ -282,8 +286,7 @@ export class Host {
   }
 
   /**
-   * Calls back once every event and rumor that waits now, in any agent, is done and committed, and what follows from it
-   * has left.
+   * Calls back once all events and rumors that are queued now, in any agent, are committed and their effects are sent.
    */
   barrier(done: () => void): void {
     let open = 1;
@@ -311,12 +314,12 @@ export class Host {
   after(name: string, done: () => void): void {
     const running = this.#running.get(name);
     if (running === undefined) done();
-    // Rumors may still wait for their turn.
+    // An agent that gossips may have rumors waiting even while its runner is idle.
     else if (running.rumors === undefined && running.runner.isIdle) this.#turns.atEnd(done);
     else running.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: done });
   }
 
-  /** Runs `read` while the agent handles no event, and has all earlier ones on disk. */
+  /** Runs `read` while the agent is suspended, and all its earlier events are on disk. */
   hold<T>(name: string, read: () => Promise<T>): Promise<T> {
     return this.#running.get(name)?.runner.hold(read) ?? read();
   }
@@ -394,7 +397,7 @@ export class Host {
     });
   }
 
-  /** Watches an agent on another node. If it watches rumors, the exchange learns from whom it hears. */
+  /** Watches an agent on another node. A watch of rumors also registers the subscription with the exchange. */
   #watchPeer(
     from: HostedAgent,
     name: WatchName,

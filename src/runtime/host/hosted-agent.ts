@@ -1,4 +1,4 @@
-/** One agent, and all that belongs to it: its rumors, what it watches, and who watches it. */
+/** Assembles one running agent: its runner, its rumors, its outgoing watches and its subscribers. */
 import type { Agent, AgentEvent } from '../../base/agent.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import type { SavedAgent } from '../../store/store.ts';
@@ -18,25 +18,28 @@ import type { Subscriber } from './subscriptions/subscriber.ts';
 import { Watches } from './subscriptions/watches.ts';
 import type { TurnTaker } from './turn-scheduler.ts';
 
-/** What an agent needs of its host. */
+/** An agent's callbacks into the host. */
 export interface AgentHost {
   readonly peers: RemoteAgents;
   readonly overlays: OverlayMembership;
-  /** The agent has something to do. */
+  /** Requests a turn for the agent. */
   scheduleTurn(agent: HostedAgent): void;
-  /** @param answering gets the facts without a path */
+  /**
+   * Sends an effect of a committed event.
+   * @param answering receives the facts that have no path
+   */
   perform(from: HostedAgent, effect: OutgoingEffect, answering: Subscriber | undefined): void;
-  /** The agent cannot restart. */
+  /** The agent cannot restart after a failed commit, so the host must stop it. */
   gaveUp(agent: HostedAgent, error: HearsayError): void;
 }
 
 export class HostedAgent implements TurnTaker {
   readonly name: string;
-  /** Its name on the wire. */
+  /** The agent's hashed name on the wire. */
   readonly topic: string;
   readonly open: Access;
   readonly runner: AgentRunner;
-  /** Of an agent that gossips. */
+  /** `undefined` unless the agent gossips. */
   readonly rumors: AgentRumors | undefined;
   readonly subscriptions: Subscriptions = new Subscriptions();
   readonly watches: Watches = new Watches();
@@ -122,7 +125,7 @@ export class HostedAgent implements TurnTaker {
     });
   }
 
-  /** Timers that were due before this process began fire one by one, after the rumors from then. */
+  /** Fires the timers that were overdue at the start one by one, after the rumors from before the restart. */
   async replayTimers(wires: readonly string[]): Promise<void> {
     const { name, runner, rumors } = this;
     if (rumors !== undefined) await new Promise<void>((resolve) => rumors.barrier(resolve));
@@ -143,7 +146,7 @@ export class HostedAgent implements TurnTaker {
     this.#node.report(this.name, { type: 'event', event });
   }
 
-  /** Its watches end, and its subscribers are kicked. */
+  /** Stops the agent, ends its watches, and kicks its subscribers. */
   stop(): void {
     this.#crashLoopGuard.stop();
     this.runner.stop();
@@ -156,7 +159,7 @@ export class HostedAgent implements TurnTaker {
     this.subscriptions.kickAll(reason);
   }
 
-  /** The disk has lost everything. */
+  /** Saves the agent's state again after the store has lost its contents. */
   emptied(): void {
     this.runner.saveAll();
     this.rumors?.emptied();

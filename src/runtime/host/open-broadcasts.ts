@@ -1,4 +1,4 @@
-/** The topics that are open without an agent, each with what is saved under its name. */
+/** The registry of a node's open broadcasts, each with the durable values that are saved under its name. */
 import { Buffer } from '#platform';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -12,24 +12,30 @@ import type { TurnScheduler } from './turn-scheduler.ts';
 
 const load = /* @__PURE__ */ lazily(() => import('../broadcast/broadcast-chunk.ts'));
 
-/** The overlays of topics. */
+/** The host's interface to the HyParView overlays, which choose each topic's neighbours. */
 export interface OverlayMembership {
   /** Loads the code that {@link join} needs. */
   load?(): Promise<void>;
-  /** @returns leaves it */
+  /**
+   * Joins a topic's overlay.
+   * @returns a function that leaves it
+   */
   join(name: string, role: 'member', changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
-  /** A peer with a link seems to be in the topic. @param topic its name on the wire */
+  /**
+   * Hints that a connected peer is in the topic.
+   * @param topic the topic's wire name
+   */
   memberAt?(topic: string, peer: PeerId): void;
-  /** That neighbour is to give its place to another one. */
+  /** Drops this neighbour, so that another peer can take its slot. */
   dismiss(name: string, peer: PeerId): void;
-  /** The first of these neighbours that takes a place from others is to give it away. */
+  /** Drops the first of these neighbours that occupies a slot which another peer could use. */
   replaceOne(name: string, peers: readonly PeerId[]): void;
 }
 
 export class OpenBroadcasts {
   readonly #port: HostPort;
   readonly #turns: TurnScheduler;
-  /** By their names on the wire. */
+  /** The open broadcasts, by wire name. */
   readonly #open = new Map<string, { readonly broadcast: Broadcast; readonly values: DurableValues }>();
   #peers!: RemoteAgents;
   #overlays!: OverlayMembership;
@@ -44,7 +50,7 @@ export class OpenBroadcasts {
     this.#overlays = overlays;
   }
 
-  /** @param isWanted asked once everything is read: the topic may have been stopped meanwhile */
+  /** @param isWanted called once loading is done, because the broadcast may have been stopped meanwhile */
   async open(
     name: string,
     begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,
@@ -102,7 +108,6 @@ export class OpenBroadcasts {
     return [...this.#open.values()].map(({ broadcast }) => broadcast.name);
   }
 
-  /** @param place the name on the wire */
   at(wireName: string | undefined): Broadcast | undefined {
     return wireName === undefined ? undefined : this.#open.get(wireName)?.broadcast;
   }
@@ -118,13 +123,13 @@ export class OpenBroadcasts {
     return [...this.#open.values()].map(({ values }) => values);
   }
 
-  /** A peer became a pal in one direction, or is it no longer. */
+  /** Tells all broadcasts that a peer became or ceased to be a pal, in either direction. */
   palChanged(peer: PeerId): void {
     for (const { broadcast } of this.#open.values()) broadcast.review(peer);
   }
 }
 
-/** The name of an agent's topic on the wire, in hex. It is hashed, so that strangers do not learn which agents run. */
+/** The wire name of an agent or a broadcast, in hex. It is hashed, so that strangers do not learn which agents run. */
 export function topicOf(networkId: string, name: string): string {
   return primitives().sha256Hex(Buffer.from(`hearsay/1 topic\0${networkId}\0${name}`, 'utf8'));
 }

@@ -1,17 +1,17 @@
 /**
- * Turns of the event loop. In each, agents handle their events, then everything that they changed is written at once,
- * then rumors leave. Shell.
+ * Schedules the work of all agents in event-loop turns, with one group commit each. In a turn the agents handle their
+ * events, then all their changes are written together, and then rumors are sent. I/O adapter.
  */
 import type { Store } from '../../store/store.ts';
 import { takeTurn } from '../../base/util/turn-end.ts';
 
-/** An agent in its turn, or a topic, which only sends. */
+/** A participant in a turn: an agent, or a broadcast, which only sends. */
 export interface TurnTaker {
-  /** Handles events. */
+  /** Phase 1: handles queued events. */
   work?(): void;
-  /** Gives the store what is new. */
+  /** Phase 2: appends changes to the store. */
   write?(): void;
-  /** Sends everything that is on disk now. */
+  /** Phase 3: sends the messages that are now on disk. */
   serve(): void;
 }
 
@@ -22,19 +22,19 @@ export class TurnScheduler {
   #atEnd: (() => void)[] = [];
   #isScheduled = false;
 
-  /** @param makeRoom called after each turn while the logs of rumors are too long, with {@link Store.rumorsToDrop} */
+  /** @param makeRoom called with {@link Store.rumorsToDrop} after each turn in which the journal needs truncating */
   constructor(store: Pick<Store, 'commit' | 'rumorsToDrop'>, makeRoom: (position: number) => void) {
     this.#store = store;
     this.#makeRoom = makeRoom;
   }
 
-  /** That agent has something to do, at the latest once everybody had their turn. */
+  /** Adds an agent or a broadcast to the next turn. */
   schedule(agent: TurnTaker): void {
     this.#due.add(agent);
     this.#schedule();
   }
 
-  /** Calls back once the rumors of a turn have left: of this one, or of the next. */
+  /** Calls back at the end of this turn or the next, after its rumors have been sent. */
   atEnd(done: () => void): void {
     this.#atEnd.push(done);
     this.#schedule();

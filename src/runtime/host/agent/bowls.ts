@@ -1,5 +1,6 @@
 /**
- * Makes the context (`Bowl`) of each event. Plain objects, since wrappers copy them.
+ * Creates the `Bowl`, the context that a handler receives with each event. Bowls are plain objects, because wrappers
+ * copy them with a spread.
  */
 import type { Bowl, Effect, Seen, Trust } from '../../../base/agent.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
@@ -13,7 +14,7 @@ export interface BowlsPort extends AgentStatePort {
   isAdmin(peer: PeerId): boolean;
   seen(id: RumorId): Seen | undefined;
   tellers(id: RumorId): readonly PeerId[];
-  /** See `Bowl.isFollowed`. */
+  /** Whether anybody reads the app's rumor streams: `Bowl.isFollowed`. */
   isFollowed(): boolean;
 }
 
@@ -21,12 +22,12 @@ export class Bowls {
   readonly #agent: string;
   readonly #port: BowlsPort;
   readonly #check: (effects: readonly Effect[], handler: string) => readonly Effect[];
-  /** By handler, so that all contexts share these functions. */
+  /** The `check` function of each handler, cached so that bowls share it. */
   readonly #checks: Map<string, Bowl['check']> = new Map();
   readonly #seen: Bowl['seen'];
   readonly #tellers: Bowl['tellers'];
   readonly #sign: Bowl['sign'];
-  /** One frame can hold hundreds of rumors, so those of a turn share a context. */
+  /** The bowl for `readRumor`. A frame can hold hundreds of rumors, so all rumors of a turn share one bowl. */
   #reading: Bowl | undefined;
 
   constructor(
@@ -68,7 +69,7 @@ export class Bowls {
     return (this.#reading = this.of(this.#port.our, 'readRumor', saved, run));
   }
 
-  /** The rumors of this turn are read. The next ones get a new context. */
+  /** Drops the shared bowl of `readRumor`, so that the next turn gets a fresh one. */
   endReading(): void {
     this.#reading = undefined;
   }

@@ -1,6 +1,4 @@
-/**
- * Errors about agents.
- */
+/** Constructors of the errors that running an agent can cause. */
 import { HearsayError } from '../../../base/errors.ts';
 
 /** Wraps anything that a handler threw. A `HearsayError` stays as it is. */

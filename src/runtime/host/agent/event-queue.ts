@@ -1,6 +1,6 @@
 /**
- * The events that wait for one agent. `limits.maxQueuedEvents` and `limits.maxQueuedBytes` bound those that may be
- * refused.
+ * The FIFO queue of one agent's events. `limits.maxQueuedEvents` and `limits.maxQueuedBytes` bound the events that may
+ * be refused (see `isRefusable`).
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
@@ -23,7 +23,7 @@ export class EventQueue {
     return this.#events.length;
   }
 
-  /** Whether there is room for this event. Counts those that it refuses. */
+  /** Whether there is room for this event. Refusals are counted for {@link takeRefused}. */
   admits(event: AgentInput): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#limits;
     if ((this.#events.length < maxQueuedEvents && this.#bytes < maxQueuedBytes) || !isRefusable(event, this.#our))
@@ -32,7 +32,7 @@ export class EventQueue {
     return false;
   }
 
-  /** Ask {@link admits} first. */
+  /** Appends without checking the bounds, so call {@link admits} first. */
   push(event: AgentInput): void {
     this.#bytes += bytesOf(event);
     this.#events.push(event);
@@ -49,7 +49,7 @@ export class EventQueue {
     return event;
   }
 
-  /** How many events it refused since the last call. */
+  /** Returns the number of events refused since the last call. */
   takeRefused(): number {
     const refused = this.#refused;
     this.#refused = 0;

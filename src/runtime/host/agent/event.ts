@@ -16,7 +16,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
   | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number }
   | { readonly handler: 'onWatch'; readonly path: string; readonly subscriber: Subscriber }
   | { readonly handler: 'onLeave'; readonly path: string; readonly subscriber: Subscriber }
-  /** `watch`: the subscription it belongs to. */
+  /** `watch` is the subscription that produced the sign. */
   | {
       readonly handler: 'onAgent';
       readonly wire: string;
@@ -25,8 +25,9 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly watch?: Watch;
     }
   /**
-   * `from`: if it is known. `run`: the agent's, when the rumor came. `done` is called once the agent has dealt with it,
-   * before the commit. With `isStuck`, it is an object whose log has no room for the call.
+   * `from` is the sender, if it is known. `run` is the agent's run when the rumor was queued. `done` is called once the
+   * agent has handled the rumor, before the commit; `isStuck` means that a wrapped object's log has no room for the
+   * call.
    */
   | {
       readonly handler: 'onRumor';
@@ -45,7 +46,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly emission: Emission;
       readonly subscriber: Subscriber | undefined;
     }
-  /** Calls no handler. Its answer says that all events before it are done. With `holds`, later ones wait. */
+  /** Calls no handler. Its `answer` signals that all earlier events are done. With `holds`, subsequent events wait. */
   | { readonly handler: 'barrier'; readonly holds?: true }
 );
 
@@ -85,25 +86,25 @@ export function callHandler(agent: Agent, event: AgentInput, bowl: Bowl): Effect
 }
 
 /**
- * Whether a full queue may refuse the event. Answers to our own requests are bounded by those requests, and watches by
- * `limits.maxWatchesPerPeer`.
+ * Whether a full queue may refuse the event. Replies to the agent's own requests are bounded by those requests, and
+ * watches by `limits.maxWatchesPerPeer`.
  */
 export function isRefusable(event: AgentInput, our: PeerId): boolean {
   if (event.handler === 'onAgent') return event.sign.type === 'fact' && event.src !== our;
   return event.handler === 'onPoke' || event.handler === 'emission';
 }
 
-/** Its share of `limits.maxQueuedBytes`. */
+/** The bytes that an event counts against `limits.maxQueuedBytes`. */
 export function bytesOf(event: AgentInput): number {
   return event.handler === 'onAgent' || event.handler === 'onPoke' ? event.bytes : 0;
 }
 
 export function handlerOf(event: AgentInput): string {
-  // Inside a wrapper, rumors come to `onAgent`.
+  // Errors name `onAgent`, because that is where a wrapped agent receives rumors.
   return event.handler === 'emission' ? event.of : event.handler === 'onRumor' ? 'onAgent' : event.handler;
 }
 
-/** The subscriber that gets the event's facts without a path. */
+/** The subscriber that receives those facts of the event which have no path. */
 export function subscriberOf(event: AgentInput): Subscriber | undefined {
   return event.handler === 'onWatch' || event.handler === 'emission' ? event.subscriber : undefined;
 }

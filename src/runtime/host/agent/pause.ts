@@ -1,12 +1,13 @@
 /**
- * Keeps an agent from its next event while a promise is pending or the agent restarts. One pause at a time.
+ * Suspends an agent's event queue, with a timeout, while a handler's promise is pending or the agent restarts. At most
+ * one pause is active.
  */
 import type { Clock } from '../../../base/clock.ts';
 
-/** Called for a pause that did not end by itself. */
+/** Callbacks for a pause that does not end normally. `late` is called on timeout. */
 export interface PauseEnd {
   late(): void;
-  /** The agent stopped or restarted. */
+  /** The agent stopped or restarted during the pause. */
   abandoned(why: Error): void;
 }
 
@@ -22,7 +23,7 @@ export class Pause {
     return this.#current !== undefined;
   }
 
-  /** @returns ends the pause and calls `act`; does nothing if it is over already */
+  /** @returns a function that ends the pause and calls `act`, or does nothing if the pause is already over */
   begin(delayMs: number, end: PauseEnd): (act: () => void) => void {
     const over = (act: () => void): void => {
       if (this.#current !== current) return;

@@ -1,6 +1,6 @@
 /**
- * Runs one agent, one event at a time. Shell. Each event is one transaction: its changes are committed together, and
- * its messages leave after that, in the order of the events.
+ * The event loop of one agent, which handles one event at a time like an actor. Each event is a transaction: its
+ * changes are committed atomically, and its messages leave after the commit, in event order. I/O adapter.
  */
 import type {
   Agent,
@@ -30,38 +30,41 @@ import { EventQueue } from './event-queue.ts';
 import { Pause } from './pause.ts';
 import { Streams } from './streams.ts';
 
-/** All calls are synchronous and do not throw. */
+/** The runner's callbacks into the host. All are synchronous, and only `publish` may throw. */
 export interface RunnerPort extends BowlsPort {
-  /** The agent is about to answer this watch. */
+  /** Called just before the agent handles this subscriber's watch. */
   admit(subscriber: Subscriber): void;
-  /** There is something to do: {@link AgentRunner.work} is due soon. */
+  /** Requests a turn, in which {@link AgentRunner.work} is called. */
   scheduleTurn(): void;
   /**
-   * Takes rumors that an event publishes. They leave once the event is on disk.
-   * @throws HearsayError when there is no room
+   * Accepts the rumors that an event publishes. They leave once the event is on disk.
+   * @throws HearsayError when too many rumors wait for the disk
    */
   publish(rumors: readonly PublishEffect[]): void;
-  /** The event that published them was not written. */
+  /** Withdraws published rumors, because the commit of their event failed. */
   withdraw(rumors: readonly PublishEffect[]): void;
-  /** @param answering gets the facts without a path */
+  /**
+   * Sends an effect of a committed event.
+   * @param answering receives the facts that have no path
+   */
   perform(effect: OutgoingEffect, answering: Subscriber | undefined): void;
   report(report: Report): void;
   started(): void;
-  /** An event is over, and on disk. Of the events of one commit, at least one calls this. */
+  /** An event was committed. It is called for at least one event of each commit. */
   changed(): void;
   /** The agent restarts after a failed commit, so its watches and subscriptions end. {@link started} follows. */
   restarted(): void;
-  /** The agent was read from disk again. */
+  /** The agent's state was reloaded from disk. */
   reloaded(state: SavedAgent | undefined): void;
-  /** The agent cannot restart. It has to be stopped. */
+  /** The agent cannot restart, so the host must stop it. */
   gaveUp(error: HearsayError): void;
 }
 
-/** How long an agent handles events before sockets, timers and other agents get their turn (our choice). */
+/** The time slice of an agent, after which sockets, timers and other agents get their turn (our choice). */
 const TURN_MS = 10;
-/** An event counts as at least this long, so that a turn has 256 at most. */
+/** The least time that an event is charged, so that a turn has at most 256 events. */
 const LEAST_EVENT_MS: number = TURN_MS / 256;
-/** How long to wait after a failed commit (our choice). */
+/** The delay before a restart after a failed commit (our choice). */
 const RESTART_DELAY_MS = 1_000;
 
 export class AgentRunner {
@@ -73,14 +76,14 @@ export class AgentRunner {
   readonly #streams: Streams = new Streams();
   readonly #pause: Pause;
   readonly #bowls: Bowls;
-  /** A new object after each start. Events and subscribers of an earlier run no longer count. */
+  /** The identity of the current run, replaced at each restart. Events and subscribers of other runs are ignored. */
   #run: object = {};
   #stopped = false;
-  /** The barrier of a {@link hold} that keeps the next event waiting. */
+  /** The barrier of an active {@link hold}. While it is set, no event is handled. */
   #held: AgentInput | undefined;
-  /** How long events may still be handled in this turn. */
+  /** The remainder of this turn's time slice. */
   #budgetMs = 0;
-  /** When the last event began, or the turn. */
+  /** The time at which the last event, or else the turn, began. */
   #nowMs = 0;
 
   constructor(name: string, agent: Agent, state: SavedAgent | undefined, port: RunnerPort) {
@@ -116,7 +119,7 @@ export class AgentRunner {
     return overdue;
   }
 
-  /** Whether everything so far is done and committed. */
+  /** Whether all events so far are handled and committed. */
   get isIdle(): boolean {
     return this.#queue.length === 0 && !this.#pause.isActive && !this.#state.isWriting;
   }
@@ -136,7 +139,10 @@ export class AgentRunner {
       );
   }
 
-  /** Reads a rumor that just came. @returns why it is none, if it is none */
+  /**
+   * Parses and validates a received rumor with the agent's `readRumor`.
+   * @returns a reason if it is invalid
+   */
   read(rumor: RawRumor): ReadRumor | string {
     try {
       return this.agent.readRumor?.(rumor, this.#bowls.forReading(this.#state.saved, this.#run)) ?? 'not-heard';
@@ -146,20 +152,20 @@ export class AgentRunner {
     }
   }
 
-  /** Hands over a rumor: at once, if the agent has nothing else to do and the turn has room. */
+  /** Queues a rumor, and handles it at once if the agent is idle and its time slice is not used up. */
   deliverRumor(rumor: ReadRumor, reach: number, from: PeerId | undefined, done: (isStuck?: boolean) => void): void {
     const isFree = this.#queue.length === 0;
     this.#queue.push({ handler: 'onRumor', rumor, reach, from, src: from ?? this.#port.our, run: this.#run, done });
     if (!isFree || !this.#next()) this.#port.scheduleTurn();
   }
 
-  /** Calls back after the timer's event. */
+  /** Fires a timer that was overdue at the start, and calls back once its event is committed. */
   replayTimer(wire: string, done: () => void): void {
     this.#state.fire(wire);
     this.enqueue({ handler: 'barrier', src: this.#port.our, answer: () => done() });
   }
 
-  /** Runs `read` between two events: those before it are on disk, and those after it wait. */
+  /** Runs `read` between two events: earlier events are on disk, and subsequent ones wait. */
   async hold<T>(read: () => Promise<T>): Promise<T> {
     let barrier!: AgentInput;
     try {
@@ -177,7 +183,7 @@ export class AgentRunner {
     return this.agent.onPeek?.(path, this.#bowl(this.#port.our, 'onPeek'));
   }
 
-  /** Writes everything again that the agent has saved, since the disk has lost it. */
+  /** Writes the agent's whole state again after the store has lost its contents. Retries until the write succeeds. */
   saveAll(): void {
     if (this.#stopped) return;
     this.#state.saveAll((error) => {
@@ -185,7 +191,7 @@ export class AgentRunner {
     });
   }
 
-  /** Stops for good. No handler is called and nothing is sent any more. */
+  /** Stops the agent for good. Afterwards no handler is called and nothing is sent. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -207,7 +213,7 @@ export class AgentRunner {
     this.#port.scheduleTurn();
   }
 
-  /** Handles queued events, for a while. */
+  /** Handles queued events for one time slice. */
   work(): void {
     this.#bowls.endReading();
     this.#budgetMs = TURN_MS;
@@ -216,12 +222,15 @@ export class AgentRunner {
     if (this.#queue.length > 0 && this.#budgetMs < 0) this.#port.scheduleTurn();
   }
 
-  /** Gives the store what the events of this turn changed. */
+  /** Appends this turn's changes to the store. */
   write(): void {
     this.#state.write();
   }
 
-  /** @returns whether there was an event, and the agent was free and had time for it */
+  /**
+   * Handles one event.
+   * @returns `false` if there is none, the agent is blocked, or its time slice is used up
+   */
   #next(): boolean {
     if (this.#stopped || this.#pause.isActive || this.#state.isFull || this.#held !== undefined) return false;
     if (this.#queue.length === 0) {
@@ -240,8 +249,8 @@ export class AgentRunner {
   }
 
   /**
-   * Whether a queued event still matters. Not if its watch was left, its timer replaced, or its subscriber gone or
-   * never accepted.
+   * Whether a queued event still applies. It is stale if its watch was left, its timer replaced, its subscriber is gone
+   * or was never accepted, or its run is over.
    */
   #isCurrent(event: AgentInput): boolean {
     switch (event.handler) {
@@ -281,7 +290,7 @@ export class AgentRunner {
     this.#follow(event, effects);
   }
 
-  /** Pauses the agent until the promise settles, `limits.handlerTimeoutMs` at most. A later result is dropped. */
+  /** Pauses the agent until the promise settles, for `limits.handlerTimeoutMs` at most. A late result is dropped. */
   #waitFor(event: AgentInput, promise: Promise<Emission>): void {
     const { handlerTimeoutMs } = this.#port.limits;
     const end = this.#pause.begin(handlerTimeoutMs, {
@@ -308,7 +317,7 @@ export class AgentRunner {
     );
   }
 
-  /** Each emission is an event of its own. */
+  /** Subscribes to the Observable that a handler returned. Each emission becomes an event of its own. */
   #follow(event: AgentInput, stream: Stream): void {
     const of = handlerOf(event);
     const subscriber = subscriberOf(event);
@@ -338,7 +347,7 @@ export class AgentRunner {
         typeof emission === 'function' ? emission(this.#bowl(event.src, handler)) : emission,
         handler,
       );
-      // The last step that can fail.
+      // Publishing has side effects, so it must be the last step that can fail.
       if (result.publish.length > 0) this.#port.publish(result.publish);
     } catch (error) {
       return this.#finishFailed(event, error);
@@ -346,11 +355,11 @@ export class AgentRunner {
     this.#finish(event, result);
   }
 
-  /** A failed event is done: its effects are dropped, and the rumor that it delivered is not delivered again. */
+  /** Completes a failed event: its effects are dropped, and a rumor that it delivered is not delivered again. */
   #finishFailed(event: AgentInput, error: unknown): void {
     const failure = agentFailed(this.name, handlerOf(event), error);
     const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
-    // An object needs every call, so one without room must not count as seen.
+    // A wrapped object needs every call, so a call that its log has no room for must not count as seen.
     if (event.handler === 'onRumor' && this.agent.wrapped !== undefined && isFull) event.done(true);
     else this.#finish(event, NOTHING, failure);
     if (event.handler === 'onInit' || event.handler === 'onLoad') return;
@@ -367,7 +376,10 @@ export class AgentRunner {
     this.#state.commit({ event, result, refused, failure, run });
   }
 
-  /** An Observable's poke or watch was accepted when the handler returned it. A subscription can still end. */
+  /**
+   * Handles a refusal that an Observable emits. Its poke or watch was accepted when the handler returned, so only a
+   * subscription can still be ended.
+   */
   #refuseLate({ of, src, subscriber }: Extract<AgentInput, { handler: 'emission' }>, refused: string): void {
     if (subscriber !== undefined) return subscriber.refuseLate(refused);
     const reason = `An Observable of \`${this.name}.${of}\` emitted refuse('${refused}') too late. Return the refusal, or a promise of it.`;
@@ -406,7 +418,7 @@ export class AgentRunner {
     const end = this.#pause.begin(limits.handlerTimeoutMs, { late, abandoned: () => undefined });
     store.readAgent(this.name).then(
       (state) => end(() => this.#load(state)),
-      // The disk may work again later. Damage stays.
+      // An I/O failure may be transient, so retry. Corruption is permanent.
       (error: HearsayError) =>
         end(() => (error.code === 'HEARSAY_STORE_FAILED' ? this.#restart(error) : this.#giveUp(error))),
     );

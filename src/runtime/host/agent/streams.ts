@@ -1,6 +1,4 @@
-/**
- * The open Observables that an agent's handlers returned.
- */
+/** Tracks the subscriptions to the Observables that an agent's handlers returned. */
 import { Subscription } from 'rxjs';
 import type { Emission } from '../../../base/agent.ts';
 import type { Stream } from '../../../base/handler-results.ts';
@@ -18,7 +16,7 @@ export class Streams {
     return this.#ends.size;
   }
 
-  /** Follows it until it ends, its subscriber leaves, or {@link endAll}. */
+  /** Subscribes to the stream until it ends, its subscriber leaves, or {@link endAll} is called. */
   follow(stream: Stream, subscriber: Subscriber | undefined, port: StreamPort): void {
     const subscription = new Subscription();
     const end = (): void => {

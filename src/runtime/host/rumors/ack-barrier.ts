@@ -1,4 +1,4 @@
-/** Waits until connected subscribers have acknowledged the rumors that an agent has now, so that it can stop. */
+/** Waits until the connected subscribers have acknowledged an agent's current rumors, so that the agent can stop. */
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
 import type { Peer } from '../../exchange/peer.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -7,11 +7,11 @@ export class AckBarrier {
   readonly #exchange: Exchange<RelayTerms>;
   readonly #last: number;
   readonly #nudge: (peer: PeerId) => void;
-  /** How much each subscriber had been sent when we last nudged it. */
+  /** Each subscriber's count of sent records when it was last nudged. */
   readonly #nudged = new Map<Peer, number>();
   readonly done: () => void;
 
-  /** @param nudge makes the peer acknowledge at once. Otherwise it takes up to a second */
+  /** @param nudge makes the peer acknowledge at once. A delayed Ack takes up to a second */
   constructor(exchange: Exchange<RelayTerms>, nudge: (peer: PeerId) => void, done: () => void) {
     this.#exchange = exchange;
     this.#last = exchange.last;
@@ -19,12 +19,15 @@ export class AckBarrier {
     this.done = done;
   }
 
-  /** How many rumors each subscriber has yet to acknowledge. */
+  /** The count of unacknowledged rumors for each subscriber. */
   get left(): ReadonlyMap<PeerId, number> {
     return new Map([...this.#exchange.unacknowledged(this.#last)].map(([{ id }, count]) => [id as PeerId, count]));
   }
 
-  /** Call this after each turn. @returns whether everything is acknowledged */
+  /**
+   * Nudges the subscribers that are behind. Call it after each turn.
+   * @returns whether all rumors are acknowledged
+   */
   advance(): boolean {
     const waiting = [...this.#exchange.unacknowledged(this.#last).keys()];
     for (const peer of waiting) {

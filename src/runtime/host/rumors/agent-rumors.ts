@@ -1,8 +1,9 @@
 /**
- * The rumors of one agent: binds its exchange to the store, to the links and to the agent's events. Shell.
+ * Connects the exchange of one agent to the store, the links and the agent's event queue.
  *
- * A rumor's way through a node: {@link AgentRumors.receive} reads a frame. In the same turn {@link AgentRumors.write}
- * puts what is new on disk, and {@link AgentRumors.serve} passes it on, then hands it to the agent.
+ * The path of a rumor through a node: {@link AgentRumors.receive} processes a frame. In the same turn
+ * {@link AgentRumors.write} puts the new rumors on disk, and {@link AgentRumors.serve} forwards them and then hands
+ * them to the agent. I/O adapter.
  */
 import type { Effect, PublishEffect, ReadRumor, Report, Seen } from '../../../base/agent.ts';
 import { Alarm } from '../../../base/util/alarm.ts';
@@ -32,13 +33,13 @@ type PublishedReport = Extract<Report, { type: 'published' }>;
 const MAX_RUMORS = 16_384;
 /** With backpressure, the rumors that may wait for the agent. The rest of the log holds the windows of seven peers. */
 const MAX_UNHANDED: number = MAX_RUMORS / 8;
-/** The most bytes of them in RAM (our choice). Older ones are read from disk. */
+/** The most bytes of a log's rumors that are cached in RAM (our choice). Older rumors are read from disk. */
 const MAX_BYTES: number = 8 * 1024 * 1024;
-/** A disk that took nothing is asked again after this while (our choice). */
+/** The delay before a failed write is retried (our choice). */
 const RETRY_MS = 1_000;
 /**
- * When the journal drops its oldest part, one agent may keep this share of `limits.maxPayloadWindowBytes` of it for its
- * pals (our choice).
+ * When the journal is truncated, one agent may copy forward this share of `limits.maxPayloadWindowBytes` for its pals
+ * (our choice).
  */
 const RETAINED_SHARE = 1 / 16;
 /**
@@ -46,14 +47,17 @@ const RETAINED_SHARE = 1 / 16;
  * replays fewer in a few ms, and a checkpoint takes up to 832 KiB of the journal).
  */
 const CHECKPOINT_AT_REST = 512;
-/** The same while it runs, which bounds the replay after a crash (our choice: 26 bytes for each rumor). */
+/**
+ * A running agent writes a checkpoint after this many rumors, which bounds the replay after a crash (our choice: 26
+ * bytes for each rumor).
+ */
 const CHECKPOINT_EVERY: number = 2 * MAX_RUMORS;
 /** A checkpoint of more than this share of `limits.maxPayloadWindowBytes` would push rumors out (our choice). */
 const CHECKPOINT_SHARE = 1 / 32;
 
 /**
- * Copies rumors from the part of the journal before `position`: `copying` until none of `numbers` is left, `writing`
- * from the write that has them all.
+ * The progress of copying rumors out of the journal before `position`, ahead of its truncation. The state is `copying`
+ * until `numbers` is empty, and `writing` during the write that completes the copy.
  */
 interface CopyForward {
   readonly position: number;
@@ -65,20 +69,20 @@ export class AgentRumors {
   readonly #port: AgentRumorsPort;
   readonly #exchange: Exchange<ReadRumor>;
   readonly #exchangePort: ExchangePort;
-  /** Reports that wait until we know whom the rumor was sent to. */
+  /** Reports of publications, held until the recipients are known. */
   #published: PublishedReport[] = [];
-  /** Waits until the agent is done with rumors up to a number. */
+  /** Callbacks that wait until the agent has handled all rumors up to `number`. */
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
   readonly #flushes = new Set<AckBarrier>();
   readonly #disconnected = new DisconnectedSubscribers();
-  /** Where each subscription begins in the log. */
+  /** The position in the log at which each subscription begins. */
   readonly #greetedTo = new WeakMap<Subscriber, number>();
   #savedHanded = 0;
   #isWriting = false;
   #hasFailed = false;
   #isReady = false;
   readonly #alarm: Alarm;
-  /** Rumors that still have to be copied from the part of the journal that is about to be deleted. */
+  /** The current or last copy of still needed rumors ahead of a truncation of the journal. */
   #copyForward: CopyForward | undefined;
 
   constructor(port: AgentRumorsPort) {
@@ -91,7 +95,7 @@ export class AgentRumors {
         maxBytes: MAX_BYTES,
         offerFromBytes: port.offerFromBytes,
         maxAnswerBytes: port.limits.maxQueuedBytes,
-        // An object that missed a call would differ from all others.
+        // A wrapped object that missed a call would diverge from its other replicas.
         ...(port.runner.agent.wrapped !== undefined && { maxUnhanded: MAX_UNHANDED }),
       },
       randomHashKey(),
@@ -100,7 +104,7 @@ export class AgentRumors {
     this.#exchangePort.exchange = this.#exchange;
   }
 
-  /** Reads the agent's log. Before anything else. */
+  /** Recovers the agent's log from the journal. Call it before any other method. */
   async load(name: string, state: SavedAgent | undefined): Promise<void> {
     if (!this.#port.keepsRumors) return;
     await readLog(this.#port.store, name, this.#exchange);
@@ -109,14 +113,14 @@ export class AgentRumors {
     this.#exchangePort.replayUntil = this.#exchange.last;
   }
 
-  /** The agent is up: it can be handed rumors. */
+  /** The agent has started, so rumors can be handed to it. */
   started(): void {
     this.#isReady = true;
     this.#checkpoint(CHECKPOINT_AT_REST);
     this.#port.scheduleTurn();
   }
 
-  /** The agent failed, and has nothing to do with rumors until it is up again. */
+  /** The agent restarts after a failed commit. No rumors are served until {@link started}. */
   restarted(): void {
     this.#isReady = false;
   }
@@ -128,7 +132,7 @@ export class AgentRumors {
     this.#exchange.rewind(this.#savedHanded);
   }
 
-  /** The disk has lost how far the agent is. */
+  /** Saves the agent's cursor again after the store has lost its contents. */
   emptied(): void {
     this.#savedHanded = -1;
     this.#port.scheduleTurn();
@@ -136,7 +140,7 @@ export class AgentRumors {
 
   stop(): void {
     this.#isReady = false;
-    // A write that fails now would be repeated for ever, and the process would not end.
+    // Otherwise a write that fails now would be retried for ever, and keep the process alive.
     this.#alarm.stop();
     if (this.#checkpoint(CHECKPOINT_AT_REST)) this.write();
     for (const { done } of this.#barriers.splice(0)) done();
@@ -144,10 +148,10 @@ export class AgentRumors {
   }
 
   /**
-   * Calls `done` once all connected subscribers have acknowledged the rumors that are here now.
+   * Calls `done` once all connected subscribers have acknowledged the rumors that are in the log now.
    * @param nudge sends a barrier to the peer, which then acknowledges at once
-   * @returns ends the wait, and says how many rumors each subscriber has not acknowledged, also one whose link has
-   *   just broken
+   * @returns a function that ends the wait. It returns the count of unacknowledged rumors for each subscriber,
+   *   including those whose link broke recently
    */
   flush(nudge: (peer: PeerId) => void, done: () => void): () => ReadonlyMap<PeerId, number> {
     const flush = new AckBarrier(this.#exchange, nudge, done);
@@ -160,7 +164,7 @@ export class AgentRumors {
       ]);
   }
 
-  /** Calls back once the agent is done with every rumor that is here now. Their acknowledgements leave at once. */
+  /** Calls back once the agent has handled every rumor that is in the log now. Their Acks leave without delay. */
   barrier(done: () => void): void {
     if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();
     const number = this.#exchange.last;
@@ -168,7 +172,7 @@ export class AgentRumors {
     else this.#barriers.push({ number, done });
   }
 
-  // For the agent.
+  // Called for the agent.
 
   /** @throws HearsayError `HEARSAY_OVERLOADED` when too much waits for the disk; then none is published */
   publish(rumors: readonly PublishEffect[]): void {
@@ -180,7 +184,7 @@ export class AgentRumors {
         const peer = from === undefined ? undefined : this.#exchange.known(from);
         const by = peer ?? (had && from === undefined ? 'us' : 'somebody');
         if (this.#exchange.publish(halfOf(id), body, hops + 1, by, isHidden, nowMs)) published.push(rumor);
-        // The log has its own copy.
+        // Return the pooled buffer: the log has its own copy of the body.
         giveBack(body.buffer);
       }
     } catch (error) {
@@ -195,7 +199,7 @@ export class AgentRumors {
     for (const { id } of rumors) this.#exchange.withdraw(halfOf(id));
   }
 
-  /** A first answer. */
+  /** Queues a first answer: a rumor with which the agent greets one new subscriber. */
   answer(subscriber: Subscriber, { id, body, hops }: Extract<Effect, { type: 'answer' }>): void {
     const to = this.#exchange.known(subscriber.peer);
     if (to !== undefined && !this.#exchange.firstAnswer(to, halfOf(id), body, hops)) subscriber.tooSlow();
@@ -212,7 +216,7 @@ export class AgentRumors {
     this.#port.scheduleTurn();
   }
 
-  /** Tells the app of a publication, once we know whom it was sent to. */
+  /** Reports a publication to the app, once its recipients are known. */
   published(report: PublishedReport): void {
     if (report.rumor.passed) return this.#port.report(report);
     this.#published.push(report);
@@ -235,19 +239,22 @@ export class AgentRumors {
     return peers.filter(({ state }) => state === 'had').map(({ peer }) => peer);
   }
 
-  // For people.
+  // Diagnostics.
 
-  /** The way of a rumor; `undefined`: it is not among the newest. @param id at least its first 32 digits */
+  /**
+   * The route of a rumor through this node; `undefined` if it is not in the log.
+   * @param id at least the first 32 hex digits of the rumor id
+   */
   routeOf(id: string): RumorRoute | undefined {
     return this.#exchange.routeOf(halfOf(id));
   }
 
-  /** The peers that get a rumor which waits for a proxy. */
+  /** The peers that will receive a rumor which is still held for proxy passing. */
   waitingFor(): readonly PeerExplanation[] {
     return waitingFor(this.#exchange.peers);
   }
 
-  /** Calls back for each step of each rumor. `undefined`: no more. */
+  /** Sets a callback for each step of each rumor. `undefined` turns tracing off. */
   trace(show: ((step: Trace) => void) | undefined): void {
     this.#exchange.trace =
       show &&
@@ -263,26 +270,27 @@ export class AgentRumors {
     return metricsOf(this.#exchange.peers);
   }
 
-  // For peers.
+  // Called for peers.
 
-  /** Our user added a peer, or dropped it. */
+  /** Notes that the user added or dropped the peer as a pal. */
   setPal(peer: PeerId, isPal: boolean): void {
     if (this.#port.keepsRumors) this.#exchange.setPal(peer, isPal);
   }
 
   /**
-   * The agent is about to greet a subscriber. The subscription begins here, since the log grows until that event is on
-   * disk. A pal also gets the rumors that still wait for the agent. For a stranger, those may be private.
+   * Fixes the start of a subscription just before the agent greets the subscriber, since the log grows until that event
+   * is on disk. A pal also receives the rumors that still wait for the agent. A stranger does not, because they may be
+   * private.
    */
   admit(subscriber: Subscriber): void {
     const exchange = this.#exchange;
     this.#greetedTo.set(subscriber, this.#port.isTarget(subscriber.peer) ? exchange.knownToApp : exchange.last);
   }
 
-  /** A peer listens to us. */
+  /** Starts sending to a peer whose subscription the agent has accepted. */
   startSending(subscriber: Subscriber): void {
     const peer = this.#peer(subscriber.peer);
-    // Its last subscription counts.
+    // A peer's new subscription replaces its previous one.
     const before = this.#exchangePort.subscribers.get(peer);
     this.#exchangePort.subscribers.set(peer, subscriber);
     before?.end('replaced');
@@ -308,7 +316,7 @@ export class AgentRumors {
     this.#port.scheduleTurn();
   }
 
-  /** We listen to a peer. */
+  /** Notes that a peer has accepted this node's subscription. */
   startReceiving(id: PeerId, watch: RemoteWatch): void {
     const peer = this.#peer(id);
     this.#exchangePort.watches.set(peer, watch);
@@ -323,7 +331,10 @@ export class AgentRumors {
     this.#port.scheduleTurn();
   }
 
-  /** A frame of rumors. @throws RangeError when no honest peer sends it, or there is no room for it */
+  /**
+   * Processes a frame of rumors.
+   * @throws RangeError for a frame that no honest peer sends, or if there is no room for its rumors
+   */
   receive(id: PeerId, frame: Uint8Array): void {
     const peer = this.#exchange.known(id);
     if (peer === undefined) return;
@@ -338,9 +349,9 @@ export class AgentRumors {
     return this.#exchange.peer(id, this.#port.isTarget(id));
   }
 
-  // Turns.
+  // Called in each turn.
 
-  /** Gives the store what is new in the log, and how far the agent is with it. */
+  /** Appends the log's new entries and the agent's cursor to the store. */
   write(): void {
     const { handed } = this.#exchange;
     const rumors = this.#exchange.record();
@@ -364,7 +375,7 @@ export class AgentRumors {
     );
   }
 
-  /** Rumors leave once the events that published them are on disk. */
+  /** For rumors that are not stored: they leave once the events that published them are on disk. */
   #passThrough(isNew: boolean): void {
     if (!isNew) return;
     this.#isWriting = true;
@@ -376,13 +387,13 @@ export class AgentRumors {
     if (error === undefined && rumorsAt !== undefined) {
       this.#exchange.wrote(rumorsAt);
       this.#checkpoint(CHECKPOINT_EVERY);
-      // Browsers take a while to write, and more may have come meanwhile.
+      // Writes are asynchronous in browsers, so more rumors may have arrived meanwhile.
       if (this.#exchange.hasUnwritten) this.#port.scheduleTurn();
       if (this.#copyForward?.state === 'writing') {
         this.#copyForward.state = 'done';
         this.#port.scheduleTurn();
       }
-      // At once, so that an agent whose event is in the same write knows where its rumor went.
+      // Serve at once, so that an event in the same write completes with the recipients of its rumor known.
       this.serve();
     } else {
       this.#exchange.failed();
@@ -398,7 +409,7 @@ export class AgentRumors {
     return keepsRumors && this.#exchange.checkpoint(leastRumors, limits.maxPayloadWindowBytes * CHECKPOINT_SHARE);
   }
 
-  /** Writes to peers, then hands rumors to the agent. */
+  /** Sends to peers, then hands rumors to the agent. */
   serve(): void {
     if (!this.#isReady) return;
     const { clock } = this.#port;
@@ -421,7 +432,7 @@ export class AgentRumors {
   #complete({ type, rumor }: PublishedReport): Report {
     const sent: PeerId[] = [];
     const refused = [...rumor.refused];
-    // With `pass` on, it leaves a little later.
+    // With `pass` on, the rumor may not be in the log yet, because it leaves after a delay.
     const peers = this.routeOf(rumor.id)?.peers ?? (rumor.known ? [] : this.waitingFor());
     for (const { peer, state } of peers) {
       if (state === 'sent' || state === 'has') sent.push(peer);
@@ -431,8 +442,8 @@ export class AgentRumors {
   }
 
   /**
-   * Copies the rumors that pals or the agent still need from the part of the journal before `position`.
-   * @returns whether they are on disk, so that the part can go
+   * Copies forward the rumors that pals or the agent still need from the journal before `position`.
+   * @returns whether the copies are on disk, so that the journal can be truncated
    */
   saveBefore(position: number): boolean {
     if (!this.#port.keepsRumors) return true;
@@ -453,7 +464,7 @@ export class AgentRumors {
 
 const half = new Uint8Array(HALF_ID_BYTES);
 
-/** The half of an id that frames and logs have, until the next call. */
+/** The first half of a rumor id, as frames and the log use it. The next call overwrites the result. */
 function halfOf(id: string): Uint8Array {
   writeHex(id, half, 0, HALF_ID_BYTES);
   return half;

@@ -1,11 +1,15 @@
 /**
- * After a start: what may have killed the process before is handed over one by one, each with a note on disk. After
- * five deaths over the same thing it is set aside, since it would kill the next process too.
+ * Poison-message protection. After a restart, the rumors and timers that may have crashed the process are delivered one
+ * by one, each after writing a crash counter to disk. An item that was in progress during five crashes is skipped,
+ * since it would crash the next process too.
  */
 import { Buffer } from '#platform';
 import type { Store } from '../../../store/store.ts';
 
-/** Our choice. With three, a busy node that was killed a thousand times set aside a harmless message. */
+/**
+ * The crashes after which an item is skipped (our choice: with three, a busy node that was killed a thousand times
+ * skipped a harmless message).
+ */
 const MAX_CRASHES = 5;
 
 interface Note {
@@ -17,7 +21,7 @@ export class CrashLoopGuard {
   readonly #store: Pick<Store, 'readMeta' | 'writeMeta' | 'flush'>;
   readonly #noteKey: string;
   #note: Promise<Note | undefined> | undefined;
-  /** What the agent has now, as if it survived that. */
+  /** The item in progress, with the counter that a clean stop writes back. */
   #current: Note | undefined;
   #isStopped = false;
 
@@ -27,14 +31,15 @@ export class CrashLoopGuard {
   }
 
   /**
-   * @param key names it, also after the next start
-   * @param handOver calls back when its event is over
-   * @param setAside called instead if `deaths` processes have died over it
+   * Delivers one item under the guard.
+   * @param key identifies the item, also across restarts
+   * @param handOver delivers the item, and calls back when its event is over
+   * @param setAside called instead of `handOver` if the item has crashed too many processes
    */
   async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
-    // That it is here means that one process has died over it, or before it.
+    // An item without a counter starts at 1: a process has already ended during or before its delivery.
     const crashes = note?.key === key ? note.crashes : 1;
     if (crashes >= MAX_CRASHES) return setAside(crashes);
     this.#current = { key, crashes };
@@ -44,13 +49,13 @@ export class CrashLoopGuard {
     this.#current = undefined;
   }
 
-  /** The agent is stopped. It has not died of what it is busy with. */
+  /** Notes a clean stop, which must not count as a crash for the item in progress. */
   stop(): void {
     this.#isStopped = true;
     if (this.#current !== undefined) this.#write(this.#current);
   }
 
-  /** Nothing is left to hand over. */
+  /** Clears the counter on disk, once no item is left to deliver. */
   end(): void {
     if (this.#note !== undefined && !this.#isStopped) this.#store.writeMeta(this.#noteKey, new Uint8Array(0));
   }

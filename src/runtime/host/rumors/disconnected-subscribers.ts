@@ -1,8 +1,8 @@
-/** Subscribers whose link broke while they had rumors to acknowledge, so that a close can name them. Pure. */
+/** Remembers subscribers whose link broke with rumors unacknowledged, so that closing can report them. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 
-/** For how long a close names one, in ms, and how many at most (our choice). */
+/** How long a subscriber is remembered, in ms, and how many are at most (our choice). */
 const RECENT_MS = 60_000;
 const MAX_PEERS = 64;
 
@@ -13,7 +13,7 @@ export class DisconnectedSubscribers {
     keepNewest(this.#peers.set(peer, { count, atMs }), MAX_PEERS);
   }
 
-  /** It subscribes again, and gets recent rumors anew. */
+  /** Forgets a peer that has subscribed again, since it receives the recent rumors anew. */
   returned(peer: PeerId): void {
     this.#peers.delete(peer);
   }

@@ -1,6 +1,4 @@
-/**
- * Does what the exchange of one agent asks for. Shell.
- */
+/** Implements the callbacks of one agent's exchange on the store, the links and the agent's runner. I/O adapter. */
 import type { ReadRumor, Report } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Exchange, ExchangeIo } from '../../exchange/exchange.ts';
@@ -19,42 +17,42 @@ export interface AgentRumorsPort {
   readonly limits: NodeLimits;
   readonly runner: AgentRunner;
   readonly replay: CrashLoopGuard;
-  /** If not, they only pass through: nothing of them reaches the disk. */
+  /** Whether rumors are stored. If not, nothing about them reaches the disk. */
   readonly keepsRumors: boolean;
-  /** Relayed rumors of this size or more are offered first. */
+  /** Forwarded rumors of this many bytes or more are offered before they are sent. */
   readonly offerFromBytes: number;
-  /** There is something to do: a turn is due soon. */
+  /** Requests a turn for the agent. */
   scheduleTurn(): void;
-  /** Whether our user added that peer. Pals get what they missed. */
+  /** Whether the peer gets a durable subscription, as a pal that the user added. */
   isTarget(peer: PeerId): boolean;
-  /** `count` rumors that we owed a pal are gone. */
+  /** `count` rumors that were pending for a pal were evicted. */
   lost(peer: PeerId, count: number): void;
-  /** The peer uses up what others need. */
+  /** The peer has too many open offers, and must be disconnected. */
   tooManyOffers(peer: PeerId): void;
-  /** Most of what the peer sent lately is of no use. */
+  /** Most of the peer's recent traffic is spam. */
   useless(peer: PeerId): void;
-  /** These pass nothing on, the oldest first. */
+  /** These neighbours forward almost nothing. The oldest comes first. */
   silent(peers: readonly PeerId[]): void;
-  /** Whether somebody reads whom our rumors were sent to. It takes a look at every peer. */
+  /** Whether anybody reads the recipients of published rumors. Listing them costs a pass over all peers. */
   isFollowed(): boolean;
   report(report: Report): void;
 }
 
 export class ExchangePort implements ExchangeIo<ReadRumor> {
   exchange!: Exchange<ReadRumor>;
-  /** Peers that listen to us, and those that we listen to. */
+  /** The peers' subscriptions to this node. `watches` has this node's subscriptions to peers. */
   readonly subscribers: Map<Peer, Subscriber> = new Map();
   readonly watches: Map<Peer, RemoteWatch> = new Map();
-  /** Rumors up to here came before this process began. */
+  /** Rumors up to this number arrived before this process began, and are delivered through the crash-loop guard. */
   replayUntil = 0;
   /**
-   * An object has no room for the rumor that it got last. That one and all behind it wait for the next start, in the
-   * journal or at their senders.
+   * A wrapped object's log had no room for the last delivered rumor. That rumor and all subsequent ones wait for the
+   * next start, in the journal or at their senders.
    */
   isStuck = false;
   readonly #port: AgentRumorsPort;
   #lagged = 0;
-  /** Whether the agent is done with the rumor that it got last, and whether it took longer than the call. */
+  /** Whether the agent has handled the last delivered rumor. `#isLate` is set once `deliver` has returned. */
   #isDone = false;
   #isLate = false;
 
@@ -104,7 +102,7 @@ export class ExchangePort implements ExchangeIo<ReadRumor> {
     return this.#isDone;
   }
 
-  /** The exchange hands over one rumor at a time. */
+  /** The completion callback of a delivery. One serves all, because the exchange delivers one rumor at a time. */
   readonly #done = (isStuck = false): void => {
     if (isStuck) return this.#stuck();
     this.#isDone = true;
@@ -116,7 +114,7 @@ export class ExchangePort implements ExchangeIo<ReadRumor> {
 
   #stuck(): void {
     this.isStuck = true;
-    // The process has not died of it.
+    // The rumor stays undelivered, but it has not crashed the process.
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
@@ -167,7 +165,7 @@ export class ExchangePort implements ExchangeIo<ReadRumor> {
     this.#lagged += 1;
   }
 
-  /** Tells the app how many rumors it missed since the last time. */
+  /** Reports how many rumors the agent has missed since the last report. */
   reportLag(): void {
     if (this.#lagged > 0)
       this.#port.report({

@@ -1,4 +1,4 @@
-/** Restores an exchange from the journal: from its newest checkpoint, and from the parts behind that. Shell. */
+/** Recovers an exchange from the journal: loads its newest checkpoint, and replays the parts after it. I/O adapter. */
 import { nextTurn } from '#platform';
 import { CHECKPOINT_HEAD } from '../../exchange/journal-entries.ts';
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
@@ -7,7 +7,7 @@ import type { RumorPart, Store } from '../../../store/store.ts';
 /** Parts that are read in one turn of the event loop. Our choice: about a millisecond. */
 const PARTS_AT_ONCE = 256;
 
-/** Without a checkpoint that can be read, it replays all parts. */
+/** Without a usable checkpoint, all parts are replayed. */
 export async function readLog(store: Store, agent: string, exchange: Exchange<RelayTerms>): Promise<void> {
   const parts = await store.findRumors(agent);
   const read = ({ position, length }: RumorPart): Promise<Uint8Array | undefined> =>

@@ -1,6 +1,4 @@
-/**
- * The saved values and timers of one agent. Changes show at once, and are on disk once their event is committed.
- */
+/** The saved values and timers of one agent. Changes are visible at once, and durable once their event is committed. */
 import type { Deferred, Effect, Emission, Report } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -60,7 +58,7 @@ export class AgentState {
     return this.#commits.isFull;
   }
 
-  /** Whether events wait for the disk. */
+  /** Whether any event waits for the disk. */
   get isWriting(): boolean {
     return this.#commits.isWriting;
   }
@@ -74,7 +72,7 @@ export class AgentState {
     return this.#transaction(effectList(emission, this.#name, handler));
   }
 
-  /** See `Bowl.check`. */
+  /** Implements `Bowl.check`: validates effects against the limits, without applying them. */
   check(effects: readonly Effect[], handler: string): readonly Effect[] {
     const checked = effectList(effects, this.#name, handler).map((effect) =>
       effect.type === 'save' && !(effect instanceof CheckedSave) ? new CheckedSave(effect) : effect,
@@ -97,13 +95,13 @@ export class AgentState {
     );
   }
 
-  /** See {@link Commits.commit}. */
+  /** Applies an event's changes in RAM, and queues them for the next group commit. */
   commit(ended: EndedEvent): void {
     this.#apply(ended.result);
     this.#commits.commit(ended);
   }
 
-  /** Gives the store what the events of this turn changed. */
+  /** Appends this turn's changes to the store. */
   write(): void {
     this.#commits.write();
   }
@@ -141,13 +139,13 @@ export class AgentState {
     return this.#timers.wake(wire);
   }
 
-  /** Writes all values and timers again. */
+  /** Writes all values and timers again, after the store has lost its contents. */
   saveAll(done: CommitCallback): void {
     const { changes: saves } = this.#saved;
     this.#port.store.append({ agent: this.#name, saves, timers: this.#timers.changes }, done);
   }
 
-  /** Goes back to the values on disk. */
+  /** Replaces the values in RAM by those that were read from disk. */
   reload(state: SavedAgent | undefined): void {
     this.#saved = new SavedView(state?.saved ?? new Map(), this.#port.limits.maxSavedBytes);
   }

@@ -100,7 +100,7 @@ const RULES: { readonly [T in Effect['type']]: Readonly<Record<string, FieldRule
 };
 
 const TYPES: readonly string[] = Object.keys(RULES);
-/** As lists, which are faster to go through. */
+/** `RULES` as arrays, which are faster to iterate. */
 const RULE_LISTS: ReadonlyMap<string, readonly (readonly [field: string, rule: FieldRule])[]> = new Map(
   Object.entries(RULES).map(([type, rules]) => [type, Object.entries(rules)]),
 );

@@ -1,5 +1,6 @@
 /**
- * Commits the events of one agent in order, and holds their messages back until then.
+ * Group commit for one agent: batches the events of a turn into one write, and holds back their messages until it is on
+ * disk. Events complete in order.
  */
 import type { CountReport } from '../../../base/agent.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
@@ -8,9 +9,9 @@ import type { AgentInput, EndedEvent } from '../agent/event.ts';
 
 /** The events of one turn, and what they change. */
 interface Batch {
-  /** Those that something follows from, and the first one of each run. */
+  /** The events that have a callback or outgoing effects, and the first event of each run. */
   readonly events: EndedEvent[];
-  /** The number of all. */
+  /** The number of all events in the batch, including those that `events` omits. */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
   readonly saves: ValueChange[];
@@ -28,18 +29,18 @@ export class Commits {
   readonly #keepsRumors: boolean;
   readonly #ended: (event: EndedEvent, error: Error | undefined) => void;
   readonly #report: (report: CountReport) => void;
-  /** Takes events until {@link write}. */
+  /** The batch that collects events until the next {@link write}. */
   #open: Batch | undefined;
-  /** Not on disk yet, in order. */
+  /** The batches that were appended to the store and are not on disk yet, in order. */
   readonly #written: Batch[] = [];
   #bytes = 0;
-  /** The number of events that wait. */
+  /** The number of events that wait for the disk. */
   #events = 0;
 
   /**
-   * @param keepsRumors whether the store remembers them
-   * @param ended called once per event, in order: when it is on disk, or with an error if it was lost. Not for events
-   *   from which nothing follows, if one of the same turn and run was lost, too
+   * @param keepsRumors whether rumor ids are added to the seen-set on disk
+   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. It is
+   *   skipped for an event without a callback or outgoing effects that follows one of the same batch and run
    */
   constructor(
     agent: string,
@@ -57,7 +58,7 @@ export class Commits {
     this.#report = report;
   }
 
-  /** Whether the disk is as far behind as the queue may be long. Ask again after each commit. */
+  /** Backpressure: whether the uncommitted events have reached the bounds of the event queue. */
   get isFull(): boolean {
     return this.#events >= this.#limits.maxQueuedEvents || this.#bytes >= this.#limits.maxQueuedBytes;
   }
@@ -66,7 +67,7 @@ export class Commits {
     return this.#events > 0;
   }
 
-  /** Commits an event with the next {@link write}. One without changes only waits for those before it. */
+  /** Adds an event to the next {@link write}. An event without changes only waits for the events before it. */
   commit(ended: EndedEvent): void {
     const isChange = this.#isChange(ended);
     let batch = this.#open ?? (isChange ? undefined : this.#written.at(-1));
@@ -103,7 +104,7 @@ export class Commits {
     return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
   }
 
-  /** Gives the store everything since the last call. */
+  /** Appends the open batch to the store. */
   write(): void {
     if (this.#open === undefined) return;
     const { saves, timers, remember } = this.#open;
@@ -112,7 +113,7 @@ export class Commits {
     this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
   }
 
-  /** The store answers in the order of the appends. */
+  /** Completes the oldest batch, since the store answers in the order of the appends. */
   readonly #done = (error?: Error): void => {
     const { events, bytes, count: all, counted } = this.#written.shift()!;
     this.#bytes -= bytes;
@@ -128,7 +129,7 @@ function newBatch(): Batch {
   return { events: [], count: 0, counted, saves: [], timers: [], remember: [], bytes: 0 };
 }
 
-/** Even if the handler failed, the agent has had the rumor. */
+/** The seen-set entry for a delivered rumor. It is written even if the handler failed. */
 function heardOf({ rumor: { id, delayMs }, reach, from }: Extract<AgentInput, { handler: 'onRumor' }>): Remembered {
   return { id, hops: reach, delivered: true, relayed: reach > 0 && delayMs < Infinity, from };
 }

@@ -10,7 +10,7 @@ export class Timers {
   readonly #clock: Clock;
   readonly #fire: (wire: string) => void;
   readonly #waiting = new Map<string, { readonly atMs: number; readonly cancel: () => void }>();
-  /** Fired, but the agent has not been woken yet. */
+  /** The wires of timers that have fired, and whose event the agent has not handled yet. */
   readonly #due = new Set<string>();
   #size = 0;
 
@@ -19,12 +19,12 @@ export class Timers {
     this.#fire = fire;
   }
 
-  /** Without those of wrappers, which bound their own. */
+  /** The number of waiting timers, without those on reserved wires: wrappers bound their own. */
   get size(): number {
     return this.#size;
   }
 
-  /** Those that are not due yet. */
+  /** All waiting timers, as changes for the store. */
   get changes(): readonly TimerChange[] {
     return [...this.#waiting].map(([wire, { atMs }]) => ({ wire, atMs }));
   }
@@ -52,7 +52,7 @@ export class Timers {
     this.#waiting.set(wire, { atMs, cancel });
   }
 
-  /** For a timer that was due before the process started. Call {@link fire} later. */
+  /** Marks a timer that was overdue when the process started. Call {@link fire} for it afterwards. */
   markDue(wire: string): void {
     this.#due.add(wire);
   }

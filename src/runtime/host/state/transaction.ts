@@ -1,6 +1,4 @@
-/**
- * Splits the effects of one event into changes to commit and messages to send after that.
- */
+/** Splits the effects of one event into the changes to commit, and the messages to send after the commit. */
 import type { CountReport, Effect, FactEffect, PublishEffect } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { isReserved } from '../../../marks/reserved-paths.ts';
@@ -23,7 +21,10 @@ export interface Transaction {
   readonly refused: string | undefined;
 }
 
-/** Not frozen: V8 would allocate in every loop that meets both frozen and ordinary lists (measured: 5 kB a rumor). */
+/**
+ * The shared empty list. It is not frozen, because V8 would allocate in every loop that meets both frozen and ordinary
+ * arrays (measured: 5 kB a rumor).
+ */
 export const NONE: readonly never[] = [];
 
 export const NOTHING: Transaction = Object.freeze({
@@ -38,7 +39,9 @@ export const NOTHING: Transaction = Object.freeze({
 
 type SaveEffect = Extract<Effect, { type: 'save' }>;
 
-/** A save that `Bowl.check` has seen. It encodes its value once, for the check and for the event. */
+/**
+ * A save effect that has passed `Bowl.check`. It caches its encoded value, so that the commit need not encode again.
+ */
 export class CheckedSave implements SaveEffect {
   readonly type = 'save';
   readonly key: string;
@@ -106,9 +109,9 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
 }
 
 /**
- * Adds an entry, to the same list or to a new one. Lists of up to three entries have no spare capacity, since thousands
- * of events wait for the disk with one entry in each list. `push` and spreads reserve room for 16 more (measured: 198
- * bytes against 62).
+ * Appends an entry, to the same list or to a new one. Lists of up to three entries get no spare capacity, since
+ * thousands of events wait for the disk with one entry in each list. `push` and spreads reserve room for 16 more
+ * (measured: 198 bytes against 62).
  */
 export function appended<T>(list: readonly T[], next: T): readonly T[] {
   if (list.length === 0) return [next];

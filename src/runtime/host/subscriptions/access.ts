@@ -1,20 +1,18 @@
-/**
- * Which pokes and paths of an agent are open to peers, and the reasons that peers see for a refusal.
- */
+/** Access control for agents: which pokes and paths are open to peers, and which refusal reasons peers see. */
 import type { Agent } from '../../../base/agent.ts';
 import { HearsayError } from '../../../base/errors.ts';
 
-/** A path also opens all paths below it. */
+/** The marks and paths of an agent that peers may use. A path also opens all paths below it. */
 export interface Access {
   readonly pokes: readonly string[];
   readonly paths: readonly string[];
-  /** Larger pokes are refused unread. */
+  /** The size in bytes above which a poke is refused without being decoded. */
   readonly maxPokeBytes: number;
 }
 
-/** Every node runs these, so their answers reveal nothing. */
+/** The agents that every node runs, so their refusals reveal nothing. */
 const ALWAYS_RUNNING: readonly string[] = ['carrier', 'pals'];
-/** The longest poke to one of them has about 130 bytes. */
+/** The bound on a poke to an agent in `ALWAYS_RUNNING`. The longest valid one has about 130 bytes. */
 const MAX_OWN_POKE_BYTES = 256;
 /** Reasons that would reveal that an agent runs. */
 const REVEALING: readonly string[] = ['failed', 'gossip-forbidden', 'gossip-rejected', 'not-open', 'overloaded'];
@@ -43,8 +41,8 @@ export function isOpenPath({ paths }: Access, path: string): boolean {
 }
 
 /**
- * The reason that a peer gets to see. Strangers cannot tell a running agent from one that does not run, unless the
- * agent gives reasons of its own.
+ * The refusal reason that is sent to a peer. Strangers cannot tell a running agent from one that does not run, unless
+ * the agent gives reasons of its own.
  */
 export function refusalFor(isPal: boolean, agent: string, refused: string | undefined): string | undefined {
   if (refused === undefined || isPal || ALWAYS_RUNNING.includes(agent)) return refused;

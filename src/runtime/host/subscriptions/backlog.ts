@@ -1,5 +1,5 @@
 /**
- * Facts that wait until a peer has read what we sent before. All subscriptions of one peer share the bound.
+ * Accounts for the facts that wait while a peer's link is full. All subscriptions of one peer share one byte budget.
  */
 import type { OutgoingFact } from './outgoing-fact.ts';
 
@@ -14,7 +14,10 @@ export class FactBacklog {
     this.#maxBytes = maxBytes;
   }
 
-  /** @returns `false` when there is no room for it */
+  /**
+   * Charges a fact to the budget.
+   * @returns `false` if it does not fit
+   */
   add(fact: OutgoingFact): boolean {
     const bytes = this.#bytes + sizeOf(fact);
     if (bytes > this.#maxBytes) return false;

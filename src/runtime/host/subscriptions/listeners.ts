@@ -1,16 +1,14 @@
-/**
- * The peers that receive the rumors of one agent.
- */
+/** Tracks which peers subscribe to one agent's rumors, and reports when one comes or goes. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Subscriber } from './subscriber.ts';
 
 export interface ListenersPort {
   up(peer: PeerId): void;
-  /** @param kicked whether we ended it */
+  /** @param kicked whether the peer's last subscription had another `Ending` than `left` */
   down(peer: PeerId, kicked: boolean): void;
 }
 
-/** Bounded by `limits.maxWatchesPerPeer` and `limits.maxLinks`. */
+/** The set of subscribed peers. `limits.maxWatchesPerPeer` and `limits.maxLinks` bound its size. */
 export class Listeners {
   /** The number of open subscriptions by peer. */
   readonly #open = new Map<PeerId, number>();
@@ -20,7 +18,7 @@ export class Listeners {
     return [...this.#open.keys()];
   }
 
-  /** Calls `up` for each peer that listens now, then reports every change. */
+  /** Calls `up` for each current subscriber, then reports every change. */
   subscribe(port: ListenersPort): void {
     this.#ports.add(port);
     for (const peer of this.peers) port.up(peer);

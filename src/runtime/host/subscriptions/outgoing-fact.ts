@@ -13,7 +13,7 @@ export function maxWireBytes({ maxPayloadBytes }: NodeLimits): number {
   return maxPayloadBytes + HEADER_BYTES;
 }
 
-/** Encoded once, and only if somebody needs the bytes. */
+/** Encodes its data lazily, because subscribers within this process need no bytes. */
 export class OutgoingFact {
   readonly mark: Mark;
   readonly data: unknown;
@@ -21,14 +21,14 @@ export class OutgoingFact {
   #payload: Uint8Array | undefined;
   #fault: Error | undefined;
 
-  /** @param maxBytes of the payload. See {@link maxWireBytes}. */
+  /** @param maxBytes the bound on the encoded payload. See {@link maxWireBytes} */
   constructor({ mark, data }: MarkedData, maxBytes: number) {
     this.mark = mark;
     this.data = data;
     this.#maxBytes = maxBytes;
   }
 
-  /** `undefined` when CBOR cannot carry it, or it is too large: see {@link fault}. */
+  /** The data as CBOR; `undefined` if they cannot be encoded or are too large. Then {@link fault} has the error. */
   get payload(): Uint8Array | undefined {
     if (this.#payload !== undefined || this.#fault !== undefined) return this.#payload;
     try {
@@ -39,7 +39,7 @@ export class OutgoingFact {
     return this.#payload;
   }
 
-  /** Why those who needed the bytes did not get it: `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE`. */
+  /** The error from encoding {@link payload}, if any: `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE`. */
   get fault(): Error | undefined {
     return this.#fault;
   }

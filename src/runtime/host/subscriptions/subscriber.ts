@@ -1,6 +1,4 @@
-/**
- * The subscribers of our agents: peers, other agents on this node, and the app.
- */
+/** Incoming subscriptions to this node's agents, from peers, other local agents and the app. */
 import type { PeerId } from '../../../base/ids.ts';
 import { FactBacklog } from './backlog.ts';
 import type { OutgoingFact } from './outgoing-fact.ts';
@@ -9,18 +7,21 @@ import type { OutgoingFact } from './outgoing-fact.ts';
 export type Unsent = 'slow-reader' | 'too-large';
 
 /**
- * `left`: by the subscriber. `cut`: with its link. `kicked`: by our agent, which may also have refused it.
- * `slow-reader`: too many facts waited for it.
+ * Why a subscription ended. `left`: the subscriber left. `cut`: its link closed. `kicked`: the agent ended or refused
+ * it. `slow-reader`: too many facts waited for it.
  */
 export type Ending = 'left' | 'cut' | 'kicked' | 'slow-reader';
 
 /** Where a subscriber's facts go. */
 export interface FactSink {
-  /** @returns `undefined` if it sent the fact */
+  /**
+   * Sends a fact.
+   * @returns `undefined` on success, otherwise the reason
+   */
   fact(fact: OutgoingFact): Unsent | undefined;
   /**
-   * Sends a frame of rumors, which is valid until the call returns. Only peers get rumors.
-   * @returns `false` if the link is full now
+   * Sends a frame of rumors, which is valid only until the call returns. Only peers receive rumors.
+   * @returns `false` if the link is now full
    */
   rumors?(frame: Uint8Array): boolean;
   kicked(reason: string): void;
@@ -37,9 +38,9 @@ export class Subscriber {
   #waiting: OutgoingFact[] = [];
   #endings: ((how: Ending) => void)[] = [];
   #ending: Ending = 'left';
-  /** The agent's run that accepted it, and gets its `onLeave`. */
+  /** The run of the agent that accepted the subscription. Only that run receives its `onLeave`. */
   acceptedBy: object | undefined;
-  /** Gets the subscriber's answers to rumors. */
+  /** Receives the subscriber's frames of Acks and Wants. */
   receipts: (frame: Uint8Array) => void = () => undefined;
   /** Called when the link has room again. */
   onDrained: () => void = () => undefined;
@@ -56,7 +57,7 @@ export class Subscriber {
     return this.#state === 'ended';
   }
 
-  /** Sends a fact. Facts from before the answer to the watch are not for it. */
+  /** Sends a fact, or queues it while the link is full. Facts are dropped unless the subscription is open. */
   give(fact: OutgoingFact): void {
     if (
       this.#state !== 'open' ||
@@ -68,12 +69,12 @@ export class Subscriber {
     else this.tooSlow();
   }
 
-  /** Ends it, because too much waits for it. */
+  /** Ends the subscription, because too much data waits for the subscriber. */
   tooSlow(): void {
     this.#end('slow-reader', 'slow-reader');
   }
 
-  /** The link has room again. */
+  /** Sends the queued facts, now that the link has room again. */
   drained(): void {
     let sent = 0;
     while (sent < this.#waiting.length && this.sink.fact(this.#waiting[sent]!) !== 'slow-reader') sent += 1;
@@ -81,27 +82,27 @@ export class Subscriber {
     this.onDrained();
   }
 
-  /** The agent accepted it. Does nothing if it ended meanwhile. */
+  /** Opens the subscription once the agent has accepted it. Does nothing if it ended meanwhile. */
   open(): void {
     if (this.#state === 'asked') this.#state = 'open';
   }
 
-  /** Ends it. With a reason, the other side gets a kick. Later calls do nothing. */
+  /** Ends the subscription. With a reason, the subscriber receives a kick. Idempotent. */
   end(kickReason?: string): void {
     this.#end(kickReason === undefined ? 'left' : 'kicked', kickReason);
   }
 
-  /** Its link has ended. */
+  /** Ends the subscription, because its link has closed. */
   cut(): void {
     this.#end('cut');
   }
 
-  /** The agent refuses it after it had accepted it: the other side gets a kick, and the agent its `onLeave`. */
+  /** Refuses a subscription that was already accepted: the subscriber receives a kick, and the agent its `onLeave`. */
   refuseLate(reason: string): void {
     this.#end('left', reason);
   }
 
-  /** The agent refused it, so `onLeave` is not called. */
+  /** Ends a subscription that the agent refused, so `onLeave` is not called. */
   refuse(): void {
     this.#end('kicked');
   }
@@ -115,7 +116,7 @@ export class Subscriber {
     for (const ending of this.#endings.splice(0)) ending(how);
   }
 
-  /** Calls back when it ends, or at once if it has ended. */
+  /** Calls back when the subscription ends, or at once if it has already ended. */
   onEnd(ending: (how: Ending) => void): void {
     if (this.#state === 'ended') ending(this.#ending);
     else this.#endings.push(ending);

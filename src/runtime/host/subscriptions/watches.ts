@@ -1,17 +1,15 @@
-/**
- * The subscriptions of one agent to others: at most one per wire, peer and agent.
- */
+/** The outgoing subscriptions of one agent: at most one for each wire, peer and agent. */
 import type { PeerId } from '../../../base/ids.ts';
 
-/** Lasts until the agent has handled its end. */
+/** One outgoing subscription. It lasts until the agent leaves it, or has handled its kick. */
 export interface Watch {
   readonly path: string;
-  /** The last answer was no. A yes may follow. */
+  /** The last answer was a refusal. An acceptance may still follow. */
   refused: boolean;
   kicked: boolean;
-  /** We ended it, so the agent gets no more of its signs, not even those in its queue. */
+  /** The agent left the subscription, so it receives no more of its signs, not even those already queued. */
   left: boolean;
-  /** Ends it at the other side. */
+  /** Ends the subscription at the watched agent. */
   end(): void;
 }
 
@@ -45,7 +43,7 @@ export class Watches {
     leave(watch);
   }
 
-  /** The agent has handled its end. */
+  /** Removes a watch once the agent has handled its kick. */
   forget(name: WatchName, watch: Watch): void {
     const key = keyOf(name);
     if (this.#byName.get(key) === watch) this.#byName.delete(key);
