@@ -1,9 +1,9 @@
-/** Lets the node give a wrapped app another audience than friends: a group. */
+/** The hook through which the node runs a wrapped app in a group, instead of gossiping it among friends. */
 import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base/agent.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
 import type { CheckedObject } from './object/options.ts';
 
-/** One run of a wrapped app: the handlers that every audience has. */
+/** One run of a wrapped app, from a start to the next stop or restart: the handlers that every audience implements. */
 export interface WrappedRun {
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects;
   poke(command: MarkedData, bowl: Bowl): Effects;
@@ -15,13 +15,13 @@ export interface WrappedRun {
   fail(error: Error, bowl: Bowl): Effects;
 }
 
-/** What `withGossip` was given. */
+/** The arguments of `withGossip`, after validation. */
 export interface Wrapped {
   readonly inner: Agent;
   readonly code: StaticSettings;
-  /** Set if `inner` stands for an object. */
+  /** Set if `withGossip` wraps an object. `inner` is then the agent that was generated for it. */
   readonly target: CheckedObject | undefined;
 }
 
-/** By `bowl.run`, which other wrappers leave alone: makes the run, in place of one among friends. */
+/** Factories that replace the default `GossipRun`. The key is `bowl.run`, which other wrappers leave unchanged. */
 export const audiences: WeakMap<object, (wrapped: Wrapped) => WrappedRun> = new WeakMap();

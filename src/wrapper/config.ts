@@ -1,23 +1,23 @@
 /**
- * The gossip config: whom to hear, whom to tell, and how far messages travel. Pure. Modelled on `$config` of Urbit's
- * /lib/gossip.
+ * Validates, defaults and saves the gossip config: whom to hear, whom to tell, and how far messages travel. Modelled on
+ * `$config` of Urbit's /lib/gossip. Sans-I/O.
  */
 import { expect } from '../base/errors.ts';
 import { MAX_HOPS } from '../base/limits.ts';
 import { isName } from '../marks/names.ts';
 
 /**
- * Which peers: those you added who also added you (`mutuals`), all those you added (`targets`), those you added and
- * those who added you (`pals`), or `anybody`. `{ label }`: those you added with that label, and your own devices.
- * Everybody who knows your id can add you, also a removed device, so `pals` keeps nobody out.
+ * A set of peers, for `hear` and `tell`. `mutuals`: peers you added who also added you. `targets`: all peers you added.
+ * `pals`: peers you added, and peers who added you. `anybody`: any peer. `{ label }`: peers you added with that label,
+ * and your own devices. Anybody who knows your id can add you, even a removed device, so `pals` keeps nobody out.
  */
 export type Whos = 'anybody' | 'pals' | 'targets' | 'mutuals' | { readonly label: string };
 
 /** The saved settings of one gossiping agent. Change them with `configure`. */
 export interface GossipConfig {
   /**
-   * How many hops a message may travel. 1: only the peers you tell. 2: also the peers they tell. 0: silence, you also
-   * stop relaying.
+   * The hop limit of a message. 1: it reaches only the peers you tell. 2: also the peers they tell. 0: you send
+   * nothing, and also stop forwarding.
    * @defaultValue 1 (Urbit)
    */
   readonly hops: number;
@@ -28,20 +28,23 @@ export interface GossipConfig {
    */
   readonly hear: Whos;
   /**
-   * The peers that may receive your messages, and those you relay. `anybody`: every peer that asks.
+   * The peers that may receive your messages, and the messages that you forward. `anybody`: every peer that asks.
    * @defaultValue `mutuals` (Urbit's example)
    */
   readonly tell: Whos;
   /**
-   * Hides who wrote a message by handing it to another peer first. `true`: a coin toss decides, here and at each peer
-   * that gets it. `'stem'` hides more: your own messages always go through another peer, the same one for about ten
-   * minutes. Both need `hops` of 2 or more, or `passWithOneHop`.
+   * Proxy passing: hides who wrote a message by handing it to another peer first. `true`: a coin toss decides, here and
+   * at each peer that receives it. `'stem'` hides more, like the stem phase of Dandelion++: your own messages always go
+   * through another peer, the same one for about ten minutes. Both need `hops` of 2 or more, or `passWithOneHop`.
    * @defaultValue `false` (Urbit's example)
    */
   readonly pass: boolean | 'stem';
 }
 
-/** `hear` and `tell` are the narrowest, because the defaults also replace saved values that this code does not know. */
+/**
+ * The default config. `hear` and `tell` are the narrowest, because the defaults also replace saved values that this
+ * code does not know.
+ */
 export const DEFAULT_GOSSIP_CONFIG: GossipConfig = Object.freeze({
   hops: 1,
   hear: 'mutuals',
@@ -59,10 +62,13 @@ export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
   return maxHops as number;
 }
 
-/** See test/rules.md#pass-needs-hops. */
+/** The least `hops` with which passing hides an author. See test/rules.md#pass-needs-hops. */
 export const MIN_HOPS_TO_PASS = 2;
 
-/** Fills in defaults. @throws HearsayError as {@link configChange} does */
+/**
+ * Validates the config given in code, and fills in defaults.
+ * @throws HearsayError as {@link configChange} does
+ */
 export function gossipConfig(given: unknown, maxHops: number, hopsToPass: number = MIN_HOPS_TO_PASS): GossipConfig {
   const change = configFields(given, maxHops);
   const config = Object.freeze({ ...DEFAULT_GOSSIP_CONFIG, ...change });
@@ -71,9 +77,9 @@ export function gossipConfig(given: unknown, maxHops: number, hopsToPass: number
 }
 
 /**
- * Checks a change. Fields that are missing or `undefined` stay out of the result.
+ * Validates a change of the config. Fields that are missing or `undefined` stay out of the result.
  * @param current the config to change
- * @param code the config that the code gives: messages leave a stem with its hops
+ * @param code the config given in code, whose `hops` apply to messages that leave a stem
  * @param hopsToPass the least `hops` with which `pass` may be on
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value
  */
@@ -99,7 +105,10 @@ function configFields(given: unknown, maxHops: number): Partial<GossipConfig> {
   return Object.fromEntries(fields.map(([field, value]) => [field, frozen(value)]));
 }
 
-/** @param change decides which field the error names */
+/**
+ * Throws if `pass` is on with too few `hops`.
+ * @param change decides which field the error names
+ */
 function expectRoomToPass(
   change: Partial<GossipConfig>,
   config: GossipConfig,
@@ -113,7 +122,10 @@ function expectRoomToPass(
   expect(false, 'pass', rule, config.pass);
 }
 
-/** For an object whose methods take their author. @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Rejects `pass` for an object with `by`, whose methods need the author.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 export function expectNoPass({ pass = false }: Partial<GossipConfig>): void {
   expect(pass === false, 'pass', 'to be false with `by`, since passing hides the author', pass);
 }
@@ -123,10 +135,10 @@ function mayPass({ pass, hops }: GossipConfig, code: GossipConfig, least: number
 }
 
 /**
- * The config in effect, and the fields that had to give way to this code. Never throws: another version may have saved
- * them.
+ * Merges the saved config over the one given in code, and lists the saved fields that this code does not allow. Never
+ * throws, because another version of the app may have saved them.
  * @param persisted the fields that were changed at run time
- * @param code the config that the code gives
+ * @param code the config given in code
  */
 export function configInEffect(
   persisted: unknown,
@@ -150,8 +162,9 @@ export function configInEffect(
 }
 
 /**
- * The changed fields as they are saved. Versions without labels read an unknown `tell` as `mutuals`, which may be more
- * people. So beside a label they find `hops: 0`, and stay silent. The chosen hops move to a field that they ignore.
+ * Converts the changed fields to their saved form. Releases without labels read an unknown `tell` as `mutuals`, which
+ * may include more people. So a label is saved with `hops: 0`, which silences those releases, and the chosen hops move
+ * to a field that they ignore.
  */
 export function toSaved(chosen: unknown): unknown {
   if (labelOf(fieldOf(chosen, 'tell')) === undefined) return chosen;
@@ -166,7 +179,7 @@ export function sameConfig(one: unknown, other: unknown): boolean {
 }
 
 /**
- * The saved fields that differ from the code's, with both values, for people: "hops: saved 1, given 2". Empty if there
+ * Describes the saved fields that differ from the config given in code, as in "hops: saved 1, given 2". Empty if there
  * are none.
  */
 export function describeDifferences(saved: unknown, given: GossipConfig): string {
@@ -197,7 +210,7 @@ function ruleBroken(field: string, value: unknown, maxHops: number): string | un
   }
 }
 
-/** `undefined` unless the value is `{ label }` and nothing else: another field might narrow it. */
+/** Returns the label if the value is exactly `{ label }`. An unknown second field might narrow the audience. */
 function labelOf(value: unknown): string | undefined {
   const label = fieldOf(value, 'label');
   return isName(label) && Object.keys(value as object).length === 1 ? label : undefined;
@@ -207,7 +220,7 @@ function isSame(one: unknown, other: unknown): boolean {
   return one === other || (labelOf(one) !== undefined && labelOf(one) === labelOf(other));
 }
 
-/** A label of our own, which its giver cannot change later. */
+/** Copies and freezes a `{ label }`, so that the caller cannot change it afterwards. */
 function frozen(value: unknown): unknown {
   const label = labelOf(value);
   return label === undefined ? value : Object.freeze({ label });

@@ -30,7 +30,7 @@ export function readConfig(bowl: Bowl): GossipConfig {
   });
 }
 
-/** By run: wrappers copy the bowl, but leave its `run` alone. */
+/** The config reader of each run. The key is `bowl.run`, because wrappers copy the bowl but leave its `run` alone. */
 const readers = new WeakMap<object, () => GossipConfig>();
 
 /** Lets {@link readConfig} answer for a run. */

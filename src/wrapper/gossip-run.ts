@@ -1,5 +1,6 @@
 /**
- * One run of one wrapped agent: connects the core to the inner agent's handlers. Synchronous.
+ * One run of a wrapped agent among friends: translates the host's events into inputs of the gossip core, and calls the
+ * inner agent's handlers. It is synchronous.
  */
 import { forget, refuse, save } from '../base/agent.ts';
 import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../base/agent.ts';
@@ -49,7 +50,7 @@ type Fact = Extract<Sign, { type: 'fact' }>;
 
 const NO_EFFECTS: readonly Effect[] = [];
 const CHOSEN: Effect = { type: 'report', report: { type: 'chosen' } };
-/** Our choice: comparing an id with so many takes less time than looking it up. */
+/** The bound on `#published` (our choice: scanning this many ids takes less time than a lookup in the seen-set). */
 const MAX_PUBLISHED = 16;
 
 export class GossipRun {
@@ -58,15 +59,18 @@ export class GossipRun {
   readonly #core: GossipCore<Body>;
   readonly #intake: Intake;
   readonly #unreadableHeld: readonly string[];
-  /** The same as long as the agent gets rumors in {@link receive} alone, or publishes these. */
+  /**
+   * A token that lets {@link receive} skip the seen-set: a rumor that was new under the current token is still new,
+   * unless it is in `#published`. Any other input of the core replaces the token.
+   */
   #since: object = {};
   #published: RumorId[] = [];
   readonly #choices: Choices;
-  /** Saves what other devices of our user chose while the app did not run. */
+  /** The effects that save config choices which the user's other devices made while the app did not run. */
   readonly #followed: readonly Effect[];
-  /** The context of `onInit`, in which `configure` gives defaults and not the user's choice. */
+  /** The bowl of `onInit`. In that event, `configure` sets defaults and does not count as the user's choice. */
   #firstBowl: Bowl | undefined;
-  /** The last warnings of `bowl.trust` that the app got, by name and peer. */
+  /** The warnings of `bowl.trust` that were last reported, by name and peer, so that none is repeated. */
   #warned: readonly string[] = [];
 
   constructor(inner: Agent, code: StaticSettings, bowl: Bowl) {
@@ -101,7 +105,7 @@ export class GossipRun {
     return this.#core.config;
   }
 
-  /** test/rules.md#w1 */
+  /** Starts the core, and then performs the inner agent's first effects: test/rules.md#w1. */
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
     const own = (now: Bowl): readonly Effect[] => {
       if (arm === 'onInit') this.#firstBowl = now;
@@ -128,7 +132,7 @@ export class GossipRun {
       : this.#forward(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
   }
 
-  /** test/rules.md#subscribers */
+  /** Admits or refuses a subscriber, and lets the inner agent greet it: test/rules.md#subscribers. */
   watch(path: Path, bowl: Bowl): Effects {
     if (!isReserved(path)) return this.#forward(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
     const peer = bowl.src;
@@ -197,7 +201,7 @@ export class GossipRun {
   receive({ id, hops, had, newSince, verdict, body, size, isBlocked }: ReceivedRumor, bowl: Bowl): Effects {
     if (isBlocked) return undefined;
     const from = bowl.src;
-    // The exchange also hands over rumors that the agent got as a proxy, or published itself.
+    // The exchange also delivers rumors that the agent already received as a proxy, or published itself.
     const isNew =
       (newSince === this.#since && !this.#published.includes(id)) ||
       (!had && bowl.seen(id)?.delivered !== true && !this.#core.isDelivered(id));
@@ -217,7 +221,7 @@ export class GossipRun {
   }
 
   /**
-   * Passes on the inner agent's effects, after our own.
+   * Forwards the inner agent's effects to the host, after the wrapper's `own` effects.
    * @param serving the new subscriber that the effects answer
    */
   #forward(effects: Effects, bowl: Bowl, own?: (bowl: Bowl) => readonly Effect[], serving?: PeerId): Effects {
@@ -278,7 +282,7 @@ export class GossipRun {
     }
   }
 
-  /** Choosing a value again counts, too: it overrules what another device has chosen meanwhile. */
+  /** Applies and versions a user's choice. Repeating a value also counts: it overrules other devices' choices. */
   #choose(given: Partial<GossipConfig>, bowl: Bowl): readonly Effect[] {
     const isDefault = bowl === this.#firstBowl;
     const theirs = isDefault ? (bowl.trust?.choicesOf?.(bowl.agent) ?? {}) : {};
@@ -305,7 +309,7 @@ export class GossipRun {
     return news.map((event) => ({ type: 'report', report: { type: 'event', event } }));
   }
 
-  /** Hands the inner agent a rumor, and tells the app. */
+  /** Delivers a rumor to the inner agent, and reports it to the app. */
   #deliver(
     id: RumorId,
     { mark, data, by }: ShownData,
@@ -323,7 +327,7 @@ export class GossipRun {
       bowl.isFollowed === false
         ? COUNTED.received
         : { type: 'report', report: { type: 'received', rumor: { id, mark, data, hops, src: bowl.src, ...proof } } };
-    // Spreads take longer than most handlers, even if they add nothing.
+    // Avoid object spreads in the common case: they take longer than most handlers, even if they add nothing.
     const plain: Fact = { type: 'fact', mark, data, id };
     const fact = replayed || proof !== undefined ? { ...plain, ...(replayed && { replayed }), ...proof } : plain;
     return this.#forward(this.#inner.onAgent?.(RUMORS_PATH, fact, innerBowl(bowl)), bowl, (now) => {
@@ -332,7 +336,7 @@ export class GossipRun {
     });
   }
 
-  /** A rumor that an earlier event dealt with: one that we were asked to pass on, or one of an unknown mark. */
+  /** Delivers a rumor that an earlier event accepted: one passed to this node as a proxy, or one of an unknown mark. */
   #deliverLate(fact: Fact, bowl: Bowl): Effects {
     const { id } = fact;
     if (id === undefined) return undefined;
@@ -340,7 +344,9 @@ export class GossipRun {
     return this.#deliver(id, fact, hops, bowl, (now) => this.#step({ type: 'HeldDelivered', id }, now));
   }
 
-  /** A rumor from quarantine that this code can read. The agent may have had it as `gossip-unknown`. */
+  /**
+   * Delivers a quarantined rumor that this code can read. The agent may have received it before as `gossip-unknown`.
+   */
   #deliverQuarantined(id: RumorId, bowl: Bowl): Effects {
     const entry = readEntry(id, bowl.saved.get(QUARANTINE_KEYS.of(id)), bowl.limits.maxPayloadBytes);
     return (
@@ -379,7 +385,7 @@ export class GossipRun {
     return update && this.#step({ type: 'NeighborChanged', ...update }, bowl);
   }
 
-  /** After an upgrade: takes out of quarantine what this code can read. */
+  /** Delivers the quarantined rumors that an updated app can now read, and deletes corrupt entries. */
   #readAgain(bowl: Bowl): readonly Effect[] {
     const { rumors, unreadable } = this.#intake.readable(bowl);
     const deliveries = rumors.map(({ id, from }): Effect => ({

@@ -1,3 +1,3 @@
-/** The functions of `withGossip` that the package exports. */
+/** The values that the package exports for `withGossip`. */
 export { configure, readConfig } from './configure.ts';
 export { withGossip } from './with-gossip.ts';

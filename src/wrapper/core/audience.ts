@@ -1,28 +1,28 @@
 /**
- * Our subscriptions to peers and theirs to us, which follow the policy. Pure. Rules: `test/rules.md#w9`, `#w15`,
- * `#w16`, `#w25` and `#refusals`.
+ * Enforces the `hear` and `tell` policy on subscriptions in both directions. Rules: `test/rules.md#w9`, `#w15`, `#w16`,
+ * `#w25` and `#refusals`. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Context } from './context.ts';
 
-/** Why we refuse or end a subscription (Urbit's word). */
+/** The reason for refusing or ending a subscription that the policy does not allow (Urbit's word). */
 export const FORBIDDEN = 'gossip-forbidden';
-/** How long to wait after a kick, in ms (Urbit). */
+/** The delay before subscribing again after a kick, in ms (Urbit). */
 const KICKED_RETRY_MS = 15_000;
 
 export class Audience<Body> {
   readonly #context: Context<Body>;
-  /** Peers on the lists of the circle that asked to hear us and may not, or no longer. */
+  /** Known peers whose subscription the policy refused or ended. */
   readonly #refused: Set<PeerId> = new Set();
-  /** When we last watched a peer again without waiting. Only of peers that we want to hear. */
+  /** When this node last subscribed again without delay after a kick. It has only peers that `hear` allows. */
   readonly #askedAgainMs: Map<PeerId, number> = new Map();
 
   constructor(context: Context<Body>) {
     this.#context = context;
   }
 
-  /** Pals and neighbours that asked to hear us and may not. */
+  /** The pals and neighbours whose subscription the policy refused or ended. */
   refusedPals(): readonly PeerId[] {
     return [...this.#refused];
   }
@@ -34,7 +34,7 @@ export class Audience<Body> {
       return this.#context.emit({ type: 'Refuse', reason: FORBIDDEN });
     }
     subscribers.set(peer, (subscribers.get(peer) ?? 0) + 1);
-    // A peer that kicked us because its agent stopped runs it again when it asks.
+    // If the peer kicked this node because its agent stopped, its watch shows that the agent runs again.
     if (!hearing.retry(peer)) return;
     this.#context.emit({ type: 'CancelTimer', timer: { of: 'hear', peer } });
     this.#context.emit({ type: 'Watch', peer });
@@ -47,7 +47,7 @@ export class Audience<Body> {
     else subscribers.delete(peer);
   }
 
-  /** Our subscription stands: the peer may still accept it. */
+  /** Reports a refusal. The watch stays open, because the peer may still accept it. */
   watchRefused(peer: PeerId, reason: string): void {
     if (this.#context.outgoing.watches(peer)) this.#context.notice({ name: 'watch-refused', peer, reason });
   }
@@ -56,8 +56,8 @@ export class Audience<Body> {
     const { outgoing: hearing, nowMs } = this.#context;
     if (!hearing.kicked(peer)) return;
     this.#context.notice({ name: 'kicked', peer, reason });
-    // Unlike Urbit, we ask again at once: the refused watch stands, so the peer can let us in the moment that its
-    // policy does. Only once in a while, or a peer that accepts and kicks would keep us busy.
+    // Unlike Urbit, subscribe again at once: a refused watch stays open, so the peer can accept it as soon as its
+    // policy allows. This is rate-limited, or a peer that accepts and kicks could cause a busy loop.
     const isFirst = Math.abs(nowMs - (this.#askedAgainMs.get(peer) ?? -Infinity)) >= KICKED_RETRY_MS;
     if (reason !== FORBIDDEN || !isFirst)
       return this.#context.emit({ type: 'SetTimer', timer: { of: 'hear', peer }, delayMs: KICKED_RETRY_MS });
@@ -65,12 +65,12 @@ export class Audience<Body> {
     this.retry(peer);
   }
 
-  /** The wait after a kick is over. */
+  /** Subscribes again once the delay after a kick is over. */
   retry(peer: PeerId): void {
     if (this.#context.outgoing.retry(peer)) this.#context.emit({ type: 'Watch', peer });
   }
 
-  /** A pal came or went. */
+  /** Applies the policy to a peer that became or ceased to be a pal. */
   palChanged(peer: PeerId): void {
     this.review(peer);
     const { config, subscribers } = this.#context;
@@ -78,7 +78,7 @@ export class Audience<Body> {
       this.#context.emit({ type: 'Reconsider', peer });
   }
 
-  /** Makes what we hold with a peer fit the policy: our subscription to it, and its subscription to us. */
+  /** Starts or ends the subscriptions to and from one peer, so that both match the policy. */
   review(peer: PeerId): void {
     const { outgoing: hearing, subscribers } = this.#context;
     const change = hearing.review(peer, this.#context.mayHear(peer));
@@ -93,14 +93,17 @@ export class Audience<Body> {
     if (kicked) this.#context.emit({ type: 'Kick', peer, reason: FORBIDDEN });
   }
 
-  /** The policy changed. @param before the config that was in effect */
+  /**
+   * Applies a changed policy to all peers.
+   * @param before the config that was in effect
+   */
   reviewAll(before: GossipConfig): void {
     this.#reviewEverybody();
     if (this.#context.config.tell !== before.tell && before.tell !== 'anybody')
       this.#context.emit({ type: 'Reconsider' });
   }
 
-  /** A block or a label changed. */
+  /** Applies the policy to all peers after a change of blocks or labels. */
   trustChanged(): void {
     this.#reviewEverybody();
     this.#context.emit({ type: 'Reconsider' });

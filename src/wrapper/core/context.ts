@@ -1,6 +1,4 @@
-/**
- * The state that the parts of the gossip core share. Pure.
- */
+/** The state that the parts of the gossip core share, and the effects of the current step. Sans-I/O. */
 import type { AgentEvent, Trust } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
@@ -9,18 +7,18 @@ import { KnownPeers } from './known-peers.ts';
 import { OutgoingWatches } from './outgoing-watches.ts';
 import type { GossipEffect } from './messages.ts';
 
-/** Not frozen: a loop that meets frozen and other arrays allocates in every step. */
+/** The shared empty list. It is not frozen, because a loop over frozen and other arrays allocates in every step. */
 const NOTHING: readonly never[] = [];
 
 export class Context<Body> {
   readonly our: PeerId;
   readonly maxHops: number;
-  /** The config that the code gives. */
+  /** The config given in code, before changes at run time. */
   readonly given: GossipConfig;
   readonly random: Random;
   readonly peers: KnownPeers;
   readonly outgoing: OutgoingWatches = new OutgoingWatches();
-  /** Open subscriptions to our rumors by peer. The host bounds them (limits.maxWatchesPerPeer, limits.maxLinks). */
+  /** Counts each peer's subscriptions to this node. `limits.maxWatchesPerPeer` and `limits.maxLinks` bound them. */
   readonly subscribers: Map<PeerId, number> = new Map();
   /** The config in effect. */
   config: GossipConfig;

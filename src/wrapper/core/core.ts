@@ -1,12 +1,13 @@
 /**
- * The gossip core of one run of one agent. Decides whom to hear and tell, and which rumors to deliver, relay, pass and
- * remember. Pure. It follows test/rules.md#gossip. Payloads, hashes, the time and the dice stay outside.
+ * The state machine of `withGossip`, after Urbit's /lib/gossip, for one run of one agent. It decides whom to hear and
+ * tell, and which rumors to deliver, forward, pass and remember. It follows test/rules.md#gossip. Payloads, hashes, the
+ * clock and the RNG come from outside.
  *
- * Subscriptions are in audience.ts, the watches of our own pals and overlay in local-watches.ts, decisions about rumors
- * in rumors.ts, and passing in passing.ts. The exchange carries rumors from node to node.
+ * Subscriptions are in audience.ts, the watches of the local pals and overlay in local-watches.ts, decisions about
+ * rumors in rumor-policy.ts, and passing in proxy-passing.ts. `src/runtime/exchange` moves rumors between nodes.
  *
- * Duties of the caller: perform all effects in order; check what an agent gave (`configChange`, the marks) before it
- * becomes an input, since a step cannot be taken back.
+ * The caller must perform all effects in order. It must also validate an agent's output (`configChange`, the marks)
+ * before making it an input, because a step cannot be undone. Sans-I/O.
  */
 import type { AgentLimits, Trust } from '../../base/agent.ts';
 import { assertNever } from '../../base/errors.ts';
@@ -30,21 +31,24 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
   readonly our: PeerId;
   /** The most hops the code allows, 1 to 15. */
   readonly maxHops: number;
-  /** The config that the code gives. */
+  /** The config given in code. */
   readonly given: GossipConfig;
   /** The fields of the config that were changed at run time, as they were saved; `undefined` if none was. */
   readonly persisted: unknown;
   /** The least `hops` with which `pass` may be on. @defaultValue 2 */
   readonly hopsToPass?: number;
-  /** The fields that nobody has changed are saved at the start, too. @defaultValue false */
+  /**
+   * Whether the start also saves the fields that nobody has changed.
+   * @defaultValue false
+   */
   readonly pinConfig?: boolean;
-  /** Read whenever a peer is judged. A change comes as `TrustChanged`. Without it there are no blocks or labels. */
+  /** Blocks and labels, read at each policy check. `TrustChanged` signals a change. Without it there are none. */
   readonly trust?: Trust | undefined;
-  /** In any order. */
+  /** The quarantined rumors from disk, in any order. */
   readonly quarantined: readonly QuarantineEntry[];
-  /** Rumors held for proxies, in any order. */
+  /** The rumors from disk that are held for proxy passing, in any order. */
   readonly held: readonly RestoredRumor<Body>[];
-  /** Dice for passing. Unpredictable, except in tests and simulations. */
+  /** The RNG for proxy passing. It must be unpredictable, except in tests and simulations. */
   readonly random: Random;
 }
 
@@ -95,28 +99,28 @@ export class GossipCore<Body> {
     return this.#context.peers.isPal('targets', peer);
   }
 
-  /** Why our `tell` does not allow the peer; `undefined`: it does. */
+  /** Why `tell` excludes the peer; `undefined` if it does not. */
   refusal(peer: PeerId): Refusal | undefined {
     return this.#context.peers.refusal(this.#context.config.tell, peer);
   }
 
-  /** `undefined`: we do not hold it. */
+  /** Diagnostics for a rumor that is held for proxy passing; `undefined` for any other. */
   heldRoute(id: RumorId): HeldRoute | undefined {
     return this.#passing.routeOf(id);
   }
 
-  /** When to relay a rumor that just came, and how far at least. */
+  /** Decides the forwarding delay and the minimum reach of a received rumor. */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     return this.#rumors.relaying(id, verdict);
   }
 
-  /** Whether we hold the rumor and the agent already has it. */
+  /** Whether the rumor is held for proxy passing, and the agent has already received it. */
   isDelivered(id: RumorId): boolean {
     return this.#passing.isDelivered(id);
   }
 
   /**
-   * Advances the machine by one input. The shell must perform every returned effect, in order.
+   * Advances the state machine by one input. The caller must perform every returned effect, in order.
    * @param nowMs wall clock, ms since 1970
    */
   step(input: Input<Body>, nowMs: number): readonly GossipEffect<Body>[] {
@@ -215,7 +219,10 @@ export class GossipCore<Body> {
     this.#audience.reviewAll(before);
   }
 
-  /** @returns whether that is a change */
+  /**
+   * Saves the fields that were changed at run time.
+   * @returns whether they differ from the saved ones
+   */
   #persist(chosen: object): boolean {
     if (sameConfig(this.#persisted, chosen)) return false;
     this.#persisted = chosen;

@@ -1,11 +1,12 @@
 /**
- * Random waits for passing. Pure. See test/rules.md#exponential-waits.
+ * The random delays of proxy passing, which are exponentially distributed. See test/rules.md#exponential-waits.
+ * Sans-I/O.
  */
 import type { Random } from '../../base/random.ts';
 
 /**
- * The embargo: 5 s, plus 15 s on average, at most 110 s (our choice: it has to end before the exchange forgets who told
- * us of the rumor).
+ * The embargo lasts 5 s plus 15 s on average, and 110 s at most (our choice: it has to end before the exchange forgets
+ * which peers sent the rumor).
  */
 export const EMBARGO_MIN_MS = 5_000;
 export const EMBARGO_MEAN_MS = 15_000;
@@ -17,17 +18,17 @@ export const LEAVE_MAX_MS = 2_000;
 
 const RANDOM_RANGE = 0x1_0000_0000;
 
-/** How long we hold a rumor before we publish it ourselves, in whole ms. */
+/** Draws an embargo: how long this node holds a rumor before it publishes the rumor itself, in whole ms. */
 export function embargoMs(random: Random): number {
   return Math.min(EMBARGO_MAX_MS, EMBARGO_MIN_MS + exponentialMs(random, EMBARGO_MEAN_MS));
 }
 
-/** How long an outgoing rumor waits, in whole ms. */
+/** Draws the delay of an outgoing rumor, in whole ms. */
 export function leaveMs(random: Random): number {
   return Math.min(LEAVE_MAX_MS, exponentialMs(random, LEAVE_MEAN_MS));
 }
 
-/** By inversion. The divisor is never 0, so the result is finite. */
+/** Inverse transform sampling of an exponential distribution. The divisor is never 0, so the result is finite. */
 function exponentialMs(random: Random, meanMs: number): number {
   return Math.round(Math.log(RANDOM_RANGE / (random.below(RANDOM_RANGE) + 1)) * meanMs);
 }

@@ -1,5 +1,6 @@
 /**
- * Rumors that a proxy has, or is to get. Pure. Our own and those that others passed to us look the same.
+ * The bounded set of rumors that this node holds during proxy passing. Its own rumors and those that others passed to
+ * it have the same form. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 
@@ -7,35 +8,35 @@ export interface HeldRumor<Body> {
   readonly id: RumorId;
   readonly body: Body;
   readonly bytes: number;
-  /** When we publish it ourselves, in ms since 1970. */
+  /** The end of the embargo, when this node publishes the rumor itself, in ms since 1970. */
   deadlineMs: number;
-  /** Hops left for its receivers. */
+  /** The hops that the rumor will have left at its receivers. */
   hops: number;
-  /** The peer that passed it to us; ourselves for our own, and after a restart. */
+  /** The peer that passed the rumor here. It is this node's id for its own rumors, and after a restart. */
   from: PeerId;
-  /** The proxy that has it. */
+  /** The proxy to which the rumor was passed. */
   successor: PeerId | undefined;
-  /** Peers that had it before or after us. We do not pass it to them again, so every loop ends. */
+  /** The previous and next holders of the rumor. It is not passed to them again, so every loop ends. */
   readonly tried: Set<PeerId>;
-  /** The agent has it. */
+  /** The local agent has the rumor. */
   delivered: boolean;
-  /** Its random wait before it leaves is not over. */
+  /** The rumor's random delay before it leaves is still running. */
   leaving: boolean;
-  /** After that wait it goes to a proxy, if there is one. */
+  /** After its delay, the rumor goes to a proxy if there is one. */
   isToPass: boolean;
 }
 
-/** The way of such a rumor, for people. */
+/** The route of a held rumor, for `app.explain`. */
 export interface HeldRoute {
-  /** How far it may still go from here. */
+  /** The hops that the rumor has left at this node. */
   readonly hops: number;
-  /** The peer that passed it to us. `undefined`: ourselves, or it came before a restart. */
+  /** The peer that passed the rumor here; `undefined` for an own rumor, or one from before a restart. */
   readonly from: PeerId | undefined;
-  /** The proxy that has it. */
+  /** The proxy to which the rumor was passed. */
   readonly proxy: PeerId | undefined;
 }
 
-/** The share of all places that one peer gets (our choice). */
+/** The share of the capacity that the rumors from one peer may take (our choice). */
 const SHARE = 1 / 8;
 
 export interface HeldLimits {
@@ -45,7 +46,7 @@ export interface HeldLimits {
 
 export class HeldRumors<Body> {
   readonly #limits: HeldLimits;
-  /** Oldest first. */
+  /** The held rumors, oldest first. */
   readonly #rumors: Map<RumorId, HeldRumor<Body>> = new Map();
   #bytes = 0;
 
@@ -63,13 +64,13 @@ export class HeldRumors<Body> {
     return this.#rumors.get(id);
   }
 
-  /** Whether there is room for a rumor of so many bytes. 0: for those that are here. */
+  /** Whether there is room for another rumor of this size. With 0, whether the held rumors are within the limits. */
   fits(bytes: number): boolean {
     const { maxHeld, maxHeldBytes } = this.#limits;
     return this.#rumors.size + Math.sign(bytes) <= maxHeld && this.#bytes + bytes <= maxHeldBytes;
   }
 
-  /** Whether the peer may bring one more. Together they get all places, and each an eighth. */
+  /** Whether the peer may pass one more rumor. All peers together may fill the capacity, and each an eighth of it. */
   admits(from: PeerId, bytes: number): boolean {
     let [count, held] = [1, bytes];
     for (const rumor of this.#rumors.values()) {
@@ -81,7 +82,7 @@ export class HeldRumors<Body> {
     return this.fits(bytes) && count <= Math.ceil(maxHeld * SHARE) && held <= maxHeldBytes * SHARE;
   }
 
-  /** The one that goes first when we need room for our own: the oldest that others brought, if there is one. */
+  /** The next rumor to evict: the oldest that came from a peer, or else the oldest. */
   surplus(our: PeerId): HeldRumor<Body> | undefined {
     for (const rumor of this.#rumors.values()) if (rumor.from !== our) return rumor;
     return this.#rumors.values().next().value;

@@ -1,5 +1,6 @@
 /**
- * The peers we know, and which of them the policy lets us hear and tell. Pure.
+ * The peers that one agent knows of (pals and overlay neighbours), and the evaluation of `hear` and `tell` on them.
+ * Sans-I/O.
  */
 import type { Trust } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -8,10 +9,10 @@ import type { NeighborChange, PalChange, PalsList } from './messages.ts';
 
 type ListName = PalsList | 'neighbors';
 
-/** Why our `tell` does not allow a peer. */
+/** The reason why `tell` excludes a peer. */
 export type Refusal = 'blocked' | 'not-a-pal' | 'not-mutual' | 'no-label';
 
-/** The lists never contain ourselves. `maxPals` bounds targets and leeches, the topic's overlay bounds neighbours. */
+/** The lists never contain this node. `maxPals` bounds targets and leeches, and the overlay bounds neighbours. */
 export class KnownPeers {
   readonly #our: PeerId;
   readonly #trust: Trust | undefined;
@@ -49,18 +50,18 @@ export class KnownPeers {
     return [...new Set(Object.values(this.#lists).flatMap((list) => [...list]))];
   }
 
-  /** `anybody`: targets, leeches and neighbours. */
+  /** Whether this node subscribes to the peer. Here `anybody` means the targets, leeches and neighbours. */
   mayHear(whos: Whos, peer: PeerId): boolean {
     const isKnown = whos !== 'anybody' || Object.values(this.#lists).some((list) => list.has(peer));
     return isKnown && this.mayTell(whos, peer);
   }
 
-  /** `anybody`: every peer that asks. */
+  /** Whether the peer may subscribe to this node. Here `anybody` means every peer that asks. */
   mayTell(whos: Whos, peer: PeerId): boolean {
     return this.refusal(whos, peer) === undefined;
   }
 
-  /** Why we may not tell the peer. A block counts more than any policy. */
+  /** Why the policy excludes the peer; `undefined` if it does not. A block overrides any policy. */
   refusal(whos: Whos, peer: PeerId): Refusal | undefined {
     const { targets, leeches } = this.#lists;
     if (this.#trust?.isBlocked(peer) === true) return 'blocked';

@@ -1,21 +1,21 @@
 /**
- * Watches our own node, which names the peers there are: its pals, and neighbours in the topic's overlay. Pure. See
- * test/rules.md#w24 and test/rules.md#w25.
+ * Subscribes to the two local sources of peers: the pals agent, and the topic's overlay. See test/rules.md#w24 and
+ * test/rules.md#w25. Sans-I/O.
  */
 import type { GossipConfig } from '../config.ts';
 import type { Audience } from './audience.ts';
 import type { Context } from './context.ts';
 import type { RequestedOverlayRole, PalsList } from './messages.ts';
 
-/** How long to wait after a refusal (Urbit, for pals). */
+/** The delay before retrying a refused local watch (Urbit, for pals). */
 const LOCAL_RETRY_MS = 60_000;
 
 export class LocalWatches<Body> {
   readonly #context: Context<Body>;
   readonly #audience: Audience<Body>;
-  /** Lists that refused us, until their timer fires. */
+  /** The lists of pals whose watch was refused, and whose retry timer is running. */
   readonly #palsRetries: Set<PalsList> = new Set();
-  /** The overlay refused us, until its timer fires. */
+  /** The watch of the overlay was refused, and its retry timer is running. */
   #overlayRetry = false;
 
   constructor(context: Context<Body>, audience: Audience<Body>) {
@@ -49,7 +49,7 @@ export class LocalWatches<Body> {
   }
 
   /**
-   * Joins the topic's overlay in the role that the policy gives us, if any. Neighbours from an earlier role are
+   * Joins the topic's overlay in the role that the policy implies, if any. Neighbours from a previous role are
    * forgotten.
    */
   joinOverlay(): void {
@@ -59,7 +59,10 @@ export class LocalWatches<Body> {
     if (role !== undefined) this.#context.emit({ type: 'WatchOverlay', role });
   }
 
-  /** The policy changed. @param before the config until now */
+  /**
+   * Joins or leaves the overlay if a changed policy implies another role.
+   * @param before the previous config
+   */
   changed(before: GossipConfig): void {
     const role = overlayRole(this.#context.config);
     if (role === overlayRole(before)) return;
@@ -78,7 +81,10 @@ export class LocalWatches<Body> {
     if (this.#overlayRetry) this.joinOverlay();
   }
 
-  /** Unlike Urbit: while we do not watch we miss every `part`, so no peer counts as a pal until pals names it again. */
+  /**
+   * Empties a list while it is not watched, because every `part` is missed then. Unlike in Urbit, no peer counts as a
+   * pal until the pals agent names it again.
+   */
   #forgetPals(list: PalsList): void {
     for (const peer of this.#context.peers.clear(list)) this.#audience.review(peer);
   }
@@ -88,7 +94,7 @@ export class LocalWatches<Body> {
   }
 }
 
-/** `undefined`: we stay out of the overlay. */
+/** The overlay role that a policy implies; `undefined` if the node stays out of the overlay. */
 function overlayRole({ hear, tell }: GossipConfig): RequestedOverlayRole | undefined {
   if (hear !== 'anybody' && tell !== 'anybody') return undefined;
   return hear === tell ? 'member' : 'leaf';

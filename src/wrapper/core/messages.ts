@@ -1,60 +1,60 @@
 /**
- * The inputs and effects of the gossip core. Pure.
- * `Body` is a rumor's content. The core passes it along and never looks inside.
+ * The inputs and effects of the gossip core. The type parameter `Body` is a rumor's content, which is opaque to the
+ * core. Sans-I/O.
  */
 import type { AgentEvent, Seen } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
 
-/** Peers that we added, and peers that added us. */
+/** `targets` are the peers that the user added, and `leeches` the peers that added the user (Urbit's words). */
 export type PalsList = 'targets' | 'leeches';
 
-/** `meet` and `part`: we added or removed a peer. `near` and `away`: it added or removed us. */
+/** `meet` and `part`: the user added or removed a peer. `near` and `away`: the peer added or removed the user. */
 export type PalChange = 'meet' | 'part' | 'near' | 'away';
 
 export type NeighborChange = 'up' | 'down';
 
 /**
- * Our role in the topic's overlay. A `member` hears anybody and tells anybody, a `leaf` does one of the two.
- * The overlay also treats a member that nobody can dial as a leaf.
+ * This node's role in the topic's overlay. A `member` hears anybody and tells anybody, and a `leaf` does only one of
+ * the two. The overlay also treats a member that nobody can dial as a leaf.
  */
 export type RequestedOverlayRole = 'member' | 'leaf';
 
 /** Timers, by their task. */
 export type Timer =
-  /** Watch a peer, our pals or the overlay again. */
+  /** `hear`, `pals` and `overlay` retry the watch of a peer, a list of pals or the overlay. */
   | { readonly of: 'hear'; readonly peer: PeerId }
   | { readonly of: 'pals'; readonly list: PalsList }
   | { readonly of: 'overlay' }
-  /** Publish a held rumor, if nobody else has. */
+  /** Publishes a held rumor, if no other node has. */
   | { readonly of: 'embargo'; readonly id: RumorId }
-  /** Send a held rumor to a proxy, or publish it. */
+  /** Sends a held rumor to a proxy, or publishes it. */
   | { readonly of: 'leave'; readonly id: RumorId };
 
 /** The result of checking a rumor against its schema. */
 export type Verdict =
   | { readonly type: 'valid' }
-  /** This code knows no schema for its mark, or not even its kind. It is kept for later code. */
+  /** This code has no schema for the rumor's mark, or does not know its kind. The rumor is quarantined. */
   | { readonly type: 'unknown'; readonly what: 'kind' | 'mark' }
   | { readonly type: 'invalid'; readonly reason: string; readonly error?: Error };
 
-/** Something that happened. */
+/** An input of the gossip core's state machine. */
 export type Input<Body> =
   /** The first event of a run. */
   | { readonly type: 'Started' }
   | { readonly type: 'PalChanged'; readonly change: PalChange; readonly peer: PeerId }
-  /** Our user blocked or unblocked somebody, or changed labels. */
+  /** The user blocked or unblocked somebody, or changed labels. */
   | { readonly type: 'TrustChanged' }
   | { readonly type: 'PalsRefused'; readonly list: PalsList; readonly reason: string }
   | { readonly type: 'PalsKicked'; readonly list: PalsList }
   | { readonly type: 'NeighborChanged'; readonly change: NeighborChange; readonly peer: PeerId }
   | { readonly type: 'OverlayRefused'; readonly reason: string }
   | { readonly type: 'OverlayKicked' }
-  /** A peer wants to subscribe to our rumors, and the inner agent allows it. */
+  /** A peer wants to subscribe to this node's rumors, and the inner agent allows it. */
   | { readonly type: 'WatchAsked'; readonly peer: PeerId }
   /** The peer ended one of its subscriptions, or was lost. */
   | { readonly type: 'SubscriberLeft'; readonly peer: PeerId }
-  /** `hops`: a lower limit than the config's. */
+  /** The agent publishes a rumor. `hops` is an optional limit below that of the config. */
   | {
       readonly type: 'Published';
       readonly id: RumorId;
@@ -62,7 +62,7 @@ export type Input<Body> =
       readonly bytes: number;
       readonly hops?: number;
     }
-  /** The inner agent answers a new subscriber. */
+  /** The inner agent greets a new subscriber with a rumor. */
   | {
       readonly type: 'FirstAnswerGiven';
       readonly to: PeerId;
@@ -70,9 +70,9 @@ export type Input<Body> =
       readonly seen: Seen | undefined;
       readonly body: Body;
     }
-  /** `change` has passed `configChange`. */
+  /** The config is changed. `configChange` has validated `change`. */
   | { readonly type: 'Configured'; readonly change: Partial<GossipConfig> }
-  /** The agent gets a rumor that came over a link. `hops`: how much further we may pass it on. */
+  /** A rumor that came over a link reaches the agent. `hops` are those that it has left at this node. */
   | {
       readonly type: 'RumorHeard';
       readonly id: RumorId;
@@ -82,7 +82,7 @@ export type Input<Body> =
       readonly bytes: number;
       readonly body: Body;
     }
-  /** A peer asks us to pass a rumor on. */
+  /** A peer asks this node to be the proxy for a rumor. */
   | {
       readonly type: 'RumorPoked';
       readonly id: RumorId;
@@ -93,22 +93,22 @@ export type Input<Body> =
       readonly bytes: number;
       readonly body: Body;
     }
-  /** The agent got a rumor that we hold. */
+  /** The agent has received a rumor that this node holds for proxy passing. */
   | { readonly type: 'HeldDelivered'; readonly id: RumorId }
   /** The proxy accepted or refused the rumor. */
   | { readonly type: 'PassAnswered'; readonly id: RumorId; readonly peer: PeerId; readonly refused: boolean }
   /** The agent got a rumor from quarantine. */
   | { readonly type: 'QuarantineRead'; readonly id: RumorId }
   | { readonly type: 'WatchRefused'; readonly peer: PeerId; readonly reason: string }
-  /** The peer ended our subscription. A lost link is not a kick: the host watches again by itself. */
+  /** The peer ended this node's subscription. A lost link is not a kick: the host subscribes again by itself. */
   | { readonly type: 'Kicked'; readonly peer: PeerId; readonly reason: string }
-  /** `tellers`: for an embargo, the peers that sent or offered us the rumor meanwhile. */
+  /** For an embargo, `tellers` are the peers that sent or offered the rumor meanwhile. */
   | { readonly type: 'TimerFired'; readonly timer: Timer; readonly tellers?: readonly PeerId[] };
 
-/** Something the shell must now do. */
+/** An action that the caller of the gossip core must perform. */
 export type GossipEffect<Body> =
   | { readonly type: 'WatchPals'; readonly list: PalsList }
-  /** Replaces an earlier role in the overlay. */
+  /** Joins the overlay, replacing any previous role. */
   | { readonly type: 'WatchOverlay'; readonly role: RequestedOverlayRole }
   | { readonly type: 'LeaveOverlay' }
   | { readonly type: 'Watch'; readonly peer: PeerId }
@@ -118,7 +118,7 @@ export type GossipEffect<Body> =
   | { readonly type: 'CancelTimer'; readonly timer: Timer }
   /** Ends all subscriptions of that peer. */
   | { readonly type: 'Kick'; readonly peer: PeerId; readonly reason: string }
-  /** Looks again at watches that we refused: that peer's, or all. */
+  /** Evaluates refused watches again: those of `peer`, or all. */
   | { readonly type: 'Reconsider'; readonly peer?: PeerId }
   /** Refuses the watch or the poke being served. */
   | { readonly type: 'Refuse'; readonly reason: string }
@@ -130,8 +130,8 @@ export type GossipEffect<Body> =
       readonly relayed: boolean;
     }
   /**
-   * How the exchange relays. `maxHops`: for rumors of others. `isSilent`: nothing leaves. `isDiscreet`: it soon forgets
-   * which peers told us of a rumor. `isPublic`: anybody may hear us.
+   * Configures the exchange. `maxHops` bounds the reach of others' rumors. `isSilent`: nothing is sent. `isDiscreet`:
+   * the senders of a rumor are soon forgotten. `isPublic`: anybody may subscribe.
    */
   | {
       readonly type: 'Relay';
@@ -141,8 +141,8 @@ export type GossipEffect<Body> =
       readonly isPublic: boolean;
     }
   /**
-   * To all subscribers. `from`: the peer that passed it to us, or ourselves. `had`: the agent has it; otherwise
-   * `RumorHeard` follows. `isHidden`: it has to look relayed.
+   * Sends a rumor to all subscribers. `from` is the peer that passed it here, or this node. `had`: the agent already
+   * has it; otherwise `RumorHeard` follows. `isHidden`: it must be indistinguishable from a forwarded rumor.
    */
   | {
       readonly type: 'Publish';
@@ -153,7 +153,7 @@ export type GossipEffect<Body> =
       readonly had: boolean;
       readonly isHidden: boolean;
     }
-  /** To one peer, as a poke. It comes back as `PassAnswered`. */
+  /** Sends a rumor to one proxy, as a poke. The reply is the input `PassAnswered`. */
   | { readonly type: 'Pass'; readonly id: RumorId; readonly to: PeerId; readonly hops: number; readonly body: Body }
   | {
       readonly type: 'SaveHeld';
@@ -165,11 +165,11 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetHeld'; readonly id: RumorId }
-  /** To the subscriber being served. */
+  /** Sends a rumor only to the subscriber whose watch is being handled. */
   | { readonly type: 'Answer'; readonly id: RumorId; readonly hops: number; readonly body: Body }
-  /** To the inner agent, as an event of its own. */
+  /** Delivers a rumor to the inner agent, as an event of its own. */
   | { readonly type: 'Deliver'; readonly id: RumorId; readonly from: PeerId; readonly body: Body }
-  /** `order` rises from entry to entry. */
+  /** Saves a quarantined rumor. `order` increases with each entry. */
   | {
       readonly type: 'SaveQuarantined';
       readonly id: RumorId;
@@ -178,10 +178,10 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetQuarantined'; readonly id: RumorId }
-  /** The config as chosen, even where this code forbids it. */
+  /** Saves the config as it was chosen, even where this code forbids a value. */
   | { readonly type: 'SaveConfig'; readonly config: unknown }
   | { readonly type: 'ReportConfig'; readonly config: GossipConfig }
-  /** `passed`: it goes through a proxy first. `refused`: pals that want to hear us and may not. */
+  /** Reports a publication. `passed`: it goes through a proxy first. `refused`: the pals that `tell` keeps out. */
   | {
       readonly type: 'ReportPublished';
       readonly id: RumorId;

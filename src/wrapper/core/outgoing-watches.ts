@@ -1,24 +1,27 @@
 /**
- * Our subscriptions to the peers that we want to hear. A lost link or a refusal does not end one: the host asks again,
- * or the peer says yes later. Pure.
+ * The state of this node's subscriptions to the peers that `hear` allows. A lost link or a refusal does not end one:
+ * the host subscribes again, or the peer accepts later. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 
-/** One state per peer we want to hear, so never more than there are pals and neighbours. */
+/** One state for each peer that `hear` allows, so the number of pals and neighbours bounds its size. */
 export class OutgoingWatches {
-  /** `kicked`: it waits for another try. */
+  /** `kicked` means that the subscription waits for a retry. */
   readonly #states: Map<PeerId, 'watching' | 'kicked'> = new Map();
 
   peers(): Iterable<PeerId> {
     return this.#states.keys();
   }
 
-  /** Whether we subscribe to that peer. It may have refused for now. */
+  /** Whether this node has an open watch at the peer, which may have refused it for now. */
   watches(peer: PeerId): boolean {
     return this.#states.get(peer) === 'watching';
   }
 
-  /** @returns what has to be done now that a peer is wanted or not */
+  /**
+   * Notes whether the peer is wanted.
+   * @returns the action to take, if any. `rest` cancels the retry timer
+   */
   review(peer: PeerId, wanted: boolean): 'watch' | 'leave' | 'rest' | undefined {
     const state = this.#states.get(peer);
     if (wanted === (state !== undefined)) return undefined;
@@ -30,14 +33,17 @@ export class OutgoingWatches {
     return state === 'kicked' ? 'rest' : 'leave';
   }
 
-  /** @returns whether there was a subscription */
+  /**
+   * Notes a kick.
+   * @returns whether there was a subscription
+   */
   kicked(peer: PeerId): boolean {
     const watched = this.watches(peer);
     if (watched) this.#states.set(peer, 'kicked');
     return watched;
   }
 
-  /** @returns whether to ask again. Not when the peer is no longer wanted, nor when it was asked meanwhile. */
+  /** @returns whether to subscribe again: not if the peer is no longer wanted, or was subscribed to meanwhile */
   retry(peer: PeerId): boolean {
     const waits = this.#states.get(peer) === 'kicked';
     if (waits) this.#states.set(peer, 'watching');

@@ -1,6 +1,7 @@
 /**
- * Chooses proxies for rumors, and avoids those that failed. Pure. See test/rules.md#publishing-and-passing and
- * test/rules.md#stem. No peer ever learns about another's failures.
+ * Chooses proxies for rumors, and avoids those that failed: by Urbit's coin toss, or along a stem as in Dandelion++
+ * (Fanti et al., 2018). See test/rules.md#publishing-and-passing and test/rules.md#stem. No peer ever learns about
+ * another's failures. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
@@ -17,8 +18,8 @@ export const BLOCKED_MS: number = 24 * 60 * 60_000;
 export const EPOCH_MIN_MS = 600_000;
 export const EPOCH_SPREAD_MS = 60_000;
 /**
- * In an epoch, one node in five publishes what it gets and four pass it on. That is the probability of 0.8 in
- * test/rules.md#stem.
+ * In each epoch, one node in five publishes the rumors passed to it, and the other four pass them on. That gives the
+ * probability of 0.8 in test/rules.md#stem.
  */
 export const DIFFUSERS_ONE_IN = 5;
 /**
@@ -31,8 +32,8 @@ interface Epoch {
   readonly endMs: number;
   readonly diffuses: boolean;
   /**
-   * The next proxy, by the peer that a rumor came from; ourselves for our own. When full, a new peer's choice is not
-   * remembered, so nobody can push ours out.
+   * The next proxy for each peer that rumors come from, and under this node's id for its own rumors. When the map is
+   * full, a new peer's route is not remembered, so no peer can evict this node's own route.
    */
   readonly successors: Map<PeerId, PeerId>;
 }
@@ -40,7 +41,7 @@ interface Epoch {
 export class Proxies<Body> {
   readonly #context: Context<Body>;
   readonly #random: Random;
-  /** Peers that refused, and until when we do not ask them. */
+  /** The peers that refused to be a proxy, each with the time until which it is not asked. */
   readonly #misses: Map<PeerId, number> = new Map();
   readonly #failures: Map<PeerId, { readonly count: number; readonly untilMs: number }> = new Map();
   #epoch: Epoch | undefined;
@@ -50,18 +51,18 @@ export class Proxies<Body> {
     this.#random = context.random;
   }
 
-  /** Whether a rumor is to go through a proxy: Urbit's coin toss, for our own rumors as well. A stem always does. */
+  /** Whether a rumor goes through a proxy: Urbit's coin toss, also for own rumors. Under `stem` it always does. */
   toss(): boolean {
     const { config, random } = this.#context;
     return config.pass === 'stem' || random.below(2) === 1;
   }
 
-  /** Whether there is a proxy for a rumor of our own. */
+  /** Whether any peer could be the proxy for an own rumor. */
   get hasAny(): boolean {
     return this.#candidates().length > 0;
   }
 
-  /** The next proxy; `undefined`: publish it. Each call rolls new dice. */
+  /** Chooses the next proxy; `undefined` means that the rumor is published. Each call may draw from the RNG. */
   next(rumor: HeldRumor<Body>): PeerId | undefined {
     return this.#context.config.pass === 'stem' ? this.#stem(rumor) : this.#coin(rumor);
   }
@@ -70,12 +71,12 @@ export class Proxies<Body> {
     remember(this.#misses, peer, this.#context.nowMs + MISS_MS);
   }
 
-  /** It answered, or sent us a rumor. */
+  /** Clears a peer's refusal, because it accepted a rumor or sent one. */
   responded(peer: PeerId): void {
     this.#misses.delete(peer);
   }
 
-  /** The embargo of a rumor that we gave it ran out. */
+  /** Counts a failure: the embargo ran out on a rumor that was passed to this peer. */
   failed(peer: PeerId): void {
     const { nowMs } = this.#context;
     const last = this.#failures.get(peer);
@@ -83,7 +84,7 @@ export class Proxies<Body> {
     remember(this.#failures, peer, { count, untilMs: nowMs + BLOCKED_MS });
   }
 
-  /** A rumor that we gave it was published. */
+  /** Clears a peer's failures, because a rumor that was passed to it was published. */
   succeeded(peer: PeerId): void {
     this.#failures.delete(peer);
   }
@@ -102,7 +103,7 @@ export class Proxies<Body> {
     if (stands && !tried.has(fixed)) return fixed;
     const chosen = this.#palsFirst(candidates.filter((peer) => !tried.has(peer)));
     const room = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
-    // A way around a loop is for this rumor only.
+    // A detour around a loop applies to this rumor only, and does not change the epoch's route.
     if (!stands && chosen !== undefined && room) epoch.successors.set(from, chosen);
     return chosen;
   }
@@ -119,8 +120,8 @@ export class Proxies<Body> {
   }
 
   /**
-   * Peers that may hear us and do so now: they run the agent and are online. With an absent proxy we would be alone
-   * with the rumor, and would publish it ourselves when the embargo ends.
+   * The possible proxies: current subscribers that `tell` allows, so they run the agent and are online. With an offline
+   * proxy this node would be alone with the rumor, and would publish it itself when the embargo ends.
    */
   #candidates(): readonly PeerId[] {
     const { peers: circle, subscribers, nowMs } = this.#context;
@@ -154,7 +155,7 @@ function remember<Value>(map: Map<PeerId, Value>, peer: PeerId, value: Value): v
   keepNewest(map, MAX_REMEMBERED);
 }
 
-/** Also over if the clock was set back. */
+/** Whether a penalty of `lengthMs` has expired. It also expires if the clock was set back to before its start. */
 function isOver(untilMs: number, nowMs: number, lengthMs: number): boolean {
   return nowMs >= untilMs || nowMs < untilMs - lengthMs;
 }

@@ -1,10 +1,10 @@
 /**
- * Passing: holds rumors, sends them through proxies, and makes sure that they are published. Pure. See
- * test/rules.md#passing.
+ * Proxy passing, which hides a rumor's author: holds rumors, sends them through proxies, and guarantees that they are
+ * published. See test/rules.md#passing.
  *
- * We hold a rumor until we know that others have it. A proxy's acknowledgement proves nothing, and a copy from the
- * proxy little if it has few hops left. When the embargo ends, every node that still holds the rumor publishes it, so
- * no rumor is lost. Until then we answer as if we had never seen it.
+ * A node holds a rumor until it knows that others have it. A proxy's acknowledgement proves nothing, and a copy from
+ * the proxy proves little if it has few hops left. When the embargo timer ends, every node that still holds the rumor
+ * publishes it, so no rumor is lost. Until then the node behaves as if it had never seen the rumor. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Context } from './context.ts';
@@ -19,7 +19,7 @@ export type RestoredRumor<Body> = Pick<
   'id' | 'body' | 'bytes' | 'deadlineMs' | 'hops' | 'successor' | 'delivered'
 >;
 
-/** A rumor to pass. `from`: ourselves for our own. */
+/** A rumor to pass. `from` is this node's id for its own rumors. */
 export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'>;
 
 export class ProxyPassing<Body> {
@@ -61,8 +61,8 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Whether the peer may have us hold one more rumor. If not, it finds another proxy. Otherwise it could make us
-   * publish others by filling our places.
+   * Whether the peer may pass one more rumor to this node. If not, it finds another proxy. Without a quota, a peer
+   * could force the early publication of held rumors by filling the capacity.
    */
   admits(from: PeerId, bytes: number): boolean {
     return this.#held.admits(from, bytes);
@@ -72,22 +72,22 @@ export class ProxyPassing<Body> {
     return this.#held.get(id)?.delivered === true;
   }
 
-  /** After a restart the embargoes continue, with enough time for subscribers to come back. */
+  /** Resumes the embargoes after a restart, with enough time for subscribers to reconnect. */
   started(): void {
     const { nowMs } = this.#context;
     for (const rumor of this.#held.all()) {
       rumor.deadlineMs = Math.max(rumor.deadlineMs, nowMs + EMBARGO_MIN_MS);
       this.#setEmbargo(rumor.id, rumor.deadlineMs);
     }
-    // The limits may be lower now.
+    // The limits may have been lowered since the rumors were saved.
     this.#makeRoom(0);
   }
 
   /**
-   * Holds a rumor. After a random wait it goes to a proxy, or to all. If we hold it already, it came back in a loop,
-   * and takes another way.
-   * @param isBeingDelivered the agent is about to get it, and {@link delivered} follows
-   * @returns whether a proxy gets it first
+   * Holds a rumor. After a random delay it goes to a proxy, or to all subscribers. A rumor that is already held came
+   * back in a loop, and takes another route.
+   * @param isBeingDelivered the agent is about to receive the rumor, and {@link delivered} follows
+   * @returns whether the rumor goes to a proxy first
    */
   take(given: Passed<Body>, isBeingDelivered = false): boolean {
     const { our, nowMs, random } = this.#context;
@@ -119,9 +119,9 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * A published copy came, so we no longer hold the rumor. If the proxy sent it with less than half of the hops, we
-   * still do: perhaps nobody else got it. With more hops, our relaying it is enough (our choice: if we asked for all of
-   * the hops, one author in ten would publish the rumor, too; with half, one in 200).
+   * Stops holding a rumor once a published copy arrives. A copy from the proxy with less than half of the hops does not
+   * count, because perhaps no other node received it. With more hops, forwarding that copy is enough (our choice: if
+   * all hops were required, one author in ten would also publish the rumor; with half, one in 200).
    */
   publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
     const rumor = this.#held.get(id);
@@ -129,13 +129,16 @@ export class ProxyPassing<Body> {
     this.#arrived(rumor);
   }
 
-  /** The agent got a rumor that we hold. */
+  /** Saves that the agent has received a held rumor. */
   delivered(id: RumorId): void {
     const rumor = this.#held.get(id);
     if (rumor !== undefined) this.#save(rumor);
   }
 
-  /** See test/rules.md#w14. An acknowledgement only shows that the proxy is there, not that it published. */
+  /**
+   * Handles a proxy's reply (test/rules.md#w14). An acknowledgement shows that the proxy is online, not that it
+   * published.
+   */
   answered(id: RumorId, peer: PeerId, refused: boolean): void {
     if (!refused) return this.proxies.responded(peer);
     this.proxies.missed(peer);
@@ -145,7 +148,7 @@ export class ProxyPassing<Body> {
     this.#leaveLater(rumor);
   }
 
-  /** Its random wait is over. Does nothing if it was not waiting. */
+  /** Passes or publishes a rumor whose random delay is over. Does nothing if the rumor was not waiting. */
   due(id: RumorId): void {
     const rumor = this.#held.get(id);
     if (rumor?.leaving !== true) return;
@@ -153,7 +156,7 @@ export class ProxyPassing<Body> {
     const { config, subscribers } = this.#context;
     const proxy = config.pass === false ? undefined : this.proxies.next(rumor);
     if (proxy === undefined) {
-      // Without subscribers, as right after a start, it would be lost. They have until the embargo ends.
+      // Without subscribers, as right after a start, the rumor would be lost. So it stays until the embargo ends.
       if (subscribers.size > 0) this.#release(rumor);
       return;
     }
@@ -163,12 +166,15 @@ export class ProxyPassing<Body> {
     this.#context.emit({ type: 'Pass', id, to: proxy, hops: rumor.hops, body: rumor.body });
   }
 
-  /** @param tellers the peers that told us of the rumor meanwhile */
+  /**
+   * Publishes a held rumor, unless others have it.
+   * @param tellers the peers that sent or offered the rumor meanwhile
+   */
   embargoEnded(id: RumorId, tellers: readonly PeerId[]): void {
     const rumor = this.#held.get(id);
     if (rumor === undefined) return;
-    // A timer can be early, by a little or because the clock was set back. In the second case we publish: nothing may
-    // be held forever.
+    // A timer can fire early, by a little or because the clock was set back. In the second case, publish anyway: no
+    // rumor may be held for ever.
     const leftMs = rumor.deadlineMs - this.#context.nowMs;
     if (leftMs > 0 && leftMs <= EMBARGO_MAX_MS) return this.#setEmbargo(id, rumor.deadlineMs);
     if (tellers.some((peer) => peer !== rumor.successor)) return this.#arrived(rumor);
@@ -176,14 +182,14 @@ export class ProxyPassing<Body> {
     this.#release(rumor);
   }
 
-  /** Other peers have the rumor. */
+  /** Stops holding a rumor that other peers have, and credits its proxy. */
   #arrived({ id, successor }: HeldRumor<Body>): void {
     if (successor !== undefined) this.proxies.succeeded(successor);
     this.#drop(id);
   }
 
   #again(rumor: HeldRumor<Body>, { from, hops }: Passed<Body>): void {
-    // Our agent published a rumor that is already on its way.
+    // The local agent published a rumor that is already being passed.
     if (from === this.#context.our) {
       rumor.delivered = true;
       return;
@@ -191,7 +197,7 @@ export class ProxyPassing<Body> {
     rumor.from = from;
     rumor.hops = Math.max(rumor.hops, hops);
     rumor.tried.add(from);
-    // As for a new one, so that the time of our answer does not show that we had it.
+    // Save as for a new rumor, so that the timing of the reply does not reveal that this node had it.
     this.#save(rumor);
     this.#leaveLater(rumor);
   }
@@ -226,8 +232,8 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * The disk does not show whose rumor it is. So under a stem, `delivered` is never saved, and after a restart our own
-   * rumor is delivered to us.
+   * Saves a held rumor without revealing its author. So under `stem`, `delivered` is never saved, and after a restart
+   * the agent receives its own rumor.
    */
   #save({ id, hops, successor, deadlineMs, delivered, body }: HeldRumor<Body>): void {
     this.#context.emit({
@@ -244,7 +250,7 @@ export class ProxyPassing<Body> {
   #leaveLater(rumor: HeldRumor<Body>): void {
     if (rumor.leaving) return;
     rumor.leaving = true;
-    // Now, so that we can tell our user.
+    // Toss the coin now, so that the report of the publication can include the result.
     rumor.isToPass = this.proxies.toss();
     this.#context.emit({
       type: 'SetTimer',

@@ -1,12 +1,12 @@
 /**
- * Decides which rumors of unknown kind or mark to keep when there are too many. Pure.
- * Has only their ids and sizes; the rumors are among the agent's saved values.
+ * The bounded FIFO index of quarantined rumors, whose kind or mark this code does not know. It has only their ids and
+ * sizes; the rumors are among the agent's saved values. Sans-I/O.
  */
 import type { RumorId } from '../../base/ids.ts';
 
 export interface QuarantineEntry {
   readonly id: RumorId;
-  /** Rises from entry to entry. */
+  /** The entry's sequence number, which orders eviction. */
   readonly order: number;
   readonly bytes: number;
 }
@@ -18,12 +18,12 @@ export interface QuarantineLimits {
 
 export class Quarantine {
   readonly #limits: QuarantineLimits;
-  /** Size by id, oldest first. */
+  /** The size of each quarantined rumor by id, oldest first. */
   readonly #sizes: Map<RumorId, number> = new Map();
   #bytes = 0;
   #nextOrder = 0;
 
-  /** @param entries from earlier runs, in any order */
+  /** @param entries the quarantined rumors from previous runs, in any order */
   constructor(limits: QuarantineLimits, entries: readonly QuarantineEntry[]) {
     this.#limits = limits;
     for (const { id, order, bytes } of [...entries].sort((a, b) => a.order - b.order)) {
@@ -37,8 +37,8 @@ export class Quarantine {
   }
 
   /**
-   * Adds a new rumor. The oldest make room for it.
-   * @returns its order, or `undefined` if it is larger than the whole quarantine, and the dropped rumors
+   * Adds a rumor, and evicts the oldest to make room.
+   * @returns the evicted rumors, and the new entry's `order`: `undefined` if it is larger than the whole quarantine
    */
   add(id: RumorId, bytes: number): { readonly order: number | undefined; readonly dropped: readonly RumorId[] } {
     const { maxQuarantined, maxQuarantinedBytes } = this.#limits;

@@ -1,6 +1,6 @@
 /**
- * Decides what to do with a rumor: publish, relay, deliver, pass on or quarantine it. Pure. Rules: `test/rules.md#w6`,
- * `#w10`, `#w12` and `#w18` to `#w21`. The exchange knows which peers have it.
+ * Decides whether to publish, forward, deliver, pass or quarantine a rumor. The exchange tracks which peers have it.
+ * Rules: `test/rules.md#w6`, `#w10`, `#w12` and `#w18` to `#w21`. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../config.ts';
@@ -11,12 +11,12 @@ import type { ProxyPassing } from './proxy-passing.ts';
 import { Quarantine } from './quarantine.ts';
 import type { QuarantineEntry, QuarantineLimits } from './quarantine.ts';
 
-/** The reason we give when we do not pass a rumor on (Urbit's word). */
+/** The reason for refusing to be a rumor's proxy (Urbit's word). */
 export const REJECTED = 'gossip-rejected';
 
 type In<Body, T extends Input<Body>['type']> = Extract<Input<Body>, { type: T }>;
 
-/** When to relay a rumor, and how far at least. */
+/** The forwarding delay and the minimum reach of a received rumor. */
 export interface Relaying {
   readonly delayMs: number;
   readonly leastReach: number;
@@ -41,24 +41,27 @@ export class RumorPolicy<Body> {
     this.#quarantine = new Quarantine(limits, quarantined);
   }
 
-  /** With passing on, relayed rumors wait like our own, so that the timing does not show which ones are ours. */
+  /** With `pass` on, forwarded rumors are delayed like own ones, so that timing does not reveal the author. */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     const { config, random } = this.#context;
     if (!isRelayed(verdict)) return NEVER;
-    // A rumor that we hold goes to our subscribers even without hops left, since they may not get it from anybody else.
+    // A held rumor goes to the subscribers even without hops left, since they may not get it from any other node.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
-    // At least 1 ms: a rumor that waited is offered first, like our own, and one that did not is sent at once.
+    // At least 1 ms, because a delayed rumor leaves as an Offer, like an own one, and an undelayed one in full.
     return { delayMs: Math.max(1, leaveMs(random)), leastReach };
   }
 
-  /** @param refused pals that want to hear us and may not */
+  /**
+   * Publishes or passes a rumor of the local agent.
+   * @param refused the pals that `tell` keeps out
+   */
   published({ id, body, bytes, hops: most = MAX_HOPS }: In<Body, 'Published'>, refused: readonly PeerId[]): void {
     const { config, given, our } = this.#context;
-    // Urbit decrements before it looks, and crashes.
+    // Unlike here, Urbit decrements the hops before it checks for 0, and crashes.
     if (config.hops === 0 || most === 0)
       return this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    // test/rules.md#same-start
+    // Under `stem`, all rumors start with the hops given in code: test/rules.md#same-start.
     const hops = Math.min(most, config.pass === 'stem' ? given.hops : config.hops) - 1;
     if (config.pass === false)
       this.#context.emit({ type: 'Publish', id, hops, body, from: our, had: true, isHidden: false });
@@ -66,7 +69,7 @@ export class RumorPolicy<Body> {
     this.#context.emit({ type: 'ReportPublished', id, hops, body, passed, refused });
   }
 
-  /** See test/rules.md#first-answers. */
+  /** Sends a greeting rumor to a new subscriber, if it has hops left. See test/rules.md#first-answers. */
   firstAnswer({ to, id, seen, body }: In<Body, 'FirstAnswerGiven'>): void {
     const { config, maxHops } = this.#context;
     const isHidden = seen === undefined && this.#passing.has(id);
@@ -81,10 +84,13 @@ export class RumorPolicy<Body> {
     if (verdict.type === 'unknown') this.#addToQuarantine(id, from, bytes, body);
   }
 
-  /** A rumor to pass on: test/rules.md#w19 and #loops. The answer does not show whether we had seen it. */
+  /**
+   * Handles a request to be a rumor's proxy: test/rules.md#w19 and #loops. The reply does not reveal whether this node
+   * had seen the rumor.
+   */
   poked({ id, from, hops: onWire, seen, verdict, bytes, body }: In<Body, 'RumorPoked'>): void {
     const { config, maxHops } = this.#context;
-    // Before we look whether we know the rumor, because the refusal must not show that.
+    // Check the quota before looking the rumor up, so that a refusal does not reveal whether it is known.
     const hasRoom = config.pass === false || this.#passing.admits(from, bytes);
     if (!this.#context.mayHear(from) || config.hops === 0 || !hasRoom)
       return this.#context.emit({ type: 'Refuse', reason: REJECTED });
@@ -127,7 +133,7 @@ export class RumorPolicy<Body> {
 }
 
 /**
- * Rumors of an unknown mark are relayed unchecked. Those of an unknown kind may have other rules, so they stay here.
+ * Rumors of an unknown mark are forwarded unchecked. Rumors of an unknown kind may have other rules, so they are not.
  */
 function isRelayed(verdict: Verdict): boolean {
   return verdict.type === 'valid' || (verdict.type === 'unknown' && verdict.what === 'mark');

@@ -1,6 +1,7 @@
 /**
- * The answers that one event gives a subscriber. An answer whose data cannot be sent is dropped and reported.
- * Failing the event would refuse the subscription at every reconnection, so the peer would get no new messages either.
+ * Collects the first answers with which one event greets a new subscriber. An answer whose data cannot be sent is
+ * dropped and reported. Failing the event would refuse the subscription at every reconnection, so the peer would get no
+ * new messages either.
  */
 import type { Bowl, Effect } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -9,9 +10,9 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Input } from '../core/messages.ts';
 import type { Body } from '../rumor/body.ts';
 
-/** More than the exchange adds to a rumor that waits for a subscriber. */
+/** An upper bound on the bytes that the exchange adds to each queued answer. */
 const OVERHEAD_BYTES = 32;
-/** Other errors, such as an unknown mark, are mistakes in the code that fail the event as anywhere else. */
+/** The errors that only drop an answer. Any other, such as an unknown mark, is a bug and fails the event. */
 const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
 
 export class Greeting {
@@ -19,7 +20,7 @@ export class Greeting {
   readonly #bowl: Bowl;
   #bytes = 0;
   #dropped = 0;
-  /** Why the first answer was dropped. */
+  /** The error of the earliest answer that was dropped. */
   #error: HearsayError | undefined;
 
   constructor(to: PeerId, bowl: Bowl) {
@@ -28,7 +29,8 @@ export class Greeting {
   }
 
   /**
-   * @param isLastHop it goes to this subscriber although it has no hops left, and no further
+   * Encodes one answer as an input for the core.
+   * @param isLastHop the answer goes to this subscriber although it has no hops left, and no further
    * @returns `undefined` if the answer is dropped
    */
   add(
@@ -47,7 +49,7 @@ export class Greeting {
     }
   }
 
-  /** `undefined`: nothing was dropped. */
+  /** The `answer-dropped` event; `undefined` if no answer was dropped. */
   report(): Effect | undefined {
     const error = this.#error;
     if (error === undefined) return undefined;
@@ -55,7 +57,7 @@ export class Greeting {
     return { type: 'report', report: { type: 'event', event } };
   }
 
-  /** Past this bound, the host would end the subscription as that of a slow reader. */
+  /** Enforces `limits.maxQueuedBytes`, beyond which the host would kick the subscriber as a slow reader. */
   #reserve(bytes: number): void {
     const { maxQueuedBytes } = this.#bowl.limits;
     if (this.#bytes + bytes > maxQueuedBytes)

@@ -1,6 +1,4 @@
-/**
- * Translates the core's effects into the host's.
- */
+/** Translates the effects of the gossip core into the effects that the host performs. */
 import { forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../base/agent.ts';
 import type { Bowl, CountReport, Effect } from '../../base/agent.ts';
 import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
@@ -29,7 +27,7 @@ interface CountEffect {
   readonly report: CountReport;
 }
 
-/** Reports of one rumor that nobody looks at. */
+/** Preallocated reports that only count a rumor, used while nobody reads the app's rumor streams. */
 export const COUNTED: Readonly<Record<CountReport['what'], CountEffect>> = {
   published: counted('published'),
   received: counted('received'),
@@ -93,7 +91,7 @@ type RumorEffect = Extract<
   { type: 'Relay' | 'Remember' | 'Publish' | 'Answer' | 'Deliver' | 'ReportConfig' | 'ReportPublished' | 'Notice' }
 >;
 
-/** Effects that only wrappers use. */
+/** Translates the effects that only wrappers may return to the host. */
 function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effect {
   switch (effect.type) {
     case 'Relay': {

@@ -1,6 +1,4 @@
-/**
- * The context as the wrapped agent sees it: the host's, without what the wrapper saved.
- */
+/** The bowl that the wrapped agent receives: the host's, without the wrapper's saved values. */
 import type { Bowl } from '../../base/agent.ts';
 import { isReserved } from '../../marks/reserved-paths.ts';
 

@@ -1,5 +1,6 @@
 /**
- * Transforms the effects that a handler returned, in whatever form, when their event's turn comes.
+ * Maps over a handler's effects in any of their forms: a value, a function, a promise or an Observable. Asynchronous
+ * effects are mapped when their event is handled.
  */
 import { map, Observable, startWith } from 'rxjs';
 import type { Bowl, Deferred, Effect, Effects, Emission } from '../../base/agent.ts';
@@ -7,8 +8,8 @@ import { isPromise, isStream, listOf } from '../../base/handler-results.ts';
 import { innerBowl } from './inner-bowl.ts';
 
 /**
- * Turns the wrapped agent's effects into effects for the host. Throws for an agent's mistake, before it changes
- * anything.
+ * Turns the wrapped agent's effects into effects for the host. If they are invalid, it throws before changing any
+ * state.
  */
 export type Transform = (effects: readonly Effect[], bowl: Bowl) => readonly Effect[];
 
@@ -19,7 +20,7 @@ export type Transform = (effects: readonly Effect[], bowl: Bowl) => readonly Eff
  */
 export function mapEffects(effects: Effects, bowl: Bowl, each: Transform, whole: Transform = each): Effects {
   if (isStream(effects)) {
-    // Not every foreign Observable has our `pipe`.
+    // An Observable from another library may lack the `pipe` of RxJS.
     const stream = new Observable<Emission>((emissions) => effects.subscribe(emissions));
     const mapped = stream.pipe(map((emission): Emission => later(emission, each)));
     return whole === each ? mapped : mapped.pipe(startWith<Emission>(whole([], bowl)));

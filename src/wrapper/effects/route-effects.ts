@@ -1,7 +1,6 @@
 /**
- * Sorts the wrapped agent's effects: most pass unchanged, some are inputs for the core. See
- * test/rules.md#what-the-inner-agent-returns. Throws for mistakes before the core takes a step, because a step cannot
- * be undone.
+ * Routes the wrapped agent's effects: most go to the host unchanged, and some become inputs for the gossip core. See
+ * test/rules.md#what-the-inner-agent-returns. Invalid effects throw here, because a step of the core cannot be undone.
  */
 import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -18,12 +17,12 @@ import { Greeting } from './greeting.ts';
 /** Replaces an effect of the wrapped agent: an effect for the host, or an input for the core. */
 export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
 
-/** The settings that always come from the code. */
+/** The options of `withGossip` that are fixed in code, and never saved. */
 export interface StaticSettings {
   readonly marks: MarkCodec;
   readonly encodeBehind: EncodeWithHeadroom | undefined;
   readonly maxHops: number;
-  /** The config that the code gives. */
+  /** The config given in code, before changes at run time. */
   readonly given: GossipConfig;
   /** The least `hops` with which `pass` may be on. */
   readonly hopsToPass: number;
@@ -67,7 +66,7 @@ export function routeEffects(
     }
     for (const one of routeFact(effect, settings, config, bowl)) {
       routed.push(one);
-      // A later change has to fit the config that this one leaves.
+      // Validate any subsequent change against the config that this one produces.
       if ('input' in one && one.input.type === 'Configured') config = { ...config, ...one.input.change };
     }
   }
@@ -114,7 +113,7 @@ function reservedFact(
   }
 }
 
-/** Whether a handler returned a message to publish and nothing else, as most do. Then there is nothing to check. */
+/** The fast path: whether a handler returned one message to publish and nothing else, which needs no routing. */
 export function isPublication(effects: Effects, { marks }: StaticSettings): effects is FactEffect {
   if (typeof effects !== 'object' || effects === null) return false;
   const { type, paths, mark, hops } = effects as Partial<FactEffect>;
@@ -122,21 +121,21 @@ export function isPublication(effects: Effects, { marks }: StaticSettings): effe
   return isOnlySource && hops === undefined && marks.has(mark!);
 }
 
-/** @param config in effect when it is published */
+/** Encodes a message to publish as an input for the core. The config is the one in effect at publication. */
 export function publication(
   effect: FactEffect,
   settings: StaticSettings,
   { pass }: GossipConfig,
   bowl: Bowl,
 ): Input<Body> {
-  // A message that waits for a proxy stays here for long.
+  // A message that waits for a proxy is held too long for a pooled buffer.
   const { id, body } = ownBody(effect, settings.marks, bowl, pass === false ? settings.encodeBehind : undefined);
   const bytes = body.bytes.length;
   const { hops } = effect;
   return hops === undefined ? { type: 'Published', id, body, bytes } : { type: 'Published', id, body, bytes, hops };
 }
 
-/** @param encodeBehind encodes into lent memory. `undefined` if the message may stay here for long */
+/** @param encodeBehind encodes into a pooled buffer. `undefined` if the message may be held for long */
 function ownBody(
   { mark, data }: FactEffect,
   marks: MarkCodec,

@@ -15,21 +15,21 @@ const SNAPSHOT = '/object/snapshot';
 
 /** The state of the object after all packed calls. */
 export interface Snapshot {
-  /** The last packed call. */
+  /** The position of the last packed call. */
   readonly last: CallPosition;
   /** The Lamport clock when the snapshot was taken. */
   readonly clock: number;
-  /** Names the code that computed `state`. */
+  /** Identifies the code that computed `state`. */
   readonly version: string;
-  /** Encoded, so that each load gets a copy of its own. */
+  /** The encoded state, so that each load decodes a copy of its own. */
   readonly state: Uint8Array;
-  /** A later state, from which a start can go on. A rollback needs the earlier one. */
+  /** A newer state from which a start can continue. A rollback needs the snapshot's own, older state. */
   readonly tip?: SnapshotTip;
 }
 
-/** The state of the object after the packed calls and some more. */
+/** The state of the object after the packed calls and some unpacked ones. */
 export interface SnapshotTip extends Omit<Snapshot, 'tip' | 'version'> {
-  /** The ids of those other calls, joined by commas: one text is decoded faster than a hundred. */
+  /** The ids of the unpacked calls that the tip covers, joined by commas: one string decodes faster than a hundred. */
   readonly ids: string;
 }
 
@@ -38,13 +38,13 @@ interface SavedSnapshot extends Snapshot {
   readonly segments: number;
 }
 
-/** Reads saved values and returns effects, so it never disagrees with the disk about an event that failed. */
+/** The log reads saved values and returns effects, so it never disagrees with the disk about an event that failed. */
 export class CallLog {
   readonly #saved: Bowl['saved'];
   /** The ids in the first `segments` segments. Filled when a call first arrives that sorts among them. */
   readonly #index = { ids: new Set<string>(), segments: 0 };
 
-  /** @param saved the live view of one run */
+  /** @param saved the agent's saved values, as a live view for one run */
   constructor(saved: Bowl['saved']) {
     this.#saved = saved;
   }
@@ -69,8 +69,8 @@ export class CallLog {
   }
 
   /**
-   * The unpacked calls besides these, in order. It decodes no others.
-   * @returns `undefined` unless all of these are unpacked
+   * The unpacked calls other than `ids`, in order. Only the returned calls are decoded.
+   * @returns `undefined` unless all of `ids` are unpacked calls
    */
   besides(ids: readonly string[]): readonly Call[] | undefined {
     const keys = new Set([...this.#saved.keys()].filter((key) => key.startsWith(CALLS)));
@@ -91,8 +91,8 @@ export class CallLog {
   }
 
   /**
-   * Replaces the snapshot, and packs the calls up to its `last`, which must not sort before that of the old one.
-   * @returns effects of which the last saves the snapshot
+   * Replaces the snapshot, and packs the calls up to its `last`, which must not sort before the previous `last`.
+   * @returns effects, of which the last saves the snapshot
    */
   pack(snapshot: Snapshot): readonly Effect[] {
     const covered = this.unpacked().filter((call) => byOrder(call, snapshot.last) <= 0);

@@ -1,5 +1,5 @@
 /**
- * A call of a shared method: its payload on the wire, and its place in the total order of calls.
+ * A call of a shared method: its payload on the wire, and its position in the total order of calls.
  *
  * The mark is the method's name. The payload is the map `{ count, nonce, data }`, signed like that of a `signed` mark
  * unless the caller hides with `pass`. `count` is a Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
@@ -14,7 +14,7 @@ import { decodePayload } from '../../marks/payload.ts';
 import { validate } from '../../marks/schema.ts';
 import type { Schema } from '../../marks/schema.ts';
 
-/** A call's place in the total order. */
+/** A call's position in the total order: its Lamport timestamp, then its id. */
 export interface CallPosition {
   readonly count: number;
   readonly id: string;
@@ -25,13 +25,13 @@ export interface Call {
   readonly count: number;
   readonly id: RumorId;
   readonly method: Mark;
-  /** As it travels, so that a greeting can repeat it with its author's signature. */
+  /** The payload as on the wire, so that a greeting can repeat the call with its author's signature. */
   readonly payload: Uint8Array;
   /** The proven author. Missing from calls that were made with `pass`. */
   readonly by?: PeerId;
-  /** It had hops left at this node, so new subscribers may get it. */
+  /** The call had hops left at this node, so new subscribers may receive it. */
   readonly mayTravel: boolean;
-  /** Our user made it with `hops: 0`. No greeting offers it, also not that of a device restored from a backup. */
+  /** The user made the call with `hops: 0`. No greeting offers it, not even on a device restored from a backup. */
   readonly isLocal?: true;
 }
 
@@ -45,7 +45,7 @@ export interface CallMessage {
 
 interface Body {
   readonly count: number;
-  /** Makes two calls of equal count and argument two rumors. */
+  /** Makes two calls with equal count and argument distinct rumors. */
   readonly nonce: number;
   readonly data: unknown;
 }
@@ -55,14 +55,17 @@ export function byOrder(a: CallPosition, b: CallPosition): number {
   return a.count - b.count || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
 }
 
-/** The marks of a wrapped object. Nodes with and without `pass` share an object, so it reads both forms of a call. */
+/**
+ * The codec of a wrapped object's calls. Nodes with and without `pass` can share an object, so it reads both signed and
+ * unsigned calls.
+ */
 export class CallCodec implements MarkCodec {
   readonly #schemas: ReadonlyMap<Mark, Schema>;
   readonly #signed: MarkCodec;
   readonly #unsigned: MarkCodec;
   readonly #needsAuthor: boolean;
 
-  /** @param needsAuthor unsigned calls are invalid */
+  /** @param needsAuthor whether unsigned calls are invalid */
   constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean) {
     const bodies = [...schemas].map(([method, schema]) => [method, bodySchema(schema)] as const);
     this.#schemas = schemas;
@@ -75,14 +78,17 @@ export class CallCodec implements MarkCodec {
     return this.#schemas.has(mark);
   }
 
-  /** Checks and encodes a call of ours. @throws HearsayError as {@link MarkCodec.encode} */
+  /**
+   * Validates and encodes a local call.
+   * @throws HearsayError as {@link MarkCodec.encode}
+   */
   payloadOf(method: Mark, count: number, data: unknown, isSigned: boolean, bowl: Bowl): Uint8Array {
     const nonce = bowl.random.below(2 ** 21) * 2 ** 32 + bowl.random.below(2 ** 32);
     const marks = isSigned ? this.#signed : this.#unsigned;
     return marks.encode(method, { count, nonce, data } satisfies Body, bowl.limits.maxPayloadBytes, bowl);
   }
 
-  /** The agent has encoded the call with {@link payloadOf}, because it stores the same bytes. */
+  /** Returns the payload that the agent already encoded with {@link payloadOf}, since its log stores the same bytes. */
   encode(mark: Mark, message: unknown): Uint8Array {
     const { payload } = (message ?? {}) as Partial<CallMessage>;
     expect(isBytes(payload), 'mark', 'to be published with `app.call`', mark);

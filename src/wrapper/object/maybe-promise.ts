@@ -3,7 +3,6 @@
  * synchronous object in the middle of a replay, and would pause its agent at every call.
  */
 
-/** A result, or the promise of one. */
 export type MaybePromise<T = void> = T | Promise<T>;
 
 export function andThen<T, U>(result: MaybePromise<T>, next: (value: T) => MaybePromise<U>): MaybePromise<U> {
@@ -20,7 +19,7 @@ export function attempt<T>(run: () => MaybePromise<T>, recover: (error: unknown)
   }
 }
 
-/** Visits each item once the visit before it is done. */
+/** Runs `run`, and calls `recover` if it throws or its promise rejects. */
 export function inSequence<T>(
   items: readonly T[],
   visit: (item: T, index: number) => MaybePromise,
@@ -33,7 +32,7 @@ export function inSequence<T>(
   return undefined;
 }
 
-/** By shape, because a method may return a promise of another realm or library. */
+/** Tests for a thenable, because a method may return a promise of another realm or library. */
 function isPending<T>(result: MaybePromise<T>): result is Promise<T> {
   return typeof (result as Partial<Promise<T>> | null | undefined)?.then === 'function';
 }

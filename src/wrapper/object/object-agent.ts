@@ -1,6 +1,7 @@
 /**
- * Makes an agent of any object. A poke is a call of a shared method: the agent applies it, logs it and publishes it.
- * The agent knows nothing of its audience. It publishes and hears as every agent under `withGossip` does.
+ * Turns any object into an agent, by operation-based replication. A poke is a call of a shared method, which the agent
+ * applies, logs and publishes. The agent knows nothing of its audience: it publishes and receives like any agent under
+ * `withGossip`.
  */
 import { fact, wait } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect, MarkedData, Sign, WrappedObject } from '../../base/agent.ts';
@@ -19,7 +20,7 @@ import { failure, ObjectReplica } from './replica.ts';
 import { andThen, attempt } from './maybe-promise.ts';
 import type { MaybePromise } from './maybe-promise.ts';
 
-/** The timer of a replay. Each late call sets it anew, so calls that arrive together share one replay. */
+/** The wire of the replay timer. Each out-of-order call resets it, so calls that arrive together share one replay. */
 const REPLAY_WIRE = '/object/replay';
 
 /** @returns the agent, the marks of its calls, and what `node.run` needs for `app.call` */
@@ -35,7 +36,7 @@ export function objectAgent(target: CheckedObject): {
     current = new ObjectRun(target, marks, bowl);
     return current.replica.replay(bowl);
   };
-  /** `undefined` in a run whose start was refused. */
+  /** The current run; `undefined` if its start was refused because another app owns the object. */
   const runOf = ({ run }: Bowl): ObjectRun | undefined => (owners.get(target.object) === run ? current : undefined);
   const agent: Agent = {
     onInit: start,
@@ -65,7 +66,7 @@ class ObjectRun {
   readonly #target: CheckedObject;
   readonly #codec: CallCodec;
   readonly #log: CallLog;
-  /** The last call that the object got. If its event fails, the log lacks it. */
+  /** The last call that was applied to the object. If its event fails, the call is missing from the log. */
   #latest: Call | undefined;
 
   constructor(target: CheckedObject, codec: CallCodec, { saved }: Bowl) {
@@ -75,10 +76,10 @@ class ObjectRun {
     this.replica = new ObjectReplica(target, codec, this.#log);
   }
 
-  /** A call of our user. All checks come before the object changes, and a method that throws publishes nothing. */
+  /** Handles a local call. All checks come before the object changes, and a method that throws publishes nothing. */
   call({ mark: method, data }: MarkedData, bowl: Bowl): MaybePromise<readonly Effect[]> {
     const config = readConfig(bowl);
-    // The saved config may be older than the option `by`.
+    // The saved config may predate the option `by`.
     if (this.#target.by) expectNoPass(config);
     const [count, isSigned] = [this.replica.clock + 1, config.pass === false];
     const payload = this.#codec.payloadOf(method, count, data, isSigned, bowl);
@@ -87,35 +88,36 @@ class ObjectRun {
     const call: Call = { count, id, method, payload, ...(isSigned && { by: bowl.our }), ...audience };
     const logged = this.#append(call, bowl);
     const published = fact([SOURCE_PATH], method, { count, payload, data } satisfies CallMessage);
-    // The method decides on the state that it will see at other nodes.
+    // Replay first if needed, so that the method runs on the state that it will see at other nodes.
     return andThen(this.replica.isOutOfOrder ? this.replica.replay(bowl) : [], (replayed) =>
       andThen(this.#applyOwn(call, bowl), () => [...replayed, ...logged, published, ...this.#timer()]),
     );
   }
 
-  /** A call of somebody else. It is logged even if the method throws, since it may succeed in its final place. */
+  /** Handles a remote call. It is logged even if the method throws, since it may succeed in its final position. */
   receive(sign: Sign, bowl: Bowl): MaybePromise<readonly Effect[]> {
     if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
     const { id, mark: method, by } = sign;
     const { count, payload } = sign.data as CallMessage;
-    // A rumor that we hold as a proxy is not in the seen-set, and has all its hops.
+    // A rumor that this node holds as a proxy is not in the seen-set, and still has all its hops.
     const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
     const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
     if (this.#log.has(call)) return [];
     const effects = [...this.#append(call, bowl)];
     const applied = attempt(
       () => this.#apply(call),
-      // Out of order, the replay has the last word.
+      // For a call out of order, only the coming replay decides whether it failed.
       (error) => void (this.replica.isOutOfOrder || effects.push(failure('call-failed', error))),
     );
     return andThen(applied, () => [...effects, ...this.#timer()]);
   }
 
   /**
-   * Every call that has hops left here, whoever made it. So a greeting does not show which unsigned calls are ours.
+   * Greets a new subscriber with every call that has hops left here, whatever its author. So a greeting does not reveal
+   * which unsigned calls this node made.
    *
-   * A signed call needs no hop to reach another device of a person who has it: ours, or its author. And we offer the
-   * calls of our other devices as their author would. A call that this device made with `hops: 0` stays here.
+   * A signed call needs no hop to reach another device of this node's user, or of its author. Calls of the user's other
+   * devices are offered as their author would offer them. A call that this device made with `hops: 0` is never offered.
    */
   greeting({ our, src, seen, trust }: Bowl): readonly Effect[] {
     const personOf = (device: PeerId): PeerId => trust?.personOf?.(device) ?? device;
@@ -133,14 +135,14 @@ class ObjectRun {
     return this.replica.isReplayDue ? this.replica.replay(bowl) : [];
   }
 
-  /** After a failed event: takes back the call that the object got in it, if there was one. */
+  /** Rolls back the call that a failed event applied to the object, if there was one. */
   undo(bowl: Bowl): MaybePromise<readonly Effect[]> {
     const latest = this.#latest;
     this.#latest = undefined;
     return latest === undefined || this.#log.has(latest) ? [] : this.replica.replay(bowl);
   }
 
-  /** Rolls back here, and not in `onFail`, so that the caller who gets the error sees no half of the call. */
+  /** Rolls back here rather than in `onFail`, so that the caller who gets the error never sees a half-applied call. */
   #applyOwn(call: Call, bowl: Bowl): MaybePromise {
     return attempt(
       () => this.#apply(call),

@@ -30,7 +30,7 @@ export interface SnapshotOptions<State = unknown> {
   readonly version?: string | number;
 }
 
-/** How the calls of an object are applied. */
+/** The options that say how an object's calls are applied. */
 export interface ObjectRules<By extends boolean = boolean, State = unknown> {
   /**
    * Returns the object to its state before any call. With it, nodes that have the same calls have the same state: at
@@ -50,11 +50,11 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
   readonly by?: By;
 }
 
-/** An object with its checked options. */
+/** A wrapped object with its validated options. */
 export interface CheckedObject {
   readonly object: object;
   readonly schemas: ReadonlyMap<string, Schema>;
-  /** Bound when the object is wrapped, because a store may later get `app.call` in their place. */
+  /** The methods as they were when the object was wrapped, because a store may later replace them by `app.call`. */
   readonly methods: ReadonlyMap<string, (...given: readonly unknown[]) => unknown>;
   readonly reset: (() => unknown) | undefined;
   readonly snapshot: SnapshotOptions | undefined;

@@ -1,10 +1,15 @@
-/** The run that each wrapped object belongs to. An object in two apps would mix their calls. */
+/**
+ * The run that owns each wrapped object. Ownership is exclusive, because an object in two apps would mix their calls.
+ */
 import type { Bowl } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 
 export const owners: WeakMap<object, object> = new WeakMap();
 
-/** @throws HearsayError `HEARSAY_ALREADY_RUNNING` */
+/**
+ * Makes a run the owner of an object.
+ * @throws HearsayError `HEARSAY_ALREADY_RUNNING` if it already has one
+ */
 export function claim(object: object, { run, agent }: Bowl): void {
   if (owners.has(object))
     throw new HearsayError('HEARSAY_ALREADY_RUNNING', {

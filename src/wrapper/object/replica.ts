@@ -2,8 +2,8 @@
  * Keeps one object equal to its log of calls, by optimistic replication as in Bayou (Terry et al., 1995): a call is
  * applied when it arrives, and the object is rolled back and replayed if that was out of order.
  *
- * The state is a function of the set of calls in the log. {@link ObjectReplica.replay} computes it from any state, so it
- * repairs every other difference, too: a method that threw halfway, or a call that did not reach the disk.
+ * The state is a function of the set of calls in the log. {@link ObjectReplica.replay} computes it from any state, so
+ * it repairs every other difference, too: a method that threw halfway, or a call that did not reach the disk.
  */
 import type { AgentEvent, Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -19,46 +19,49 @@ import type { MaybePromise } from './maybe-promise.ts';
 export const SNAPSHOT_EVERY = 1_000;
 /** A snapshot leaves out this many of the newest calls, so that concurrent calls rarely sort before it (our choice). */
 export const SNAPSHOT_LAG = 100;
-/** A start takes a snapshot of as few calls as this: it replays them anyway, and the next one need not (our choice). */
+/**
+ * A start takes a snapshot of as few calls as this, since it replays them anyway and the next start need not (our
+ * choice).
+ */
 const SNAPSHOT_AT_START = 100;
-/** A start that replays this many calls behind a snapshot adds a {@link SnapshotTip} to it (our choice: about 2 ms). */
+/** A start that replays this many calls after a snapshot adds a {@link SnapshotTip} (our choice: about 2 ms). */
 export const TIP_AFTER = 25;
 /** A larger state gets no tip, since saving it again costs more than the replay that it spares (our choice). */
 export const MAX_TIP_BYTES: number = 16 * 1024;
 /**
- * The most that one call advances our Lamport clock (our choice: more calls than a log holds). Without it, one call
- * with the highest count would leave no room for later ones.
+ * The most that one call advances the Lamport clock (our choice: more calls than a log holds). Without this bound, one
+ * call with the highest count would leave no room for subsequent calls.
  */
 const MAX_CLOCK_STEP: number = 2 ** 24;
 
 /** Part of a snapshot's version, so that one in another encoding is computed anew. */
 const ENCODING = { encoding: 2 };
 
-/** The ids of the calls that an object without `reset` has had. It outlives a run, as the object does. */
+/** For each object without `reset`, the ids of the calls applied to it. Like the object, the set outlives a run. */
 const appliedTo = new WeakMap<object, Set<string>>();
 
-/** What a replica needs to know of a call. */
+/** The fields of a call that a replica needs. */
 export interface OrderedCall extends CallPosition {
   readonly method: string;
   readonly by?: PeerId;
-  /** Names the call on this device, if its `id` can change. */
+  /** A stable identifier of the call on this device, if its `id` can change. */
   readonly key?: string;
 }
 
 /** A log of calls: the agent's own among friends, or that of a group. `CallLog` documents the members. */
 export interface ReplicaLog<Call> {
   readonly snapshot: Snapshot | undefined;
-  /** Brings the calls into the log that the object has had, if some are on their way there. */
+  /** Appends the calls that were applied to the object, and are still on their way to the log. */
   flush?(): void;
   unpacked(): readonly Call[];
-  /** Without these two, snapshots get no tip. */
+  /** Snapshots get a tip only if the log implements both `addTip` and `besides`. */
   addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
   all(): readonly Call[];
   pack(snapshot: Snapshot): readonly Effect[];
 }
 
-/** Where a replay begins. */
+/** The starting point of a replay. */
 interface Rewound<Call> {
   /** The calls to apply, in order. */
   readonly calls: readonly Call[];
@@ -74,23 +77,23 @@ interface Codec<Call> {
 }
 
 export class ObjectReplica<Call extends OrderedCall> {
-  /** The Lamport clock. A call of ours gets the next count. */
+  /** The Lamport clock. A local call gets the next count. */
   clock: number;
-  /** A method, `reset` or `load` is on the stack. */
+  /** True while a shared method, `reset` or `load` is on the stack. */
   isInside = false;
   readonly #target: CheckedObject;
   readonly #codec: Codec<Call>;
   readonly #log: ReplicaLog<Call>;
-  /** The last in order of the calls that the object has had. */
+  /** The highest position among the applied calls. */
   #last: CallPosition | undefined;
   #isOutOfOrder = false;
-  /** Calls that the next start would replay. */
+  /** The number of calls that the next start would replay. */
   #sinceSnapshot = 0;
-  /** After a failure this run takes no more snapshots, or each call would cause a replay. */
+  /** Cleared for the rest of the run once a snapshot fails, or each call would cause a replay. */
   #takesSnapshots: boolean;
-  /** No replay of this run has got as far as its calls. */
+  /** True until a replay of this run reaches its calls. */
   #isStart = true;
-  /** Replaced to end a replay that still waits for a method's promise. */
+  /** A cancellation token. Replacing it ends a replay that still waits for a method's promise. */
   #epoch: object = {};
 
   constructor(target: CheckedObject, codec: Codec<Call>, log: ReplicaLog<Call>) {
@@ -101,22 +104,22 @@ export class ObjectReplica<Call extends OrderedCall> {
     this.clock = log.snapshot?.clock ?? 0;
   }
 
-  /** The object has had its calls in another order than that of the log. */
+  /** Whether the calls were applied in another order than that of the log. */
   get isOutOfOrder(): boolean {
     return this.#isOutOfOrder;
   }
 
-  /** {@link replay} has work to do: to put calls in order, or to take a snapshot. */
+  /** Whether {@link replay} has work to do: to reorder calls, or to take a snapshot. */
   get isReplayDue(): boolean {
     return this.#isOutOfOrder || (this.#takesSnapshots && this.#sinceSnapshot >= SNAPSHOT_EVERY + SNAPSHOT_LAG);
   }
 
-  /** Changes when a replay begins, or the run ends. */
+  /** A token that changes when a replay begins, or the run ends. */
   get epoch(): object {
     return this.#epoch;
   }
 
-  /** Whether only {@link replay} can give the object this call: it sorts before others, or the object has had it. */
+  /** Whether only {@link replay} can apply this call: it sorts before applied calls, or was already applied. */
   needsReplayFor(call: Call): boolean {
     if (this.#target.reset === undefined) return this.#applied.has(call.key ?? call.id);
     return this.#isOutOfOrder || (this.#last !== undefined && byOrder(call, this.#last) <= 0);
@@ -132,8 +135,8 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * Makes the object equal to the log. Without `reset`, it applies the calls that the object has not had.
-   * @returns a new snapshot if one is due, and reports of what failed
+   * Brings the object to the state that the log defines. Without `reset`, it only applies the missing calls.
+   * @returns effects that save a snapshot if one is due, and report failures
    */
   replay(bowl: Bowl): MaybePromise<readonly Effect[]> {
     this.#log.flush?.();
@@ -149,7 +152,7 @@ export class ObjectReplica<Call extends OrderedCall> {
       let taken: Snapshot | undefined;
       const each = (call: Call, index: number): MaybePromise => {
         if (this.#epoch !== epoch) return undefined;
-        // A call that throws does so at every node, so it must not hold up the calls behind it.
+        // A call that throws does so at every node, so it must not block the calls after it.
         const applied = attempt(
           () => this.#invoke(call),
           (error) => void failures.push(error),
@@ -168,12 +171,15 @@ export class ObjectReplica<Call extends OrderedCall> {
     });
   }
 
-  /** The run is over, and the object may belong to another. */
+  /** Cancels any replay, because the run is over and another run may own the object. */
   stop(): void {
     this.#epoch = {};
   }
 
-  /** Takes the object back to the snapshot, or to its beginning. @returns the calls that follow from there */
+  /**
+   * Rolls the object back to the snapshot, or to its initial state.
+   * @returns the calls to apply from there
+   */
   #rewind(effects: Effect[]): MaybePromise<Rewound<Call>> {
     const { reset, replay, snapshot: options } = this.#target;
     if (!replay) return { calls: [] };
@@ -199,7 +205,10 @@ export class ObjectReplica<Call extends OrderedCall> {
     );
   }
 
-  /** `undefined` if a call sorts before the tip, or this start has to take a snapshot, which lies before the tip. */
+  /**
+   * The snapshot's tip as the start of a replay. `undefined` if there is none, a call sorts before it, or this start
+   * has to take a snapshot, which lies before the tip.
+   */
   #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
     if (!this.#isStart || tip === undefined) return undefined;
     const skipped = tip.ids.split(',');
@@ -210,7 +219,10 @@ export class ObjectReplica<Call extends OrderedCall> {
     return { calls, from: tip, skipped };
   }
 
-  /** @param calls those that this replay has applied behind the snapshot */
+  /**
+   * Saves the current state as the snapshot's tip.
+   * @param calls the calls that this replay applied after the snapshot
+   */
   #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
     if (this.#log.addTip === undefined || calls.length < TIP_AFTER || snapshot.state.length > MAX_TIP_BYTES) return;
     const { count, id } = calls.at(-1)!;
@@ -219,16 +231,16 @@ export class ObjectReplica<Call extends OrderedCall> {
       const state = encodeState(this.#target.snapshot!.save());
       const tip: SnapshotTip = { last: { count, id }, clock: this.clock, state, ids };
       if (state.length > MAX_TIP_BYTES) return;
-      // A snapshot of this replay is not stored yet, and `effects` pack its calls already.
+      // A snapshot taken in this replay is not stored yet, and `effects` already pack its calls.
       const saved =
         snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
       effects.push(bowl.check([...effects, saved]).at(-1)!);
     } catch {
-      // Without a tip the next start replays these calls. The next snapshot reports what is wrong.
+      // Without a tip, the next start replays these calls. The next snapshot reports the error.
     }
   }
 
-  /** The index of the call after which to take a snapshot; -1: none is due. */
+  /** The index of the call after which to take a snapshot; -1 if none is due. */
   #cutOf(calls: readonly Call[], from: Rewound<Call>['from']): number {
     if (!this.#takesSnapshots) return -1;
     const lagging = calls.length - SNAPSHOT_LAG - 1;
@@ -257,7 +269,9 @@ export class ObjectReplica<Call extends OrderedCall> {
     effects.push(failure('snapshot-failed', error));
   }
 
-  /** The names of the methods are part of it, because a call of a method that is not shared is skipped. */
+  /**
+   * The version of a snapshot. It includes the method names, because a call of a method that is not shared is skipped.
+   */
   get #version(): string {
     const { snapshot, methods } = this.#target;
     return JSON.stringify([ENCODING, snapshot?.version ?? null, ...[...methods.keys()].sort()]);
@@ -291,12 +305,12 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 }
 
-/** Whether calls that are in order all sort behind that place. */
+/** Whether all of the sorted calls come after the position `last`. */
 function follow(calls: readonly CallPosition[], last: CallPosition): boolean {
   return calls[0] === undefined || byOrder(calls[0], last) > 0;
 }
 
-/** Tells the app's `events$` what the object threw. */
+/** Creates the effect that reports on the app's `events$` an error that the object threw. */
 export function failure(name: 'call-failed' | 'snapshot-failed', thrown: unknown, count = 1): Effect {
   const error =
     thrown instanceof Error ? thrown : new Error('The object threw something else than an Error.', { cause: thrown });

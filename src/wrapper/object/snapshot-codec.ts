@@ -7,7 +7,9 @@ import { assert, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { decodePayload, encodePayload } from '../../marks/payload.ts';
 
-/** The first item of each encoded list. Objects are numbered in the order in which they begin. */
+/**
+ * The type tag that begins each encoded list. `again` refers to a previous object, by the order in which they begin.
+ */
 const Tag = { array: 0, object: 1, bare: 2, bytes: 3, again: 4, undefined: 5, minusZero: 6 } as const;
 
 /** @throws HearsayError `HEARSAY_BAD_DATA` unless the state is plain data */
@@ -31,7 +33,7 @@ export function encodeState(state: unknown): Uint8Array {
   return encodePayload(pack(state), Infinity);
 }
 
-/** A `Buffer` would come back as a `Uint8Array`, and a hole in an array as `undefined`. */
+/** Rejects values that would not round-trip: a `Buffer` becomes a `Uint8Array`, and a hole in an array `undefined`. */
 function expectExact(value: object): void {
   const name = isBytes(value) ? 'Uint8Array' : Array.isArray(value) ? 'Array' : undefined;
   const hasHoles = Array.isArray(value) && Object.keys(value).length !== value.length;
@@ -40,7 +42,7 @@ function expectExact(value: object): void {
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'snapshot', rule: `to hold a plain ${name}`, value: given });
 }
 
-/** Each call returns a copy of its own. */
+/** Decodes a state. Each call returns a fresh copy. */
 export function decodeState(bytes: Uint8Array): unknown {
   const decoded = decodePayload(bytes);
   assert(decoded.ok, 'a snapshot can be read again');

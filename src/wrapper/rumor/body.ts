@@ -1,6 +1,4 @@
-/**
- * The content of a rumor: its data for the agent, and its bytes. The core passes it along and never looks inside.
- */
+/** Decodes a rumor's content into the data for the agent. The gossip core treats this content as opaque. */
 import type { MarkedData, Mark } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -10,7 +8,7 @@ import type { Verdict } from '../core/messages.ts';
 import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
 import type { WireRumor } from '../../marks/rumor-format.ts';
 
-/** `by`: the author of a signed message. */
+/** A rumor's data as the agent sees them. `by` is the proven author of a signed message. */
 export interface ShownData extends MarkedData {
   readonly by?: PeerId;
 }
@@ -18,7 +16,7 @@ export interface ShownData extends MarkedData {
 export interface Body {
   /** The data under their mark, or `gossip-unknown`. */
   readonly shown: ShownData;
-  /** Missing from rumors that came over a link and that this code can read: the exchange has their bytes. */
+  /** The encoded rumor. Absent for a readable rumor that came over a link, because the exchange stores its bytes. */
   readonly bytes?: Uint8Array;
 }
 
@@ -31,7 +29,10 @@ const VALID: Verdict = Object.freeze({ type: 'valid' });
 const UNKNOWN_MARK: Verdict = Object.freeze({ type: 'unknown', what: 'mark' });
 const UNKNOWN_KIND: Verdict = Object.freeze({ type: 'unknown', what: 'kind' });
 
-/** Never throws. @param agent the name of the app */
+/**
+ * Checks a rumor against its schema, and decodes it. Never throws.
+ * @param agent the name of the app
+ */
 export function readBody(
   marks: MarkCodec,
   { kind, mark, payload }: WireRumor,

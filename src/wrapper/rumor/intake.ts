@@ -1,6 +1,6 @@
 /**
- * The one way in (test/rules.md#one-way-in): reads whatever peers sent, whether it came over a link, as a poke, or out
- * of quarantine.
+ * The single point of validation for rumors from peers (test/rules.md#one-way-in), whether they come over a link, as a
+ * poke, or out of quarantine.
  */
 import type { Bowl, RawRumor, ReadRumor, Report } from '../../base/agent.ts';
 import { isHalfOf } from '../../base/ids.ts';
@@ -20,17 +20,17 @@ import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
 
 /** A rumor that came over a link and waits for the agent. */
 export interface ReceivedRumor extends ReadRumor {
-  /** How much further we may pass it on. */
+  /** The hops that the rumor has left at this node. */
   readonly hops: number;
-  /** The agent had it when it came, since we hold it. By its turn, the embargo may have ended. */
+  /** The agent already had the rumor on arrival, since it was held for passing. Its embargo may end before delivery. */
   readonly had: boolean;
-  /** It was new when it came, and is as long as this stays the same. `undefined`: perhaps it was not. */
+  /** If the rumor was new on arrival, the token of `GossipRun` at that time. It is still new while the token lasts. */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
   readonly body: Body;
-  /** Its author is blocked, so it is neither relayed nor delivered. */
+  /** The rumor's author is blocked, so it is neither forwarded nor delivered. */
   readonly isBlocked: boolean;
-  /** Bytes of the rumor. */
+  /** The encoded size of the rumor, in bytes. */
   readonly size: number;
 }
 
@@ -46,7 +46,10 @@ export class Intake {
     this.#core = core;
   }
 
-  /** Reads a rumor in a frame. The frame is overwritten after this call. @param newSince see {@link ReceivedRumor} */
+  /**
+   * Validates a rumor inside a frame, which is overwritten after this call.
+   * @param newSince see {@link ReceivedRumor}
+   */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
     { limits, isFollowed, trust }: Bowl,
@@ -84,8 +87,8 @@ export class Intake {
   }
 
   /**
-   * Reads a rumor to pass on (test/rules.md#w19).
-   * @returns `undefined` if we cannot read it, or have blocked its author: refuse it, so that the sender finds another
+   * Validates a rumor for which this node is asked to be the proxy (test/rules.md#w19).
+   * @returns `undefined` if it is unreadable or its author is blocked: refuse it, so that the sender finds another
    *   proxy
    */
   poke(data: unknown, { src: from, limits, seen, trust }: Bowl): Input<Body> | undefined {
@@ -116,7 +119,10 @@ export class Intake {
     return { rumors: entries.filter((entry) => this.#isReadable(entry)), unreadable };
   }
 
-  /** The data for the agent. @param rumor one that {@link readable} named */
+  /**
+   * Decodes a rumor's data for the agent.
+   * @param rumor one that {@link readable} listed
+   */
   show(rumor: WireRumor): ShownData {
     return readBody(this.#marks, rumor, this.#agent).shown;
   }
@@ -126,7 +132,7 @@ export class Intake {
   }
 }
 
-/** The claim is enough, also under a mark that we cannot verify: a forged one only costs the forger its own rumor. */
+/** Whether the claimed author is blocked. The claim needs no verification: a forger only loses its own rumor. */
 function isByBlocked({ payload }: WireRumor, trust: Bowl['trust']): boolean {
   const author = claimedAuthor(payload);
   return author !== undefined && trust?.isBlocked(author) === true;

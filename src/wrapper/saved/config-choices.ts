@@ -1,4 +1,4 @@
-/** The fields of the config that the user chose, with the versions by which all devices of the user agree on them. */
+/** The config fields that the user chose, as versioned registers that are merged across the user's devices. */
 import { save } from '../../base/agent.ts';
 import type { Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -22,7 +22,10 @@ export class Choices {
       this.#all = { ...this.#all, [field]: [value, nextVersion(this.#all[field]?.[1], this.#our, nowMs)] };
   }
 
-  /** Merges what other devices chose. @returns the fields with a new value or version, or `undefined` if none has */
+  /**
+   * Merges other devices' choices.
+   * @returns the fields with a new value or version; `undefined` if there are none
+   */
   follow(theirs: Registers = {}): object | undefined {
     const before = this.#all;
     this.#all = mergeRegisters(

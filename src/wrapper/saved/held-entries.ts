@@ -1,5 +1,5 @@
 /**
- * Rumors held for proxies, as saved on disk. An entry does not tell whether the rumor is ours or was passed to us.
+ * The disk format of rumors that are held for proxy passing. An entry does not reveal whether this node is the author.
  */
 import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';

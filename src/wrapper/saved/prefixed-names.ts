@@ -1,4 +1,4 @@
-/** Names that share a prefix. Behind it stands the peer, the rumor or the list that a name is about. */
+/** A family of wires, keys or paths: a fixed prefix, followed by a subject such as a peer id or a rumor id. */
 export class PrefixedNames<Subject extends string> {
   readonly #prefix: string;
   readonly #isSubject: (text: unknown) => text is Subject;
@@ -12,7 +12,7 @@ export class PrefixedNames<Subject extends string> {
     return this.#prefix + subject;
   }
 
-  /** Reads {@link of} back; `undefined` for any other name. */
+  /** The inverse of {@link of}; `undefined` for a name outside this family. */
   subjectOf(name: string): Subject | undefined {
     const subject = name.slice(this.#prefix.length);
     return name.startsWith(this.#prefix) && this.#isSubject(subject) ? subject : undefined;

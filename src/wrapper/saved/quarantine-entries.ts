@@ -1,6 +1,4 @@
-/**
- * Quarantined rumors, as saved on disk.
- */
+/** Reads quarantined rumors from the agent's saved values. */
 import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
@@ -11,7 +9,7 @@ import { QUARANTINE_KEYS } from './wires.ts';
 
 export interface SavedRumor {
   readonly id: RumorId;
-  /** Rises from entry to entry. */
+  /** The entry's sequence number, which orders eviction and delivery. */
   readonly order: number;
   readonly from: PeerId;
   readonly rumor: WireRumor;
@@ -37,7 +35,7 @@ export function readQuarantine({ saved, limits }: Bowl): {
   return { entries: entries.sort((a, b) => a.order - b.order), unreadable };
 }
 
-/** One entry, as it was saved. */
+/** Parses one saved entry; `undefined` if it is unreadable. */
 export function readEntry(id: RumorId, value: unknown, maxPayloadBytes: number): SavedRumor | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const { order, from, rumor } = value as Readonly<Record<string, unknown>>;

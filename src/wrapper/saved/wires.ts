@@ -9,16 +9,16 @@ import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/reserved-paths.
 import type { PalsList, Timer } from '../core/messages.ts';
 import { PrefixedNames } from './prefixed-names.ts';
 
-/** Our watches of the two halves of pals. */
+/** The wires of the watches of targets and leeches. */
 export const PALS_WIRES: PrefixedNames<PalsList> = new PrefixedNames('/~/gossip/pals/', isPalsList);
-/** Our watches of other peers' rumors. */
+/** The wires of the subscriptions to other peers' rumors. */
 export const HEAR_WIRES: PrefixedNames<PeerId> = new PrefixedNames(`${RUMORS_PATH}/`, isPeerId);
-/** The pokes that hand a rumor to a proxy. */
+/** The wires of the pokes that hand a rumor to a proxy. */
 export const PASS_WIRES: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/pass/', isRumorId);
-/** Rumors held for a proxy. */
+/** The keys of rumors that are held for proxy passing. */
 export const HELD_KEYS: PrefixedNames<RumorId> = new PrefixedNames(HELD_PATH, isRumorId);
 export const QUARANTINE_KEYS: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/kept/', isRumorId);
-/** Peers that have subscribed to our rumors. */
+/** The keys that mark the peers which have subscribed before. */
 export const SUBSCRIBER_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/subscriber/', isPeerId);
 const PALS_TIMERS = new PrefixedNames('/~/gossip/retry/pals/', isPalsList);
 const HEAR_TIMERS = new PrefixedNames('/~/gossip/retry/hear/', isPeerId);
@@ -48,7 +48,7 @@ export function timerWire(timer: Timer): Wire {
   }
 }
 
-/** Reads {@link timerWire} back. */
+/** The inverse of {@link timerWire}; `undefined` for any other wire. */
 export function timerOf(wire: Wire): Timer | undefined {
   const list = PALS_TIMERS.subjectOf(wire);
   if (list !== undefined) return { of: 'pals', list };
