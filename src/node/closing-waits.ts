@@ -1,4 +1,7 @@
-/** The waits of a node that closes or leaves a topic. Each lasts `limits.closeTimeoutMs` at most. */
+/**
+ * The waits for queued events and acknowledgements when a node closes or leaves a topic. Each lasts
+ * `limits.closeTimeoutMs` at most.
+ */
 import type { Clock } from '../base/clock.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { PeerId } from '../base/ids.ts';
@@ -21,7 +24,7 @@ export class ClosingWaits {
     this.#nudge = nudge;
   }
 
-  /** Waits until `wait` calls back. */
+  /** Waits until `wait` calls back, or the timeout expires. */
   atMost(wait: Wait): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#clock.after(this.#timeoutMs, resolve);
@@ -38,7 +41,9 @@ export class ClosingWaits {
     return left.get(name) ?? new Map();
   }
 
-  /** The same for several agents, including the events that they cause in each other. @returns by agent */
+  /**
+   * Like {@link flush} for several agents, including the events that they cause in each other. The result is by agent.
+   */
   flushAll(names: readonly string[]): Promise<ReadonlyMap<string, Unacknowledged>> {
     return this.#flush(names, (done) => this.#host.barrier(() => this.#host.barrier(done)));
   }

@@ -1,13 +1,16 @@
-/** Copies what a caller hands to an agent, which reads it in a later turn. The caller may reuse its object at once. */
+/**
+ * A defensive copy of the data that a caller hands to an agent. The agent reads them in a subsequent turn, and the
+ * caller may reuse its object at once.
+ */
 import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from '../marks/payload-encode.ts';
 
-/** Deeper than any data that can be stored or sent. */
+/** The recursion limit, which is deeper than any data that can be stored or sent. */
 const MAX_DEPTH = 32;
 
 /**
- * Copies arrays, bytes and plain objects. Anything else stays the same object, and is for a schema to judge.
- * @param copies by original, so that a cycle ends
+ * Deep-copies arrays, bytes and plain objects. Any other value is passed through, for a schema to judge.
+ * @param copies the copies so far by their original, so that cycles end
  */
 export function copyPlain(data: unknown, copies?: Map<object, object>, depth = 0): unknown {
   if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data;

@@ -1,4 +1,4 @@
-/** Loads everything that a node needs when the first one starts, so that importing the package stays cheap. */
+/** `createNode` loads the node's code on demand, so that importing the package stays cheap. */
 import { isBytes } from '../base/util/is-bytes.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { HearsayNode } from './hearsay-node.ts';
@@ -19,7 +19,9 @@ export async function createNode(given: NodeOptions): Promise<HearsayNode> {
   return startNode(options);
 }
 
-/** The caller may reuse the memory of a backup as soon as the call returns. Bad options are refused later. */
+/**
+ * Copies the backup, since the caller may reuse its memory once the call returns. Invalid options are refused later.
+ */
 function withOwnBackup(given: NodeOptions): NodeOptions {
   const data: unknown = (given as NodeOptions | undefined)?.backup?.data;
   const isBuffer = Object.prototype.toString.call(data) === '[object ArrayBuffer]';

@@ -1,4 +1,7 @@
-/** Says how a message came to an app, and why some peers did not get it. Pure: the rooms that decided it tell us. */
+/**
+ * `app.explain`: combines the diagnostics of the exchange and the wrapper into how a message arrived, and why some
+ * peers did not get it. Sans-I/O.
+ */
 import type { Explanation, PeerExplanation, WhyNot } from '../base/delivery-explanation.ts';
 import type { AgentRumors } from '../runtime/host/rumors/agent-rumors.ts';
 import type { PeerId } from '../base/ids.ts';
@@ -7,11 +10,11 @@ import type { HeldRoute } from '../wrapper/core/held-rumors.ts';
 export interface ExplainPort {
   readonly our: PeerId;
   readonly rumors: Pick<AgentRumors, 'routeOf' | 'waitingFor'>;
-  /** The way of a rumor that waits for a proxy. */
+  /** The route of a rumor that is held for proxy passing. */
   readonly held: (id: string) => HeldRoute | undefined;
-  /** Why our `tell` does not allow the peer. */
+  /** The reason why `tell` excludes the peer, if it does. */
   readonly refusal: (peer: PeerId) => WhyNot | undefined;
-  /** Our pals and the peers with a link, and whether each has a link. */
+  /** All pals and connected peers, each with whether it is connected. */
   readonly peers: ReadonlyMap<PeerId, boolean>;
 }
 
@@ -25,7 +28,7 @@ export function explain(id: string, port: ExplainPort): Explanation | undefined 
   for (const [peer, isLinked] of peers)
     found.set(peer, refused(peer, route?.stops ?? refusal(peer) ?? (isLinked ? 'not-listening' : 'offline')));
   for (const each of route?.peers ?? rumors.waitingFor()) {
-    // One that is away may have lost its right to hear us meanwhile.
+    // An offline peer may have been excluded by `tell` since it left.
     const reason = each.state === 'away' ? refusal(each.peer) : undefined;
     found.set(each.peer, reason === undefined ? each : refused(each.peer, reason));
   }

@@ -1,4 +1,7 @@
-/** Members find each other through pals. A guest has none in the group, so it joins the overlay where it was let in. */
+/**
+ * Bootstraps a guest's overlay. Members find each other through pals, but a guest has no pal in the group, so it joins
+ * the overlay through the member who admitted it.
+ */
 import type { Observable } from 'rxjs';
 import { topicOf as topicOfGroup } from '../groups/keys/credentials.ts';
 import type { SavedGroup } from '../groups/invites/directory-agent.ts';
@@ -8,8 +11,9 @@ import type { Peers } from '../network/peers/peers.ts';
 import type { RunningApp } from './app.ts';
 
 /**
- * Keeps a link to the member who let us in and to the inviter, and joins the topic there whenever a link comes up.
- * @param app the topic of a group. The links are kept until that closes
+ * Maintains links to the member who admitted this device and to the inviter, and joins the overlay through them
+ * whenever a link comes up.
+ * @param app the handle of a group's broadcast. The links are maintained until it closes
  */
 export function linkAsGuest(
   peers: Peers,
@@ -22,7 +26,7 @@ export function linkAsGuest(
     [...groups.values()].find((one) => one.guestOf !== undefined && topicOfGroup(one) === app.name) ?? {};
   for (const { id, addresses } of [guestOf ?? [], invitedBy ?? []].flat()) {
     const join = (): void => peers.overlays.memberAt(topicOf(network, app.name), id);
-    // The event comes before the link is set up.
+    // Join in a microtask, because `link-up` is emitted before the link is fully set up.
     const linkUps = events$.subscribe((event) => event.type === 'link-up' && event.peer === id && queueMicrotask(join));
     peers.told(id, addresses);
     const release = peers.need(id, Symbol('guest'));

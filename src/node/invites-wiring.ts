@@ -6,7 +6,7 @@ import type { PalsPort } from '../pals/pals-port.ts';
 import type { Peers } from '../network/peers/peers.ts';
 import type { Identity } from '../transport/identity.ts';
 
-/** @param name the user's, which may change */
+/** @param name returns the user's current name */
 export function createInvites(
   pals: PalsPort,
   peers: Peers,

@@ -15,19 +15,19 @@ export type LogFields = Readonly<Record<string, string | number | boolean>>;
 
 /** Takes fields and a text, as the loggers of pino do. Its errors are not caught. */
 export interface Logger {
-  /** Each rumor. */
+  /** Called for each rumor. */
   debug(fields: LogFields, text: string): void;
-  /** Links, pals, dials. */
+  /** Called for links, pals and dials. */
   info(fields: LogFields, text: string): void;
-  /** Faults and refusals of other peers, and dropped rumors. */
+  /** Called for faults and refusals of other peers, and for dropped rumors. */
   warn(fields: LogFields, text: string): void;
-  /** Faults of this node and its agents. */
+  /** Called for faults of this node and its agents. */
   error(fields: LogFields, text: string): void;
 }
 
 type Level = keyof Logger;
 
-/** Other events of a node are of the level `info`. */
+/** The log level of each node event. Events that are not listed have the level `info`. */
 const NODE_LEVELS: Partial<Record<NodeEvent['type'], Level>> = {
   'address-part-ignored': 'warn',
   refused: 'warn',
@@ -43,8 +43,8 @@ const NODE_LEVELS: Partial<Record<NodeEvent['type'], Level>> = {
 const ERRORS: ReadonlySet<string> = new Set(['failed', 'store-failed', 'stopped']);
 
 /**
- * Lines with the same text that may come at once, and then each second (our choice: more than anybody reads). Other
- * peers can cause them without end.
+ * The token bucket for log lines with the same text (our choice: more than anybody reads). Peers can cause such lines
+ * without end.
  */
 const BURST_LINES = 200;
 const LINES_PER_SECOND = 5;
@@ -65,7 +65,7 @@ export function logApp(given: Logger, clock: Clock, app: LoggedApp): void {
   const logger = bounded(given, clock);
   const topic = app.name;
   app.events$.subscribe(({ name, peer, reason, count, error }) => {
-    if (name.startsWith('pal-') || name in NODE_LEVELS) return; // The node emits it, too.
+    if (name.startsWith('pal-') || name in NODE_LEVELS) return; // The node logs these.
     // The error of a handler or a schema may quote the message.
     const safeReason = error !== undefined || name === 'invalid-data' ? undefined : reason;
     logger[ERRORS.has(name) ? 'error' : 'warn'](
@@ -78,7 +78,7 @@ export function logApp(given: Logger, clock: Clock, app: LoggedApp): void {
   }
 }
 
-/** Leaves out lines that come too fast. The next one with the same text says how many. */
+/** Rate-limits a logger by text. The next line with the same text reports how many were skipped. */
 function bounded(logger: Logger, clock: Clock): Logger {
   const kinds = new Map<string, { readonly lines: TokenBucket; skipped: number }>();
   const write = (level: Level) => (fields: LogFields, text: string) => {
@@ -99,7 +99,7 @@ function bounded(logger: Logger, clock: Clock): Logger {
 function ofError(error: Error | undefined): LogFields {
   if (!(error instanceof HearsayError)) return {};
   const { code, field, rule, value } = error;
-  // The value of a failed handshake is a reason from our own list.
+  // The value of a failed handshake is safe to log, because it is a reason from a fixed list.
   return {
     code,
     field,

@@ -4,7 +4,7 @@ import { HearsayError } from '../base/errors.ts';
 
 type Call = (data?: unknown) => Promise<void>;
 
-/** The functions work without `this`, so a store can take them in place of its own. */
+/** Builds `app.call`. The functions work without `this`, so a store can use them in place of its own methods. */
 export function callsOf(
   wrapped: WrappedObject,
   app: { poke(mark: string, data: unknown): Promise<void> },

@@ -1,16 +1,16 @@
-/** Completes `node.reach`: keepers store the messages of groups, and not those of apps that gossip by hops. */
+/** Adds offline delivery to `node.reach`: keepers store the messages of groups, but not those of apps among friends. */
 import type { Reach } from '../network/peers/addresses/reachability.ts';
 
-/** Who can reach a node, and what its friends get while it is offline. */
+/** Says who can reach a node, and what its friends receive while it is offline. */
 export interface NodeReach extends Reach {
   /**
-   * The names of the running apps that keepers do not cover, sorted. Their messages reach a friend only while somebody
-   * who has them and may pass them on is online, too. Absent if there is none.
+   * The names of the running apps that keepers do not cover, sorted. Their messages reach a friend only while a peer
+   * that has them and may forward them is online, too. Absent if there is no such app.
    */
   readonly uncovered?: readonly string[];
 }
 
-/** @param ofGroups what the open groups say about going offline */
+/** @param ofGroups the text about offline delivery in the open groups */
 export function withOffline(reach: Reach, ofGroups: string | undefined, apps: readonly string[]): NodeReach {
   if (apps.length === 0) return ofGroups === undefined ? reach : { ...reach, offline: ofGroups };
   const uncovered = apps.toSorted();

@@ -18,7 +18,7 @@ import type { Backup } from '../groups/devices/backup/backup.ts';
 import type { Logger } from './logger.ts';
 
 /**
- * An `abstract-level` database. This names only what tells one apart, so that your compiler needs none of that
+ * An `abstract-level` database. The type names only a few identifying members, so that your compiler needs none of that
  * package's types.
  */
 export interface LevelDatabase {
@@ -27,7 +27,7 @@ export interface LevelDatabase {
   open(): Promise<void>;
 }
 
-/** Only `dir` is required, and not even that if you give `store` and `identity`. */
+/** The options of `createNode`. Only `dir` is required, and not even that if you give `store` and `identity`. */
 export interface NodeOptions {
   /**
    * Directory for the identity and the database, created if necessary. In a browser, a name for them in its IndexedDB.
@@ -45,12 +45,12 @@ export interface NodeOptions {
    */
   readonly name?: string;
   /**
-   * Makes this a device of the person who made the link with `node.me.link()`: with the same groups, friends and name.
-   * `createNode` resolves once everything is here, or after 5 s. You can leave it in the code: a device that is
+   * Makes this node a device of the person who made the link with `node.me.link()`: with the same groups, friends and
+   * name. `createNode` resolves once everything is here, or after 5 s. You can leave it in the code: a device that is
    * linked already ignores it.
    */
   readonly link?: string;
-  /** Gets the six digits that the other device shows, too, while it asks its user about this one. */
+  /** With `link`: receives the six digits that the other device also shows while it asks its user to confirm. */
   readonly showCode?: (code: string) => void;
   /**
    * Where to listen: `ws://127.0.0.1:7700` or, as everywhere, a multiaddr. Port 0 picks a free port. `false`: nowhere.
@@ -89,28 +89,30 @@ export interface NodeOptions {
    */
   readonly nearby?: 'pals' | false;
   /**
-   * Whether pals that we reach through a friend try to reach us directly. It shows them our IP addresses, and saves the
-   * friend the work. In Node it needs the package `node-datachannel`. @defaultValue true
+   * Whether to upgrade relayed links to pals to direct ones, by hole punching. It reveals your IP addresses to those
+   * pals, and takes load off the relay. In Node it needs the package `node-datachannel`.
+   * @defaultValue true
    */
   readonly direct?: boolean;
   /**
-   * Nodes to stay connected to, through which we join topics that are open to anybody. `/dnsaddr/<name>` stands for the
-   * addresses in its TXT records.
+   * Nodes to stay connected to, through which this node joins topics that are open to anybody. `/dnsaddr/<name>` stands
+   * for the addresses in its TXT records.
    */
   readonly bootstrap?: readonly string[];
   /**
-   * Whether to dial strangers that other peers tell us about, for agents that hear or tell anybody.
-   * If not, others can still learn of each other through us. @defaultValue true
+   * Whether to dial strangers that other peers introduce, for agents that hear or tell anybody. If not, others can
+   * still learn of each other through this node.
+   * @defaultValue true
    */
   readonly discover?: boolean;
   /** Tunes the HyParView overlays of this node's topics and groups. Give all nodes the same values. */
   readonly overlay?: OverlayOptions;
   /**
-   * Makes this a new device of whoever saved the backup, with everything that is in it. At the next start it changes
-   * nothing. See `node.me.backup`.
+   * Restores a backup, and makes this node a new device of the person who saved it. At subsequent starts the option has
+   * no effect. See `node.me.backup`.
    */
   readonly backup?: Backup;
-  /** Used instead of `<dir>/identity`. */
+  /** The node's key pair, used instead of `<dir>/identity`. */
   readonly identity?: Identity;
   /** Any `abstract-level` database, used instead of `<dir>/db`. It stays open when the node closes. */
   readonly store?: LevelDatabase;
@@ -120,14 +122,20 @@ export interface NodeOptions {
    * @defaultValue process
    */
   readonly durability?: 'process' | 'power';
-  /** Peers that may change the gossip config of our agents. */
+  /** Peers that may change the gossip config of this node's agents. */
   readonly admins?: readonly string[];
   readonly limits?: Partial<Limits>;
-  /** Nodes of different networks refuse each other. 1 to 64 bytes. @defaultValue hearsay */
+  /**
+   * The network's name, 1 to 64 bytes. Nodes of different networks refuse each other.
+   * @defaultValue hearsay
+   */
   readonly network?: string;
   /** The network's password. Peers without it are refused. */
   readonly password?: string;
-  /** @defaultValue WebSockets and WebRTC: `[wsTransport(), rtcTransport()]` */
+  /**
+   * The transports over which the node dials and listens.
+   * @defaultValue WebSockets and WebRTC: `[wsTransport(), rtcTransport()]`
+   */
   readonly transports?: readonly Transport[];
   /** Time and timers, for tests. */
   readonly clock?: Clock;
@@ -137,9 +145,15 @@ export interface NodeOptions {
 
 /** See {@link NodeOptions.overlay}. */
 export interface OverlayOptions {
-  /** Neighbours in each overlay, 2 to 16. @defaultValue 5 */
+  /**
+   * The size of the active view: neighbours in each overlay, 2 to 16.
+   * @defaultValue 5
+   */
   readonly activeViewSize?: number;
-  /** Time between two exchanges of known members, 1 s to 1 hour. @defaultValue 60,000 */
+  /**
+   * The interval between two shuffles of the passive view, 1 s to 1 hour.
+   * @defaultValue 60,000
+   */
   readonly shuffleIntervalMs?: number;
 }
 
@@ -147,7 +161,7 @@ export interface OverlayOptions {
 export interface CheckedOptions {
   readonly name: string | undefined;
   readonly listen: readonly string[];
-  /** Our user did not say where to listen. */
+  /** The user did not say where to listen, so the node chooses a port. */
   readonly listensByDefault: boolean;
   readonly announce: readonly string[];
   readonly asksRouter: boolean;
@@ -162,9 +176,9 @@ export interface CheckedOptions {
   readonly admins: ReadonlySet<PeerId>;
   readonly limits: NodeLimits;
   readonly network: string;
-  /** Of the network's password. */
+  /** The key derived from the network's password, if there is one. */
   readonly networkKey: Uint8Array | undefined;
-  /** Parts of multiaddrs that we ignore: `/p2p/…`. */
+  /** The parts of multiaddrs that the node ignores: `/p2p/…`. */
   readonly ignored: readonly { readonly address: string; readonly part: string }[];
 }
 
@@ -201,19 +215,23 @@ const KNOWN = new Set([
 const DURABILITIES: ReadonlySet<unknown> = new Set([undefined, 'process', 'power']);
 const CARRIES: ReadonlySet<unknown> = new Set(['pals', 'anybody', false]);
 const NEARBIES: ReadonlySet<unknown> = new Set(['pals', false]);
-/** One neighbour makes no network, and an overlay asks 16 peers at a time. The intervals are our choice. */
+/**
+ * The valid ranges of `overlay`. One neighbour cannot connect a network, and an overlay asks 16 peers at a time. The
+ * intervals are our choice.
+ */
 const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> = new Map([
   ['activeViewSize', [2, 16]],
   ['shuffleIntervalMs', [1_000, 3_600_000]],
 ]);
-/** As many as an address record holds. */
+/** The most addresses in `announce`: as many as an address record holds. */
 const MAX_ANNOUNCED = 8;
 const MAX_NETWORK_BYTES = 64;
-/** In `announce`: whatever address the home router gives us. */
+/** The value in `announce` that asks the home router for a port mapping. */
 const ROUTER = 'router';
 
 /**
- * @param fixed bounds that only tests change
+ * Validates the options, and fills in defaults.
+ * @param fixed internal limits that only tests override
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_BAD_PEER_ID`
  */
 export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits> = {}): Promise<CheckedOptions> {
@@ -301,11 +319,11 @@ function overlayIn({ overlay = {} }: NodeOptions): OverlayOptions {
 
 /** 32 bytes that only nodes with the password can derive. scrypt makes guessing slow; the network id is its salt. */
 function networkKeyOf(password: string, network: string): Promise<Uint8Array> {
-  // OWASP's minimum for 32 MiB.
+  // A cost of 2^15 is OWASP's minimum for 32 MiB.
   return primitives().scrypt(Buffer.from(password, 'utf8'), Buffer.from(`hearsay/1 network\0${network}`, 'utf8'), 15);
 }
 
-/** Other transports than WebSockets need other addresses. */
+/** The default listener is a WebSocket, so it applies only if one of the transports supports those. */
 function listensByDefault({ listen, transports }: NodeOptions): boolean {
   return listen === undefined && (transports?.some(({ schemes }) => schemes.includes('ws')) ?? true);
 }
@@ -367,7 +385,7 @@ function isText(value: unknown): value is string {
   return typeof value === 'string' && value !== '';
 }
 
-/** The objects that replace parts of a node. */
+/** Validates the options that replace parts of a node: store, identity, logger, transports and clock. */
 function expectParts({ store, identity, logger, clock, transports }: NodeOptions): void {
   if (store !== undefined) expectMethods('store', store, 'an abstract-level database', 'open', 'batch');
   if ((identity ?? undefined) !== undefined)

@@ -6,16 +6,16 @@ import type { Group } from '../groups/group.ts';
 export interface RunOptions {
   /**
    * Runs an app from `withGossip` among the members of this group, and nobody else. `hops`, `hear` and `tell` do not
-   * apply there. `undefined` is refused, since it must not mean all friends.
+   * apply there. `undefined` is refused, so that a missing group never shares the app with all friends.
    */
   readonly in?: Pick<Group, 'name' | 'leave' | 'people'>;
 }
 
-/** What an app has besides when it runs in a group. Both are shared by all apps of that group. */
+/** The additional members of an app that runs in a group. All apps of that group share both values. */
 export interface InGroup {
   /**
-   * `false` while this device knows of messages that it lacks, so the app's state may differ from that of other
-   * members. `events$` has `incomplete` and `complete` for each change.
+   * `false` while this device knows of messages that it is missing, so the app's state may differ from that of other
+   * members. `events$` emits `incomplete` and `complete` for each change.
    */
   readonly isComplete: boolean;
   /** The size of the apps' messages. From 80 % on `events$` has `nearly-full`, and at `maxBytes` writes fail. */
@@ -23,7 +23,8 @@ export interface InGroup {
 }
 
 /**
- * An option may limit who hears the app, so an unknown one is refused, even if its value is `undefined`.
+ * Validates the arguments of `node.run`. An option may restrict the app's audience, so an unknown one is refused, even
+ * if its value is `undefined`.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function checkRun(agent: unknown, options: unknown = {}): void {

@@ -20,7 +20,7 @@ export interface SeenHandle {
 
 const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-transfer.ts'));
 
-/** Entries in one commit, as in the file transfer. */
+/** The number of entries in one commit, the same as for a transfer from a file. */
 const BATCH_SIZE = 1000;
 
 export function seenHandle(store: Store, agent: string): SeenHandle {

@@ -1,8 +1,9 @@
+/** The seam through which the simulator replaces parts of a node. Types only. */
 import type { Random } from '../base/random.ts';
 import type { AnyLinks } from '../transport/links/links.ts';
 import type { LinksOptions } from '../transport/links/options.ts';
 
-/** What a simulation replaces, so that it needs no cryptography between nodes, and can be repeated. */
+/** The dependencies that a simulation injects into a node, to be deterministic and to skip link cryptography. */
 export interface NodeSurroundings {
   readonly random: Random;
   readonly makeLinks: (options: LinksOptions) => AnyLinks;

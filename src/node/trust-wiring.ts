@@ -1,4 +1,4 @@
-/** Joins what the pals agent and `node.me` know of whom our user trusts. */
+/** Combines the pals agent and `node.me` into the `Trust` that agents read: blocks, labels and persons. */
 import type { Trust } from '../base/agent.ts';
 import { APP_TRUST, ME } from '../groups/devices/me-agent.ts';
 import type { MeHandle } from '../groups/devices/me-handle.ts';

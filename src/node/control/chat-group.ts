@@ -15,16 +15,18 @@ import { removeMember } from './removal.ts';
 import { changeRole, leaveGroup, rolesOf } from './role-changes.ts';
 import type { RoleChange, ShownRoles } from './role-changes.ts';
 
-/** Stored messages that come first (our choice: a screen). */
+/** How many stored messages a chat shows first (our choice: a screen). */
 const LATEST = 20;
-/** A file that nobody has asked for reports no progress. One that is here does so within this time (our choice). */
+/**
+ * How long to wait for a file's progress (our choice). A local file reports it in time, and an unrequested one never.
+ */
 const PROGRESS_MS = 1_000;
 
 export interface ChatGroup {
   readonly name: string;
-  /** What friends call the user. */
+  /** The user's display name. */
   readonly me: string;
-  /** How we got in: the group was there, we made it, or a friend let us in. */
+  /** `again`: the group existed. `new`: it was just created. `invited`: it was joined by an invite. */
   readonly entered: 'again' | 'new' | 'invited';
   /** First the latest messages, then the people, then everything new. It fails when the node ends. */
   readonly news$: Observable<ChatUpdate>;
@@ -33,13 +35,14 @@ export interface ChatGroup {
   /** See {@link changeGroup}. */
   change(change: ChatChange): Promise<readonly string[]>;
   sendFile(path: string): Promise<unknown>;
-  /** Where a file of the group is on this computer, once all of it is there. */
+  /** Resolves with the local path of an attachment, once it is complete. */
   find(attachment: Attachment): Promise<string>;
-  /** Whether {@link find} would answer without waiting for anybody. */
+  /** Whether the attachment is complete on this computer, so {@link find} needs no peer. */
   has(attachment: Attachment): Promise<boolean>;
   /**
-   * Emits the names of those who lack a message that the user sent while, or before, they were online. It counts from
-   * the subscription on. Only where the node ends with the command, and only in groups that have receipts.
+   * Emits the names of the members who are missing a message that the user sent while, or before, they were online. It
+   * counts from the subscription on. Present only if the node ends with the command, and empty in groups without
+   * receipts.
    */
   readonly lacking$?: Observable<readonly string[]>;
 }
@@ -51,7 +54,9 @@ export interface ChatInvite {
   readonly anyMember?: true | undefined;
 }
 
-/** Muting and leaving hold for all of the user's devices. `remove` refuses while members are away. */
+/**
+ * A change to a group. Muting and leaving apply to all of the user's devices. `remove` fails while members are offline.
+ */
 export type ChatChange =
   | {
       readonly type: 'mute' | 'unmute' | 'remove' | 'remove-now';
@@ -61,14 +66,14 @@ export type ChatChange =
   | { readonly type: 'leave'; readonly successor?: string | null | undefined }
   | RoleChange;
 
-/** Who is in a group. A running node of an earlier release sends only `people`, without their roles. */
+/** The members of a group. A running node of an earlier release sends only `people`, without their roles. */
 export interface ChatPeople {
   readonly people: readonly Person[];
-  /** Absent in a group without roles. */
+  /** The group's inviters and proposals. Absent in a group without roles. */
   readonly roles?: ShownRoles;
 }
 
-/** `taken-back` and `changed` are about one of the latest messages. */
+/** An update for the chat. `taken-back` and `changed` concern one of the latest messages. */
 export type ChatUpdate =
   | ({ readonly type: 'people' } & ChatPeople)
   | { readonly type: 'event'; readonly event: GroupEvent }
@@ -76,7 +81,7 @@ export type ChatUpdate =
 
 /**
  * @param place the name of a group, or an invite to one
- * @param as our own name for the group of a friend
+ * @param as the user's own name for the group of a friend
  * @throws HearsayError as `node.group` and `node.accept` do
  */
 export async function enter(node: HearsayNode, place: string, as?: string): Promise<ChatGroup> {
@@ -101,7 +106,7 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
   };
 }
 
-/** @returns the names of the members who are away, if that prevented a removal. Empty: it is done */
+/** @returns the names of the offline members if they prevented the change; empty on success */
 export async function changeGroup(group: Group, change: ChatChange): Promise<readonly string[]> {
   if (change.type === 'leave') await leaveGroup(group, true, change.successor);
   else if (change.type === 'mute' || change.type === 'unmute')
@@ -112,7 +117,10 @@ export async function changeGroup(group: Group, change: ChatChange): Promise<rea
   return [];
 }
 
-/** @param due by person: the id of our last new message when they were last online. This call updates it */
+/**
+ * Lists the members who are missing the user's messages.
+ * @param due by person: the id of the user's last new message when they were last online. This call updates it
+ */
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
   const hasReceipts =
@@ -133,7 +141,7 @@ export async function isHere(group: Pick<Group, 'file'>, attachment: Attachment)
   return progress?.loadedBytes === size;
 }
 
-/** Whoever cannot see the file reads its name. */
+/** Sends a file, with its name as the text for clients that cannot show files. */
 export async function sendFile(group: Pick<Group, 'attach' | 'send'>, path: string): Promise<void> {
   const file = await group.attach(path);
   await group.send({ text: file.name, files: [file] });
@@ -160,7 +168,7 @@ export function updatesOf(group: Group): Observable<ChatUpdate> {
 
 function changesIn(latest: readonly Message[], history: readonly Message[]): readonly ChatUpdate[] {
   const pairs = latest.map((before) => [before, history.findLast(({ id }) => id === before.id)] as const);
-  // A group that moves begins anew.
+  // An upgrade replaces the group's whole history, which must not be shown as take-backs.
   if (pairs.length > 1 && pairs.every(([, now]) => now === undefined)) return [];
   return pairs.flatMap(([before, now]): readonly ChatUpdate[] => {
     if (now === undefined) return before.from.me ? [] : [{ type: 'taken-back', ...before }];

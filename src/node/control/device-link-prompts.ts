@@ -1,15 +1,15 @@
 /**
- * `hearsay link`: whoever types it is asked about each new device. The question of `node.me.link` goes to the terminal,
- * and the answer comes back by the code that both devices show.
+ * The node's side of `hearsay link`: asks the user at the terminal to confirm each new device. The prompt of
+ * `node.me.link` goes to the terminal, and the answer is matched by the code that both devices show.
  */
 import { filter, firstValueFrom, Observable, Subject, takeUntil } from 'rxjs';
 import type { Me, Newcomer } from '../../groups/devices/me.ts';
 
-/** First the link, then each device that has it and wants to be let in. */
+/** The replies to a `link` request: first the link, then each device that asks to be admitted with it. */
 export type DeviceLinkUpdate =
   { readonly type: 'link'; readonly link: string } | ({ readonly type: 'newcomer' } & Newcomer);
 
-/** What the user says about the device that shows this code. */
+/** The user's decision about the device that shows this code. */
 export interface LinkAnswer {
   readonly code: string;
   readonly isOurs: boolean;
@@ -17,14 +17,14 @@ export interface LinkAnswer {
 
 export class DeviceLinkPrompts {
   readonly #me: Pick<Me, 'link' | 'devices' | 'devices$'>;
-  /** By code. `Me.link` has bounds for them. */
+  /** The open prompts, by code. `Me.link` bounds their number. */
   readonly #asked = new Map<string, (isOurs: boolean) => Promise<void>>();
 
   constructor(me: Pick<Me, 'link' | 'devices' | 'devices$'>) {
     this.#me = me;
   }
 
-  /** Makes a link, which lets nobody in once its subscriber has left. */
+  /** Creates a link, which admits no device once its subscriber has unsubscribed. */
   open(): Observable<DeviceLinkUpdate> {
     return new Observable((subscriber) => {
       const codes: string[] = [];
@@ -52,14 +52,14 @@ export class DeviceLinkPrompts {
     });
   }
 
-  /** After a yes, resolves when the device is here. */
+  /** Answers a prompt. After a yes, it resolves when the new device is online. */
   async answer({ code, isOurs }: LinkAnswer): Promise<void> {
     const answer = this.#asked.get(code);
     this.#asked.delete(code);
     await answer?.(isOurs);
   }
 
-  /** Resolves once we have one more device, and it has come. Rejects if nobody waits for it any more. */
+  /** Resolves once the user has another device, and it is online. Rejects if the client leaves first. */
   #another(left$: Observable<void>): Promise<unknown> {
     const before = new Set(this.#me.devices.map(({ id }) => id));
     const isHere = filter((devices: Me['devices']) => devices.some(({ id, online }) => online && !before.has(id)));

@@ -1,7 +1,7 @@
-/** What the command calls a friend, in logs and in the status. */
+/** The display name of a friend in the command's logs and status. */
 import type { HearsayNode } from '../hearsay-node.ts';
 
-/** A label that the page gives to a friend begins so. */
+/** The prefix of the label in which the page stores the user's name for a friend. */
 const NAME_LABEL = /^name: /;
 
 /**

@@ -1,4 +1,6 @@
-/** Looks for people on behalf of `hearsay pals nearby`, which asks who is there every second. */
+/**
+ * The search in the local network behind `hearsay pals nearby`. It stays alive while the command polls every second.
+ */
 import { firstValueFrom } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
@@ -7,16 +9,16 @@ import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts
 
 export class NearbySession {
   readonly #node: HearsayNode;
-  /** In this search, by their peer ids. */
+  /** The people greeted during this search, by peer id. */
   readonly #greeted = new Map<string, Greeted>();
-  /** Keeps the search going between two requests. */
+  /** The subscription that sustains the search between two requests. */
   #search: Subscription | undefined;
 
   constructor(node: HearsayNode) {
     this.#node = node;
   }
 
-  /** Begins a search, unless there is one. */
+  /** Lists the people found so far, and starts a search unless one is running. */
   people(): Promise<readonly NearbyPerson[]> {
     if (this.#search?.closed !== false) {
       this.#search = this.#node.nearby$.subscribe({ error: () => undefined });

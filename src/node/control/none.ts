@@ -1,11 +1,13 @@
-/** A browser has no sockets for commands. `#control` in package.json picks this file there, and server.ts on Node. */
+/**
+ * The browser's stub of the control socket. `#control` in package.json picks this file there, and server.ts on Node.
+ */
 import type { ControlPort, ControlServer } from './port.ts';
 
 export function openControl(_dir: string, _port: ControlPort): Promise<ControlServer | undefined> {
   return Promise.resolve(undefined);
 }
 
-/** Nobody can copy what a browser stores. */
+/** A browser's storage has no directory that could be copied, so it has no id. */
 export function folderId(_dir: string): Promise<string | undefined> {
   return Promise.resolve(undefined);
 }

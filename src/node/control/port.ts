@@ -1,4 +1,4 @@
-/** What the control socket needs of its node. */
+/** The interface through which the control socket uses its node. */
 import type { App } from '../app.ts';
 import type { SavedGroup } from '../../groups/invites/directory-agent.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
@@ -6,45 +6,45 @@ import type { PalLinkStatus } from '../../network/peers/connections/pal-status.t
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-config.ts';
 
-/** The name of the agent that knows where the node's page is. */
+/** The name of the agent that knows the address of the node's web page. */
 export const PAGE = 'page';
-/** The agent of `hearsay up` that has its period and connections. */
+/** The name of the agent in which `hearsay up` holds its period and connections. */
 export const UP = 'hearsay/up';
 
-/** Where a node's page is. */
+/** The address of a node's web page. */
 export interface PageAddress {
-  /** Has the page's key. */
+  /** The address with the page's secret key. */
   readonly url: string;
   /**
-   * A new address for the command line of a browser, which others can see: it has no key, and works until it is used or
-   * there is a newer one.
+   * A fresh single-use address for a browser's command line, which other users can see. It has no key, and works until
+   * it is used or a newer one is made.
    */
   readonly urlOnce: string;
 }
 
 export interface PalOutlook extends PalLinkStatus {
-  /** What others call the pal in one of our groups. */
+  /** The pal's name in one of the user's groups. */
   readonly name?: string;
 }
 
 export interface ControlPort {
   readonly dir: string;
   readonly node: HearsayNode;
-  /** All that gossips, by name: apps, topics and groups. */
+  /** All apps, topics and groups that gossip, by name. */
   readonly apps: () => ReadonlyMap<string, App>;
-  /** Those whose config can be changed: all but the groups. */
+  /** The apps whose config can be changed, which excludes groups. */
   readonly adjustable: () => ReadonlyMap<string, App>;
   /** The node's groups, open or not, by the user's names for them. */
   readonly groups: () => ReadonlyMap<string, SavedGroup>;
-  /** Where the node's page is, if it has one. */
+  /** The address of the node's web page, if it serves one. */
   readonly page: () => PageAddress | undefined;
-  /** What the node does next to have a link to each pal, or a better one. */
+  /** For each pal, the node's next step towards a link, or a better link. */
   readonly outlook: () => readonly PalOutlook[];
-  /** What the node keeps for groups of its user's friends. `undefined` if it does not. */
+  /** The data that this node stores as a keeper for friends' groups; `undefined` if it is no keeper. */
   readonly kept: () => KeeperUsage | undefined;
-  /** For the config of agents on other nodes. */
+  /** Access to the config of agents on other nodes. */
   readonly remote: RemotePort;
-  /** Requests wait for this. */
+  /** Resolves once the node has started. Requests wait for it. */
   readonly started: Promise<void>;
 }
 

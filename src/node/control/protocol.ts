@@ -15,37 +15,38 @@ import type { ChatChange } from './chat-group.ts';
 /** A peer id, a topic or a label. The node checks the rest. */
 const text = z.string().max(512);
 
-/** Each with its result, if it has another one than `null`. `request-handler.ts` has the types of longer ones. */
+/** All requests. Each comment names the result, unless it is `null`. `request-handler.ts` declares the larger types. */
 export type ControlRequest =
   /**
-   * `NodeStatus`; all `PeerRow`s; people who look for friends, as `{ id, name }`, in a search that lasts ten minutes;
-   * where the node's page is: `url`, with its key, and `urlOnce`, which works once.
+   * `status` returns `NodeStatus`, and `peers` all `PeerRow`s. `nearby` returns the people who look for friends, as
+   * `{ id, name }`, in a search that lasts ten minutes. `page` returns a `PageAddress`. `backup` returns a backup with
+   * its data in base64.
    */
   | { readonly do: 'status' | 'peers' | 'nearby' | 'page' | 'backup' }
   | { readonly do: 'rename'; readonly name: string }
-  /** Each `LinkNews`, until the client leaves. With an answer to one of them: `null`. */
+  /** Streams each `DeviceLinkUpdate` until the client leaves. With `answer`, it answers a prompt and returns `null`. */
   | { readonly do: 'link'; readonly answer?: LinkAnswer | undefined }
-  /** `person`: an `id` of them. `{ peer, code }`, once that person has greeted us, too. */
+  /** `person` is an `id` from `nearby`. Returns `{ peer, code }` once that person has greeted this node, too. */
   | { readonly do: 'greet'; readonly person: string }
-  /** Answers once the peer has accepted us, too. */
+  /** Returns once the peer has accepted this node, too. */
   | { readonly do: 'accept'; readonly peer: string }
-  /** A link. */
+  /** Returns the link of a new invite. */
   | { readonly do: 'invite'; readonly ttlMs: number; readonly people?: number | undefined }
-  /** Without `link`: all invites. */
+  /** Cancels one invite, or all invites without `link`. */
   | { readonly do: 'uninvite'; readonly link?: string | undefined }
-  /** The peer id of the inviter. */
+  /** Returns the peer id of the inviter. */
   | { readonly do: 'redeem'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string; readonly lists: readonly string[] }
-  /** `list`: only pals with this label. All their `PalRow`s. */
+  /** Returns the `PalRow` of each pal, or with `list` only of the pals with that label. */
   | { readonly do: 'pals'; readonly list: string | null }
   /**
-   * `place`: the name of a group, or an invite to one. `as`: our own name for it. `{ name, me, entered }`, the last one
-   * `again`, `new` or `invited`.
+   * Opens a group. `place` is its name or an invite to it, and `as` the user's own name for it. Returns
+   * `{ name, me, entered }`, where `entered` is `again`, `new` or `invited`.
    */
   | { readonly do: 'enter'; readonly place: string; readonly as: string | null }
-  /** The latest 20 messages and the people, then everything new, each as a `message` or as `people`. */
+  /** Streams `ChatUpdate`s: the latest 20 messages and the people, then everything new. */
   | { readonly do: 'listen'; readonly group: string }
-  /** An invite to the group. */
+  /** Returns an invite to the group. */
   | {
       readonly do: 'let-in';
       readonly group: string;
@@ -53,25 +54,25 @@ export type ControlRequest =
       readonly befriend?: false | undefined;
       readonly anyMember?: true | undefined;
     }
-  /** Answers once the message is on disk. */
+  /** Sends a message, and returns once it is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
-  /** After `remove`: the names of the members who are away, if that prevented it. Otherwise an empty list. */
+  /** Returns the names of the offline members if they prevented the change, and otherwise an empty list. */
   | { readonly do: 'change-group'; readonly group: string; readonly change: ChatChange }
-  /** Without `revoke`: all `SavedBackup`s. With it: each `StillThere`. */
+  /** Returns all `SavedBackup`s. With `revoke`, it revokes that backup and returns each `StillThere`. */
   | { readonly do: 'backups'; readonly revoke?: string | undefined }
-  /** Sends a file of this computer, by its whole path. */
+  /** Sends a local file, given by its absolute path. */
   | { readonly do: 'send-file'; readonly group: string; readonly path: string }
-  /** Where a file of the group is on this computer, once all of it is there; or whether all of it is there now. */
+  /** `find-file` returns the local path of an attachment once it is complete. `has-file` says whether it is now. */
   | { readonly do: 'find-file' | 'has-file'; readonly group: string; readonly attachment: Attachment }
-  /** The config, after the change if there is one. */
+  /** Both return the config, after the change if there is one. */
   | ({ readonly do: 'config-get' } & ConfigTarget)
   | ({ readonly do: 'config-set'; readonly change: Readonly<Record<string, unknown>> } & ConfigTarget);
 
-/** The agent whose config to use. */
+/** Selects the agent whose config a request reads or changes. */
 export interface ConfigTarget {
-  /** `null`: the only one that is running. */
+  /** The agent's name; `null` for the only one that is running. */
   readonly topic: string | null;
-  /** `null`: our own node. */
+  /** The node on which the agent runs; `null` for this node. */
   readonly peer: string | null;
 }
 

@@ -1,4 +1,4 @@
-/** Reads and changes the config of an agent on another node that has us as an admin. */
+/** Reads and changes the config of an agent on another node, which must have this node as an admin. */
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -6,7 +6,7 @@ import { dataIn, encodePayload } from '../../marks/payload.ts';
 import type { Peers } from '../../network/peers/peers.ts';
 import { CONFIG_PATH } from '../topics/admin-config.ts';
 
-/** The same as the default of `limits.pokeTimeoutMs`. */
+/** How long to wait for the remote config. It equals the default of `limits.pokeTimeoutMs`. */
 const ANSWER_TIMEOUT_MS = 30_000;
 
 export interface RemotePort {
@@ -19,7 +19,7 @@ export interface RemotePort {
 /**
  * @param change without it, the config is only read
  * @returns the config, after the change
- * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if we are not an admin or the agent is not
+ * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if this node is no admin or the agent is not
  *   running, `unreachable`, `bad-config`
  */
 export async function remoteConfig(

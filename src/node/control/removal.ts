@@ -1,9 +1,9 @@
-/** Removes a member for the page and the chat, which warn first if that may lose something. */
+/** Removes a member for the page and the chat, which warn first if offline members' messages may be lost. */
 import { HearsayError } from '../../base/errors.ts';
 import type { Group } from '../../groups/group.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** @returns the names of the members who are away, if that prevented it. Empty: the person is removed */
+/** @returns the names of the offline members if they prevented the removal; empty on success */
 export function removeMember(
   group: Pick<Group, 'remove'>,
   person: PeerId,
@@ -13,7 +13,7 @@ export function removeMember(
   return orAway(group.remove(person, { now, ...(unfriend && { unfriend }) }));
 }
 
-/** @returns the names of the members who are away, if that made the call fail. Empty: it is done */
+/** @returns the names of the offline members if they made the call fail; empty on success */
 export async function orAway(call: Promise<void>): Promise<readonly string[]> {
   try {
     await call;

@@ -1,4 +1,4 @@
-/** Carries out the requests that come over the control socket. Loaded with the first of them. */
+/** Executes the requests that arrive on the control socket. It is loaded on demand, with the first request. */
 import { pid } from 'node:process';
 import { catchError, isObservable, map, of } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -29,9 +29,9 @@ export interface NodeStatus {
   readonly id: PeerId;
   readonly dir: string;
   readonly addresses: readonly string[];
-  /** Who can reach the node, and what would help. */
+  /** Text that says who can reach the node, and what would help. */
   readonly reach: string;
-  /** Whether friends get our messages while the node is offline. Absent without groups. */
+  /** Text that says whether friends get the user's messages while the node is offline. Absent without groups. */
   readonly offline?: string;
   readonly pid: number;
   readonly upSeconds: number;
@@ -40,7 +40,7 @@ export interface NodeStatus {
   readonly outlook: readonly PalOutlook[];
   /** The names of connected friends, by peer id. A node of an earlier release sends none. */
   readonly names?: Readonly<Record<string, string>>;
-  /** What the node keeps for groups of its user's friends. */
+  /** The data that this node stores as a keeper for friends' groups. */
   readonly kept?: KeeperUsage;
   readonly links: readonly Link[];
   readonly metrics: NodeMetrics;
@@ -59,10 +59,10 @@ export interface PeerRow {
 /** A row of `pals list`: one person. */
 export interface PalRow extends PeerRow {
   readonly connected: boolean;
-  /** Whether the peer accepted that we added it. Absent if it has not answered, or if we have not added it. */
+  /** Whether the peer acknowledged being added. Absent if it has not answered, or the user has not added it. */
   readonly acknowledged?: boolean;
   readonly lists: readonly string[];
-  /** What the person is called in one of our groups. */
+  /** The person's name in one of the user's groups. */
   readonly name?: string;
   /** The ids of all devices, if there is more than one. */
   readonly devices?: readonly PeerId[];
@@ -75,7 +75,7 @@ export class RequestHandler {
   readonly #search: NearbySession;
   readonly #linking: DeviceLinkPrompts;
 
-  /** @param startedMs as `performance.now()` had it */
+  /** @param startedMs the node's start time, from `performance.now()` */
   constructor(port: ControlPort, startedMs: number) {
     this.#port = port;
     this.#node = port.node;
@@ -86,7 +86,7 @@ export class RequestHandler {
 
   /**
    * @param line a request as JSON
-   * @returns the reply as JSON, or all replies. Each of those becomes JSON when the client has room for it
+   * @returns the reply as JSON, or a stream of replies. Each is serialised only when the client has room for it
    */
   async answer(line: string): Promise<string | Observable<() => string>> {
     const reply = await this.#reply(readRequest(line));
@@ -166,7 +166,7 @@ export class RequestHandler {
   }
 
   async #inGroup(request: Extract<ControlRequest, { readonly group: string }>): Promise<unknown> {
-    // A chat that is still open must not make anew a group that the user has left.
+    // A chat that is still open must not recreate a group that the user has left.
     const group = await this.#node.group(request.group, { create: false });
     switch (request.do) {
       case 'listen':

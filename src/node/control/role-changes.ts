@@ -6,7 +6,7 @@ import { peerId } from '../../base/ids.ts';
 import { orAway } from './removal.ts';
 
 export type RoleChange =
-  /** With `now: false`, nobody becomes a reader while members are away. */
+  /** With `now: false`, nobody becomes a reader while members are offline. */
   | {
       readonly type: 'role';
       readonly person: string;
@@ -19,7 +19,7 @@ export type RoleChange =
 
 export type ShownRoles = Pick<Group, 'inviters' | 'proposals'>;
 
-/** The library's own texts name functions. */
+/** Everyday wording for refusals, by reason. The library's own messages name API functions. */
 const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['no-roles', 'In this group everybody is equal: it has no owner and no admins. To change that, type /upgrade.'],
   ['owner-only', 'Only the owner of the group can do that.'],
@@ -37,7 +37,7 @@ export function rolesOf(group: Group): ShownRoles | undefined {
   return shownGroupOf(group).protocol.roles && { inviters, proposals };
 }
 
-/** @returns the names of the members who are away, if that prevented it. Empty: it is done */
+/** @returns the names of the offline members if they prevented the change; empty on success */
 export function changeRole(group: Group, change: RoleChange): Promise<readonly string[]> {
   return inEverydayWords(orAway(perform(group, change)));
 }

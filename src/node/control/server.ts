@@ -14,16 +14,19 @@ import type { ControlPort, ControlServer } from './port.ts';
 import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';
 
-/** Most nodes never get a request. `lazily` keeps its function for good, so that must not refer to a node. */
+/**
+ * The handler loads on demand, since most nodes never get a request. `lazily` retains its function, so that must not
+ * capture a node.
+ */
 const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
 
-/** Our choice: enough for a person with a few terminals. */
+/** The most concurrent clients (our choice: enough for a person with a few terminals). */
 const MAX_CONNECTIONS = 16;
-/** Our choice: client and node are on one machine. */
+/** How long a client may take to send its request (our choice: client and node are on one machine). */
 const REQUEST_TIMEOUT_MS = 5_000;
-/** Beyond this, replies wait until the client has read (our choice: the same as for a page). */
+/** Backpressure: beyond this many unread bytes, replies are queued (our choice: the same as for a page). */
 const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
-/** Replies that may wait so (our choice: as many as a reader of a topic may leave unread). */
+/** The most queued replies for one client (our choice: as many as a reader of a topic may leave unread). */
 const MAX_WAITING = 1_000;
 
 /**
@@ -33,7 +36,7 @@ const MAX_WAITING = 1_000;
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for a path that is too long, `HEARSAY_LISTEN_FAILED`
  */
 export async function openControl(dir: string, port: ControlPort): Promise<ControlServer | undefined> {
-  // The global, since importing `node:process` opens the standard streams: 8 ms of each start.
+  // Use the global, since importing `node:process` opens the standard streams, which adds 8 ms to each start.
   if (process.platform === 'win32') return undefined;
   const path = controlPath(dir);
   await rm(path, { force: true });
@@ -63,11 +66,12 @@ export async function openControl(dir: string, port: ControlPort): Promise<Contr
 }
 
 /**
- * Another value for each copy. `undefined` if the system does not say.
- * @param dir in use by this node
+ * Identifies a node's directory, so that a copy of it, such as a restored backup, gets another value.
+ * @param dir the directory that this node uses
+ * @returns `undefined` if the file system does not provide the information
  */
 export async function folderId(dir: string): Promise<string | undefined> {
-  // A new folder may get the number of a deleted one, but not its time.
+  // A new folder may reuse the inode number of a deleted one, but not its birth time.
   const found = await stat(join(dir, 'db')).catch(() => undefined);
   return found && `${found.ino}/${found.birthtimeMs}`;
 }
@@ -84,8 +88,8 @@ async function listen(server: Server, path: string): Promise<void> {
     server.once('error', (cause) => reject(failed(cause)));
     server.listen(path, resolve);
   });
-  // Until here, its folder keeps others out. A umask would do it at once, but for all files of the process, and not in
-  // a worker.
+  // Until this call, the folder's mode keeps other users out. A umask would avoid the gap, but it affects all files of
+  // the process, and cannot be set in a worker.
   await chmod(path, 0o600).catch(() => undefined);
 }
 
@@ -105,7 +109,7 @@ function serve(socket: Socket, answer: (line: string) => Promise<string | Observ
   socket.on('data', onData).setTimeout(REQUEST_TIMEOUT_MS, () => socket.destroy());
 }
 
-/** Writes until the client leaves, or reads too slowly. */
+/** Writes a stream of replies until it ends, the client leaves, or the client reads too slowly. */
 function streamReplies(socket: Socket, replies: Observable<() => string>): void {
   const waiting: (() => string)[] = [];
   let isOver = false;

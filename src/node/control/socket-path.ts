@@ -1,17 +1,17 @@
-/** Where the control socket of a node lies. */
+/** The path and the request size limit of a node's control socket, for both server and client. */
 import { join, relative } from 'node:path';
 import { expect } from '../../base/errors.ts';
 
-/** An invite, the longest thing in a request, has at most 6,000 characters. */
+/** The bound on one request. Its longest field, an invite, has at most 6,000 characters. */
 export const MAX_REQUEST_BYTES = 16_384;
 
-/** macOS allows the fewest: 104 bytes with the final zero. */
+/** The longest path of a Unix socket. macOS allows the least: 104 bytes with the final zero. */
 const MAX_PATH_BYTES = 103;
 
 /**
- * The control socket in a node's directory, as an absolute or a relative path. It lies with the database, in a folder
- * that only its owner can enter.
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if both are too long for a socket
+ * The path of the control socket in a node's directory, absolute or relative, whichever is shorter. It is in the
+ * database's folder, which only its owner can enter.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if both forms are too long for a socket
  */
 export function controlPath(dir: string): string {
   const path = join(dir, 'db', 'control.sock');

@@ -45,9 +45,9 @@ export class AgentRun implements GroupRun {
   readonly #ruleOf: RuleOf;
   readonly #channel: AppChannel;
   readonly #session: string;
-  /** The number of our last message in this session. */
+  /** The number of this device's last message in this session. */
   #number = 0;
-  /** Queued revocations. Their messages still count as handled, and may come back behind them. */
+  /** The number of queued revocations. Their messages still count as handled, and may be delivered again afterwards. */
   #revoking = 0;
   readonly #handled: HandledMessages;
   readonly outbox: TransactionalOutbox;
@@ -103,7 +103,7 @@ export class AgentRun implements GroupRun {
     });
   }
 
-  /** In an event, so that no handler is halfway through a message. */
+  /** Reconciles within an event, so that no handler is halfway through a message. */
   reset(): readonly Task[] {
     return [() => void this.#channel.queue(this.#reconcile())];
   }
@@ -133,7 +133,7 @@ export class AgentRun implements GroupRun {
     this.outbox.stop();
   }
 
-  /** A message that this code cannot read stays unhandled, and comes again at the next start. */
+  /** Delivers one message to the agent. A message that this code cannot read stays unhandled until the next start. */
   #deliver(message: LoggedMessage, bowl: Bowl): Effects {
     if (this.#handled.has(message)) return undefined;
     const { mark, by, device: src } = message;
@@ -150,7 +150,10 @@ export class AgentRun implements GroupRun {
     ]);
   }
 
-  /** @param message `undefined` if the group no longer has its content */
+  /**
+   * Tells the agent that a handled message no longer counts.
+   * @param message `undefined` if the group no longer has its content
+   */
   #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
     this.#revoking -= 1;
     if (!this.#handled.has(name)) return undefined;
@@ -166,7 +169,10 @@ export class AgentRun implements GroupRun {
     ]);
   }
 
-  /** @param own our effects, which count even if the handler refuses */
+  /**
+   * Forwards the inner agent's effects to the host.
+   * @param own this run's effects, which apply even if the handler refuses
+   */
   #forward(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
     const each: Transform = (given, now) => this.#transform(given, now, own);
     const whole: Transform = (given, now) => [...own, ...each(given.some(isRefusal) ? [] : given, now)];
@@ -188,7 +194,7 @@ export class AgentRun implements GroupRun {
     return published.length === 0 ? plain : [...plain, ...this.#publish(published, bowl, own)];
   }
 
-  /** As among friends, data that the agent has had are not published again, unless their mark has `repeat`. */
+  /** Adds messages to the outbox. As among friends, data already seen are skipped, unless their mark has `repeat`. */
   #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
     const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
     const seen = new Set(own.flatMap((effect) => (effect.type === 'remember' ? effect.id : [])));
@@ -214,11 +220,11 @@ export class AgentRun implements GroupRun {
         report({ type: 'published', rumor: { ...rumor, id, known: false } }),
       ];
     });
-    // Our own messages do not come back on this device.
+    // Mark own messages as handled, so that they are not delivered back to this device.
     return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
   }
 
-  /** The id of some data in this device's seen-set. */
+  /** The id under which these data are deduplicated in this device's seen-set. */
   #seenId(mark: string, data: unknown, by: PeerId, { saved }: Bowl): RumorId {
     const author = this.#ruleOf(mark)!.signed === true ? by : null;
     const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);
@@ -227,8 +233,9 @@ export class AgentRun implements GroupRun {
 }
 
 /**
- * Finds the message behind a handled name. Its device may count as another person by now: then the message is revoked
- * under its old name, and delivered under its new one. If several devices claim the name, it finds none.
+ * Builds a lookup from the name of a handled message to the message. Its device may belong to another person by now:
+ * then the message is revoked under its previous name, and delivered under its new one. If several devices claim the
+ * name, the lookup finds none.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();
@@ -243,7 +250,7 @@ function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => Lo
   };
 }
 
-/** The order of the group. */
+/** Compares entries in the group's total order: by Lamport timestamp, time, author and number. */
 function inOrder(a: Entry, b: Entry): number {
   return (
     a.order - b.order || a.at - b.at || (a.author === b.author ? a.number - b.number : a.author < b.author ? -1 : 1)

@@ -19,30 +19,30 @@ import { ownerOf } from './device-owners.ts';
 /** A message with its proven author. */
 export interface LoggedMessage extends AppMessage {
   readonly device: PeerId;
-  /** The person. */
+  /** The person to whom `device` belongs. */
   readonly by: PeerId;
 }
 
-/** Work that needs an event of the agent. */
+/** Work that must run inside an event of the agent. */
 export type Task = (bowl: Bowl) => Effects;
 
 /** The wire on which the agent gets a {@link Task}. */
 export const TASK_WIRE = '/~/group/task';
 
-/** A run whose audience is a group. It tells which events the agent needs to follow the log. */
+/** A run of an app in a group. It turns changes of the group's log into tasks for the agent. */
 export interface GroupRun extends WrappedRun {
-  /** A shared method is on the stack. */
+  /** True while a shared method is on the stack. */
   readonly isInside: boolean;
-  /** These entries are new in the log. */
+  /** Returns the tasks for entries that are new in the log. */
   added(entries: readonly Entry[]): readonly Task[];
-  /** Anything may have changed: entries were revoked, or the log was replaced. */
+  /** Returns the tasks for an arbitrary change: entries were revoked, or the log was replaced. */
   reset(revoked: readonly Entry[]): readonly Task[];
-  /** Resolves once the group has, or has refused, all that the agent has committed. */
+  /** Resolves once the group has accepted or refused all messages that the agent has committed. */
   flush(): Promise<void>;
   stop(): void;
 }
 
-/** The result of the poke that the agent handles now. */
+/** Lets the handler of the current poke return a promise that resolves once its message is on disk. */
 export interface Receipt {
   stored?: Promise<void>;
 }
@@ -65,17 +65,17 @@ export class AppChannel {
     return this.#group.shell!;
   }
 
-  /** Names the log. It changes when a friend's group takes the place of ours. */
+  /** Identifies the log. The name changes when a private group is merged into a friend's. */
   get logName(): string {
     return this.#shell.name;
   }
 
-  /** The entries of all apps. Each is decoded when somebody looks at more than its number. */
+  /** The entries of all apps. Each is decoded lazily, when a field other than its number is read. */
   get log(): AppLog<Entry> {
     return this.#shell.apps.log;
   }
 
-  /** Our user's id in the group. */
+  /** The person id of this device's user in the group. */
   get me(): PeerId {
     return this.personOf(this.our);
   }
@@ -84,12 +84,12 @@ export class AppChannel {
     return ownerOf(this.#shell.members, device);
   }
 
-  /** The entries that readers wrote. They are in the log, and count nowhere. `undefined` in a group without roles. */
+  /** The entries that readers wrote, which are in the log but have no effect. `undefined` in a group without roles. */
   get voids(): VoidRanges | undefined {
     return this.#group.protocol.roles?.voidRangesOf(this.#shell.members);
   }
 
-  /** News of an entry may be older than its revocation. */
+  /** Whether an entry is still in the log and not void. A notification of it may predate its revocation. */
   counts(entry: Entry): boolean {
     return this.log.get(entry.author, entry.number) !== undefined && this.voids?.hides(entry) !== true;
   }
@@ -103,7 +103,7 @@ export class AppChannel {
     return this.#signed(messageIn(this.app, entry), entry.author);
   }
 
-  /** Our messages from the group that this one replaced, until they are said again. */
+  /** This device's messages from the group that this one replaced, which wait to be appended again. */
   waiting(): readonly LoggedMessage[] {
     return pendingCopiesIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
   }
@@ -125,8 +125,8 @@ export class AppChannel {
   }
 
   /**
-   * Ask before anything changes.
-   * @param bytes of the data, and of others that the log has yet to get
+   * Checks that a message can be appended. Call it before changing any state.
+   * @param bytes the size of `data`, plus that of other messages on their way to the log
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` for a deleted file,
    *   `HEARSAY_REFUSED` for a reader
    */
@@ -145,7 +145,7 @@ export class AppChannel {
     });
   }
 
-  /** As a rule the log has the message when this returns. Resolves once it is on disk. */
+  /** Appends a message, usually before the call returns. Resolves once it is on disk. */
   append(message: AppMessage): Promise<void> {
     const group = this.#group;
     const say = (): Promise<void> => group.append(entryContentOf(this.app, message));
@@ -153,9 +153,9 @@ export class AppChannel {
   }
 
   /**
-   * As {@link append}, but the messages of one turn share an event of the group, as those of `group.send` do. The log has
-   * the message after a microtask, or after {@link flush}.
-   * @param bytes of its data
+   * Like {@link append}, but the messages of one turn share an event of the group, as those of `group.send` do. The log
+   * has the message after a microtask, or after {@link flush}.
+   * @param bytes the size of the message's data
    */
   appendBatched(message: AppMessage, bytes: number): Promise<void> {
     if (this.#group.isJoining) return this.append(message);
@@ -173,7 +173,7 @@ export class AppChannel {
   }
 }
 
-/** @param field something that only apps among friends have */
+/** @param field a feature that only apps among friends have */
 export function notInGroups(field: string, why: string): HearsayError {
   return new HearsayError('HEARSAY_NOT_SUPPORTED', {
     field,

@@ -1,14 +1,14 @@
 /**
- * The person whose messages a device writes. A new device joins its owner's person once it agrees, and messages can
- * arrive before that statement. An app would get their copies twice, so here the owner's grant is enough. That gives
- * the owner no new power: a device whose only grants are such ones agrees by itself. Pure.
+ * Maps a device to the person whose messages it writes. A new device joins its owner's person once it signs its
+ * agreement, but its messages can arrive before that statement. An app would then get them twice, so here the owner's
+ * grant is enough. That gives the owner no new power: a device with only such grants agrees automatically. Sans-I/O.
  */
 import { claimantOf, isUnanswered } from '../../groups/membership/grants.ts';
 import type { Grant } from '../../groups/membership/grants.ts';
 import type { MembershipLog } from '../../groups/membership/membership-log.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** For each list of grants: the owners of the devices that have yet to agree. */
+/** A cache by list of grants: the owners of the devices that have yet to agree. */
 const found = new WeakMap<readonly Grant[], ReadonlyMap<PeerId, PeerId>>();
 
 export function ownerOf({ members, grants }: Pick<MembershipLog, 'members' | 'grants'>, device: PeerId): PeerId {
@@ -21,6 +21,6 @@ function claimsIn(grants: readonly Grant[]): ReadonlyMap<PeerId, PeerId> {
   const devices = new Map(grants.map(({ id, device }) => [id, device]));
   const settled = new Set(grants.filter((grant) => !isUnanswered(grant)).map(({ device }) => device));
   const claimed = grants.filter(({ device }) => !settled.has(device));
-  // The first grant of a device counts.
+  // Reversed, so that a device's first grant wins.
   return new Map(claimed.reverse().map((grant) => [grant.device, devices.get(claimantOf(grant))!]));
 }

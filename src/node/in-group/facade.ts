@@ -1,4 +1,7 @@
-/** What the user holds of an app in a group: the members of any wrapped app, whose writes also wait for the group. */
+/**
+ * The public facade of an app in a group. It has the members of any wrapped app, and its writes also wait for the
+ * group.
+ */
 import type { Observable } from 'rxjs';
 import type { AgentEvent, WrappedObject } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
@@ -22,7 +25,7 @@ interface Parts {
 }
 
 export function facadeInGroup({ name, running, wrapped, group, host, status, events$ }: Parts): App & InGroup {
-  /** Pokes that come while we join wait in line. */
+  /** Pending while this device joins the group. All pokes await the same promise, which preserves their order. */
   let admission: Promise<void> | undefined;
   const poke = async (mark: string, data?: unknown): Promise<void> => {
     const command = new Poke(copyPlain(data));

@@ -1,4 +1,4 @@
-/** Hosts a wrapped app in a group: it turns the news of the group into events of the app's agent. Shell. */
+/** Hosts a wrapped app in a group: turns the group's notifications into events of the app's agent. I/O adapter. */
 import type { Agent, Bowl, Effects } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupUpdate } from '../../groups/core/updates.ts';
@@ -14,10 +14,10 @@ import type { GroupRun, Receipt, Task } from './app-channel.ts';
 import { ObjectRun } from './object-run.ts';
 import { unloggedRun } from './unlogged-object.ts';
 
-/** Tasks in the agent's queue at once, so that pokes get their turn (our choice: the events of one turn). */
+/** The most tasks in the agent's queue at once, so that pokes are not starved (our choice: the events of one turn). */
 const MAX_QUEUED_TASKS = 256;
 
-/** The data of a poke on its way through the agent's queue. */
+/** Wraps the data of a poke in the agent's queue, so that the handler can attach the promise of its write. */
 export class Poke implements Receipt {
   readonly data: unknown;
   stored?: Promise<void>;
@@ -31,10 +31,10 @@ export class GroupHost {
   readonly #host: Pick<Host, 'after' | 'deliver'>;
   readonly #channel: AppChannel;
   run: GroupRun | undefined;
-  /** At most one for each entry of the log, and one for each message in the outbox. */
+  /** The pending tasks: at most one for each entry of the log, and one for each message in the outbox. */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
   #isPumping = false;
-  /** The person of each author when the run last looked. */
+  /** The person of each authoring device at the last check, to detect when one changes. */
   #people = new Map<PeerId, PeerId>();
 
   /** @param agent the name under which the agent of `app` runs */
@@ -43,11 +43,11 @@ export class GroupHost {
     this.#channel = new AppChannel(app, agent, group, our, (tasks) => this.#queue(tasks));
   }
 
-  /** The agent to run. It has no rumors, and nothing of it is open to peers. */
+  /** Wraps the agent for the host. The result has no rumors, and nothing of it is open to peers. */
   around(agent: Agent): Agent {
     const channel = this.#channel;
     const group = { me: () => channel.me };
-    // The host makes a context for each event, so it needs no copy, which would take as long as a small handler.
+    // Mutate the bowl: the host makes one for each event, and a copy would take as long as a small handler.
     const there = (bowl: Bowl): Bowl => Object.assign(bowl, { agent: channel.app, group });
     const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
       audiences.set(bowl.run, (wrapped) => this.#begin(wrapped, there(bowl)));
@@ -91,14 +91,14 @@ export class GroupHost {
     else void run.flush();
   }
 
-  /** Resolves once the agent has had all that the group has now. */
+  /** Resolves once the agent has handled all messages that the group has now. */
   async caughtUp(): Promise<void> {
-    // The first task of an agent queues the others.
+    // Wait twice, because an agent's first task queues the others.
     await this.#queue([() => undefined]);
     await this.#queue([() => undefined]);
   }
 
-  /** Resolves once the queued events are committed, and the group has what the committed ones published. */
+  /** Resolves once the queued events are committed, and the group has the messages that they published. */
   async flush(): Promise<void> {
     await this.#after();
     await this.run?.flush();
@@ -116,7 +116,7 @@ export class GroupHost {
           : unloggedRun(target, code, channel, bowl);
     this.run = run;
     this.#hasOtherPeople();
-    // An object replays the log in its first event.
+    // An object needs no such task, because it replays the log in its first event.
     if (run instanceof AgentRun) void this.#queue(run.reset());
     return run;
   }
@@ -143,7 +143,7 @@ export class GroupHost {
     this.#isPumping = true;
     while (this.#tasks.length > 0) {
       for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
-        // The agent's queue outlives a run.
+        // The agent's queue outlives a run, so the tasks of a previous run are skipped.
         const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
         this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
       }

@@ -1,4 +1,4 @@
-/** The messages of its group that an agent has handled or published, among its saved values. */
+/** The durable record of the group messages that an agent has handled or published, for exactly-once processing. */
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -6,9 +6,9 @@ import type { LoggedMessage } from './app-channel.ts';
 import { adding, has, numbersIn, without } from './ranges.ts';
 import type { Ranges } from './ranges.ts';
 
-/** Followed by a person and a session: the numbers of that session. */
+/** The key prefix. A person and a session follow, and the value holds the handled numbers of that session. */
 const HANDLED = '/~/group/handled/';
-/** Stands for our user, whose id changes when a private group is merged into a friend's. */
+/** Stands in keys for this device's user, whose id changes when a private group is merged into a friend's. */
 const ME = 'me';
 
 export type MessageName = Pick<LoggedMessage, 'by' | 'session' | 'number'>;
@@ -17,7 +17,7 @@ export class HandledMessages {
   readonly #saved: Bowl['saved'];
   readonly #me: () => PeerId;
 
-  /** @param saved the live view of one run */
+  /** @param saved the agent's saved values, as a live view for one run */
   constructor(saved: Bowl['saved'], me: () => PeerId) {
     this.#saved = saved;
     this.#me = me;
@@ -27,7 +27,7 @@ export class HandledMessages {
     return has(this.#at(this.#keyOf(name)), name.number);
   }
 
-  /** @param names one or more, of one person and session */
+  /** @param names one or more messages, all of one person and session */
   add(names: readonly MessageName[]): Effect {
     const key = this.#keyOf(names[0]!);
     return save(
@@ -42,7 +42,7 @@ export class HandledMessages {
     return rest.length === 0 ? forget(key) : save(key, rest);
   }
 
-  /** The handled messages that are not among these. */
+  /** Lists the handled messages that are not in `names`. */
   besides(names: readonly MessageName[]): readonly MessageName[] {
     const present = new Set(names.map((name) => `${this.#keyOf(name)}/${name.number}`));
     return [...this.#saved.keys()].flatMap((key) => {
@@ -60,7 +60,7 @@ export class HandledMessages {
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
     const key = `${HANDLED}${by}/${session}`;
-    // This device may have handled a sibling's messages before it counted as the same person.
+    // This device may have handled another device's messages before both counted as the same person.
     return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

@@ -1,4 +1,4 @@
-/** Whether the log of an app's group is complete and has room, as values and as events. */
+/** Reports whether the app log of a group is complete and within its quota, as values and as events. */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { InGroup } from '../run-options.ts';
@@ -25,7 +25,7 @@ export class LogStatus implements InGroup {
     return { usedBytes: log.bytes, maxBytes };
   }
 
-  /** Those that hold now. */
+  /** The warnings that apply now. */
   get warnings(): readonly AgentEvent[] {
     const { storage } = this;
     const warnings: AgentEvent[] = [];
@@ -38,7 +38,7 @@ export class LogStatus implements InGroup {
     return warnings;
   }
 
-  /** The events since the last call. */
+  /** Returns the warnings that are new since the last call, and `complete` once the log is repaired. */
   changes(): readonly AgentEvent[] {
     const [before, { warnings }] = [this.#reported, this];
     this.#reported = warnings.map(({ name }) => name);

@@ -1,6 +1,6 @@
 /**
  * The calls of a wrapped object in a group. The group's log is their only copy, so the object is a function of that
- * log. A snapshot lies among the agent's saved values, and names the part of the log that it stands for.
+ * log. A snapshot is among the agent's saved values, and names the part of the log that it covers.
  */
 import { save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
@@ -19,12 +19,12 @@ export interface GroupCall extends OrderedCall {
   readonly message: LoggedMessage;
 }
 
-/** The first `length` app entries of a device, of which the last has this number, and which of them were void. */
+/** A prefix of one device's app entries: its length, its last number, the device's person, and which were void. */
 type Prefix = readonly [length: number, number: number, person: PeerId, voids?: string];
 
 interface SavedSnapshot extends Snapshot {
   readonly log: string;
-  /** By device. The calls in these entries are exactly those of the snapshot, but for repetitions. */
+  /** The covered prefix of each device. Apart from duplicates, their calls are exactly those of the snapshot. */
   readonly prefixes: Readonly<Record<PeerId, Prefix>>;
 }
 
@@ -33,29 +33,32 @@ interface Tail {
   readonly device: PeerId;
   readonly person: PeerId;
   readonly from: number;
-  /** That of the entry before `from`. */
+  /** The number of the entry before index `from`. */
   readonly before: number;
   readonly entries: readonly Entry[];
-  /** For each entry; `undefined` if it belongs to another app. */
+  /** The call in each entry; `undefined` if the entry is void or belongs to another app. */
   readonly calls: readonly (GroupCall | undefined)[];
 }
 
 export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppChannel;
-  /** The last reading. The log may grow while a replay waits for a method. `undefined`: it fits no snapshot. */
+  /**
+   * The log as it was last read, since it may grow while a replay waits for a method. `undefined` if no snapshot can
+   * describe it.
+   */
   #reading:
     { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
-  /** The calls of the last reading by id, and those that the object has had since. */
+  /** By id: the calls that were last read from the log, and those applied since. */
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 
-  /** @param saved the live view of one run */
+  /** @param saved the agent's saved values, as a live view for one run */
   constructor(saved: Bowl['saved'], channel: AppChannel) {
     this.#saved = saved;
     this.#channel = channel;
   }
 
-  /** `undefined` too if its part of the log has changed: by a revocation, or because a hole was filled. */
+  /** The saved snapshot; `undefined` if a revocation or a filled gap has changed its part of the log. */
   get snapshot(): SavedSnapshot | undefined {
     const channel = this.#channel;
     const snapshot = this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined;
@@ -67,7 +70,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     return snapshot?.log === channel.logName && Object.entries(snapshot.prefixes).every(holds) ? snapshot : undefined;
   }
 
-  /** The calls in these entries that the object lacks, in order. */
+  /** The calls in these entries that the object is missing, in order. */
   newIn(entries: readonly Entry[]): readonly GroupCall[] {
     const calls = new Map<string, GroupCall>();
     const prefixes = (this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined)?.prefixes;
@@ -110,7 +113,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     const { by, count, mark: method } = message;
     const name = nameOf(message);
     const id = `${name}/${by}`;
-    // Our user's id changes when a private group is merged into a friend's.
+    // `key` omits the user's own id, which changes when a private group is merged into a friend's.
     return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
   }
 

@@ -1,7 +1,7 @@
 /**
- * The message of an app as an entry of its group's log. The entry's data are `[mark, count, data]`, and it claims to
- * edit the message `~<session>/<number>/<app>`. No message has that id, so release 9ff840f stores and relays the entry,
- * and shows nothing.
+ * Encodes an app's message as an entry of its group's log (docs/protocol/apps.md). The entry's data are
+ * `[mark, count, data]`, and it claims to edit the message `~<session>/<number>/<app>`. No message has that id, so
+ * release 9ff840f stores and forwards the entry, and shows nothing.
  */
 import { HearsayError } from '../../base/errors.ts';
 import { APP_ENTRY } from '../../groups/messages/app-log.ts';
@@ -13,13 +13,13 @@ import type { Schema } from '../../marks/schema.ts';
 import type { Random } from '../../base/random.ts';
 
 /**
- * The author's person, `session` and `number` name a message. Its place in the log does not, because a message can be
- * said twice: after a crash, in the repair of a fork, or when a private group is merged into another.
+ * A message is identified by its author's person, `session` and `number`. Its position in the log does not identify it,
+ * because it can be appended twice: after a crash, in the repair of a fork, or when a private group is merged.
  */
 export interface AppMessage {
-  /** Random, and new at each start of the app, so a node on an old copy of its data reuses no name. */
+  /** A random id that is new at each start of the app, so a node on an outdated copy of its data reuses no name. */
   readonly session: string;
-  /** 1, 2, 3 … in each session. */
+  /** The message's sequence number in its session, from 1. */
   readonly number: number;
   readonly mark: string;
   readonly data: unknown;
@@ -29,7 +29,7 @@ export interface AppMessage {
 
 /** The largest overhead of an entry, in bytes: author, signature, link, numbers, mark and id. */
 export const ENTRY_OVERHEAD_BYTES = 384;
-/** The containers around the data: the body of the entry, and the array with the mark. */
+/** The nesting depth that an entry adds around the data: its body, and the array with the mark. */
 const ENTRY_DEPTH = 2;
 const ID = /^~([0-9a-f]{12})\/([1-9]\d{0,14})\/(.+)$/s;
 
@@ -42,7 +42,7 @@ export function newSession(random: Random): string {
   return half() + half();
 }
 
-/** Names a message among those of one person. */
+/** A message's identifier, which is unique among the messages of one person. */
 export function nameOf({ session, number }: Pick<AppMessage, 'session' | 'number'>): string {
   return `${session}/${number}`;
 }

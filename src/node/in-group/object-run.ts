@@ -1,4 +1,4 @@
-/** One run of a wrapped object in a group. A call is applied here and appended to the group's log, in one event. */
+/** One run of a wrapped object in a group. One event applies a call locally and appends it to the group's log. */
 import { refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Effects, MarkedData } from '../../base/agent.ts';
 import type { Entry } from '../../groups/messages/log.ts';
@@ -23,11 +23,11 @@ export class ObjectRun implements GroupRun {
   readonly #calls: LoggedCalls;
   readonly #replica: ObjectReplica<GroupCall>;
   readonly #session: string;
-  /** The number of our last call in this session. */
+  /** The number of this device's last call in this session. */
   #number = 0;
-  /** Our call whose method has not returned. If its event times out, the call must not be published. */
+  /** The local call whose method has not returned yet. If its event times out, the call must not be published. */
   #pending: GroupCall | undefined;
-  /** The event that changes the object has not finished. */
+  /** True while an event is applying remote calls to the object. */
   #isBusy = false;
 
   constructor(target: CheckedObject, channel: AppChannel, { saved, random }: Bowl) {
@@ -46,7 +46,7 @@ export class ObjectRun implements GroupRun {
     return this.#replica.replay(bowl);
   }
 
-  /** A call of our user. All checks come before the object changes, and a method that throws publishes nothing. */
+  /** Handles a local call. All checks come before the object changes, and a method that throws publishes nothing. */
   poke({ mark, data: given }: MarkedData, bowl: Bowl): Effects {
     if (mark === GOSSIP_CONFIG_MARK) throw noConfig();
     const [channel, replica] = [this.#channel, this.#replica];
@@ -54,7 +54,7 @@ export class ObjectRun implements GroupRun {
     const payload = payloadOf(mark, this.#target.schemas.get(mark), given);
     const data = dataIn(payload);
     channel.expectWritable(data, payload.length);
-    // The method decides on the state that it will see at other members.
+    // Replay first if needed, so that the method runs on the state that it will see at other members.
     return andThen(replica.isOutOfOrder ? replica.replay(bowl) : [], (replayed) => {
       const [session, number, count] = [this.#session, (this.#number += 1), replica.clock + 1];
       const call = this.#calls.callOf({ session, number, mark, data, count, device: bowl.our, by: channel.me });
@@ -66,7 +66,7 @@ export class ObjectRun implements GroupRun {
           await channel.queue([(now) => replica.replay(now)]);
           throw error;
         });
-        // The caller may be gone.
+        // Prevent an unhandled rejection, since the caller may be gone.
         receipt.stored.catch(() => undefined);
         return this.#settle([...replayed, this.#published(call, given, bowl)], bowl);
       });
@@ -88,7 +88,7 @@ export class ObjectRun implements GroupRun {
     return [(bowl) => andThen(this.#replica.replay(bowl), (effects) => [...effects, ...reports])];
   }
 
-  /** After an event that timed out, the object may have half of its calls. */
+  /** Repairs the object by a replay if an event timed out with only some of its calls applied. */
   fail(_error: Error, bowl: Bowl): Effects {
     const isTorn = this.#isBusy || this.#pending !== undefined;
     [this.#isBusy, this.#pending] = [false, undefined];
@@ -135,7 +135,7 @@ export class ObjectRun implements GroupRun {
     });
   }
 
-  /** Rolls back here, and not in `onFail`, so that the caller who gets the error sees no half of the call. */
+  /** Rolls back here rather than in `onFail`, so that the caller who gets the error never sees a half-applied call. */
   #applyOwn(call: GroupCall, bowl: Bowl): MaybePromise {
     this.#pending = call;
     return attempt(
@@ -165,7 +165,7 @@ export class ObjectRun implements GroupRun {
     };
   }
 
-  /** An argument that does not fit its schema is not shown. The object reports it as `call-failed`. */
+  /** Reports a received call, unless its argument does not fit its schema: applying that one reports `call-failed`. */
   #received(call: GroupCall, { isFollowed }: Bowl): readonly Effect[] {
     if (isFollowed === false) return [];
     const { mark, by, device: src } = call.message;
@@ -178,7 +178,7 @@ export class ObjectRun implements GroupRun {
     }
   }
 
-  /** A copy, so that a method may keep and change it. */
+  /** Validates a copy of the call's argument, so that a method may retain and change it. */
   #argumentOf({ method, message }: GroupCall): unknown {
     const schema = this.#target.schemas.get(method);
     if (schema === undefined) throw new Error(`\`${method}\` is not among \`methods\`.`);

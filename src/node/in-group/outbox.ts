@@ -1,6 +1,6 @@
 /**
  * A transactional outbox: an agent's message is saved with the agent's other changes, and is forgotten once the group
- * has it. A crash in between repeats it at most, and readers skip the repetition.
+ * has it. A crash in between at worst repeats the message, and receivers deduplicate it.
  */
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
@@ -9,26 +9,26 @@ import type { AppChannel, LoggedMessage, Task } from './app-channel.ts';
 import { ENTRY_OVERHEAD_BYTES, nameOf } from './message.ts';
 import type { AppMessage } from './message.ts';
 
-/** Followed by the session and the number of a message. */
+/** The key prefix. The session and the number of a message follow. */
 const OUTBOX = '/~/group/outbox/';
 
 interface UnsentMessage extends AppMessage {
-  /** Of its data. */
+  /** The encoded size of the message's data. */
   readonly bytes: number;
 }
 
 export class TransactionalOutbox {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppChannel;
-  /** The size of each message that the group lacks, by key. Also of those whose event may have failed since. */
+  /** The size of each message that is not in the group's log yet, by key. It includes uncommitted messages. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
-  /** The keys of the committed messages that are not on their way to the group. */
+  /** The keys of the committed messages that still have to be appended to the log. */
   readonly #due = new Set<string>();
   #appending: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
-  /** @param saved the live view of one run */
+  /** @param saved the agent's saved values, as a live view for one run */
   constructor(saved: Bowl['saved'], channel: AppChannel) {
     this.#saved = saved;
     this.#channel = channel;
@@ -38,12 +38,15 @@ export class TransactionalOutbox {
     }
   }
 
-  /** An upper bound on the size of the messages in the log, in bytes. */
+  /** An upper bound on the bytes that the waiting messages will take in the log. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** @param bytes of its data */
+  /**
+   * Returns the effects that save a message, and append it after the commit.
+   * @param bytes the size of the message's data
+   */
   add(message: AppMessage, bytes: number): readonly Effect[] {
     const key = OUTBOX + nameOf(message);
     this.#count(key, bytes);
@@ -59,14 +62,14 @@ export class TransactionalOutbox {
     ];
   }
 
-  /** An event has failed, and with it the messages that it added. */
+  /** Releases the quota of the messages that a failed event had added. */
   failed(): void {
     for (const key of this.#sizes.keys()) if (!this.#saved.has(key)) this.#uncount(key);
   }
 
   /**
-   * Forgets the messages that the group got before a crash, and tries the others again.
-   * @returns all that the outbox holds
+   * Forgets the messages that reached the log before a crash, and retries the others.
+   * @returns all messages in the outbox
    */
   review(logged: readonly LoggedMessage[]): readonly AppMessage[] {
     const { me } = this.#channel;
@@ -76,7 +79,7 @@ export class TransactionalOutbox {
     return this.#keys.map((key) => this.#at(key)!);
   }
 
-  /** Never rejects. A message that the group refuses stays, and the app gets `not-sent`. */
+  /** Appends the due messages. Never rejects: a message that the group refuses stays, and the app gets `not-sent`. */
   async flush(): Promise<void> {
     const keys = this.#isStopped ? [] : [...this.#due];
     this.#due.clear();
@@ -92,7 +95,7 @@ export class TransactionalOutbox {
   async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
     const appending = this.#channel.append(message);
-    // The log counts it now.
+    // The message now counts against the log's own size.
     this.#uncount(key);
     try {
       await appending;

@@ -1,6 +1,6 @@
-/** Sets of whole numbers that mostly follow each other, as sorted, disjoint ranges. Pure. */
+/** Interval sets: sets of mostly consecutive integers, stored as sorted, disjoint ranges. Sans-I/O. */
 
-/** From, to, from, to …, both included. */
+/** The inclusive bounds of all ranges, flattened: from, to, from, to, … */
 export type Ranges = readonly number[];
 
 export function has(ranges: Ranges = [], number: number): boolean {
@@ -8,7 +8,7 @@ export function has(ranges: Ranges = [], number: number): boolean {
   return at >= 0 && (at % 2 === 1 || ranges[at] === number);
 }
 
-/** @param number one that the set lacks */
+/** @param number must not be in the set yet */
 export function adding(ranges: Ranges = [], number: number): Ranges {
   const found = ranges.findIndex((end) => end > number);
   const at = found === -1 ? ranges.length : found;

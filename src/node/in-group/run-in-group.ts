@@ -28,7 +28,7 @@ export interface InGroupPort {
   run(name: string, agent: Agent): Promise<RunningApp>;
 }
 
-/** Resolves once the app has had all messages that this device stores. */
+/** Starts an app in a group. Resolves once it has handled all messages that this device stores. */
 export async function runInGroup(
   port: InGroupPort,
   name: string,
@@ -103,13 +103,13 @@ async function start(
     },
   });
   await host.caughtUp();
-  // By then the user has had a chance to subscribe.
+  // By the next turn, the user has had a chance to subscribe.
   nextTurn(() => (isEarly = false));
   const events$ = defer(() => concat(from([...early, ...status.warnings]), events));
   return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });
 }
 
-/** Each group has its own agent for an app, and notes the name so that `leave()` can delete what the agent saved. */
+/** The agent name of an app in this group. The group saves it, so that `leave()` can delete the agent's state. */
 async function agentName(port: InGroupPort, name: string, group: GroupHandle): Promise<string> {
   const saved = group.shell!.savedValue(APP_AGENTS + name) as string | undefined;
   if (saved !== undefined) return saved;

@@ -1,4 +1,4 @@
-/** An object with `replay: false` in a group. It has a database of its own, so it gets each call once, as an agent. */
+/** Runs an object with `replay: false` in a group. It has its own database, so like an agent it gets each call once. */
 import { fact } from '../../base/agent.ts';
 import type { Agent, Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';

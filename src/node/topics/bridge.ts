@@ -1,7 +1,7 @@
 /**
- * Bridges copy messages from one topic to another. Loops of bridges do no harm. A copy is the same message as its
- * original, so it is published once per topic. And each crossing costs a hop, so even a message that changes at every
- * bridge comes to an end.
+ * Bridges copy messages from one topic to another. Cycles of bridges are safe: a copy is the same message as its
+ * original, so each topic publishes it once. Each crossing also costs a hop, so even a message that `map` changes at
+ * every bridge stops.
  */
 import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -72,26 +72,26 @@ export interface BridgeMaker {
   both(one: Topic, other: Topic, options?: { readonly there?: BridgeOptions; readonly back?: BridgeOptions }): Bridge;
 }
 
-/** What a bridge connects: a topic of a node, or one of another network. */
+/** One side of a bridge: a topic of a node, or of another network. */
 export interface BridgeEnd {
   readonly name: string;
   readonly maxMessageBytes: number;
-  /** All messages, also those that a bridge brought. */
+  /** Emits all messages, including those that a bridge copied here. */
   readonly allMessages$: Observable<TopicMessage>;
-  /** Emits when the end is gone for good. */
+  /** Emits when this side of the bridge has closed for good. */
   readonly ended$: Observable<unknown>;
-  /** The messages that the end has taken, and that `passing$` has yet to emit. */
+  /** The messages that this end has accepted, and that `allMessages$` has yet to emit. */
   backlog?(): TopicBacklog | undefined;
-  /** Whether the end has had these bytes, so that they need not cross. */
+  /** Whether this end has already seen these bytes, so that they need not cross. */
   knows?(bytes: Uint8Array): boolean;
   /** Publishes a message of the other end, unless it is known here. */
   publishCopy(message: TopicMessage): Promise<Published>;
 }
 
-/** A message may wait for `waitMs`, so that another bridge can bring it first. */
+/** One direction of a bridge. Each message first waits for `waitMs`, so that another bridge can copy it instead. */
 type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
 
-/** Our choice: 64 MB with the longest messages. */
+/** The most delayed messages in one bridge (our choice: 64 MB with the longest messages). */
 const MAX_WAITING = 1_000;
 
 export class TopicBridge implements Bridge {
@@ -199,7 +199,7 @@ export const bridge: BridgeMaker = Object.assign(
       other: Topic,
       options: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
     ): Bridge => {
-      // A `filter` here would be ignored, and everything would cross.
+      // A top-level `filter` would be ignored, and everything would cross.
       expectOptions(options, ['there', 'back']);
       const { there = {}, back = {} } = options;
       return new TopicBridge([directionOf(one, other, there), directionOf(other, one, back)]);
@@ -214,7 +214,10 @@ function directionOf(from: Topic, to: Topic, options: BridgeOptions): Direction 
   return [...ends, options];
 }
 
-/** A misspelt `filter`, or one in place of the options, must not let everything cross. @throws HearsayError */
+/**
+ * Rejects unknown options, so that a misspelt or misplaced `filter` does not let everything cross.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 export function expectOptions(options: object, known: readonly string[]): void {
   expectObject('options', options);
   for (const [field, value] of Object.entries(options)) {
@@ -238,7 +241,10 @@ function notBridgeable(field: string, topic: Topic): HearsayError {
   });
 }
 
-/** @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` for a promise, which would count as a yes whatever it says */
+/**
+ * Applies a filter.
+ * @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` for a promise, which would always be truthy
+ */
 function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
   const answer = filter(bytes);
   if (typeof (answer as Partial<PromiseLike<unknown>> | null | undefined)?.then !== 'function') return Boolean(answer);
@@ -250,7 +256,7 @@ function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boo
   });
 }
 
-/** `map` may use its buffer again for the next message. */
+/** Copies the result of `map`, which may reuse its buffer for the next message. */
 function copyOf(bytes: unknown): Uint8Array {
   if (isBytes(bytes)) return new Uint8Array(bytes);
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'map', rule: 'to return a Uint8Array', value: typeof bytes });

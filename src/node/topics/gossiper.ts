@@ -15,14 +15,14 @@ import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';
 
 /**
- * `app.poke('say', text)` sends a line.
- * @param config counts as long as the user changes nothing
- * @param onListener called when a peer subscribes to our messages
+ * Creates the agent. `app.poke('say', text)` sends a line.
+ * @param config the initial config, which applies until the user changes it
+ * @param onListener called when a peer subscribes to this node's messages
  */
 export function gossiper(config: Partial<GossipConfig>, onListener: () => void): GossipAgent<TopicMarks> {
   const inner: Agent = {
     open: { paths: [CONFIG_PATH] },
-    // Sent twice, the same line is two messages.
+    // The nonce makes a line that is sent twice two messages.
     onPoke: ({ mark, data }) => (mark === 'say' ? invent(withNonce(Buffer.from(data as string))) : refuse('not-open')),
     onWatch: (path, bowl) => {
       if (path !== SOURCE_PATH) return shownConfig(path, bowl);

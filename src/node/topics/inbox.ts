@@ -1,4 +1,6 @@
-/** The messages of a topic on their way to its readers. Those that come while there is none wait for the next one. */
+/**
+ * Fans a topic's messages out to its readers. Messages that arrive while there is no reader are held for the next one.
+ */
 import { Observable, Subject } from 'rxjs';
 import type { TopicMessage } from './message.ts';
 import { UnreadQueue } from './unread-queue.ts';
@@ -9,18 +11,18 @@ export class Inbox {
   readonly #held: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;
   #readers = 0;
-  /** For each message that was handed out, the readers that have not given it back. */
+  /** For each delivered message, the number of readers that have not returned it unread. */
   readonly #holders = new WeakMap<TopicMessage, number>();
-  /** All messages, also those of this node. */
+  /** Emits all messages, including this node's own. */
   readonly messages$: Observable<TopicMessage> = new Observable((subscriber) => {
-    // A moment later, so that all readers that start together get the held messages.
+    // Deliver in a microtask, so that all readers that start together get the held messages.
     if (this.#held.length > 0) void Promise.resolve().then(() => this.#handOut());
     this.#readers += 1;
     subscriber.add(() => void (this.#readers -= 1));
     return this.#messages.subscribe(subscriber);
   });
 
-  /** @param missed called with the number of held messages that made room for newer ones */
+  /** @param missed called with the number of held messages that were evicted by newer ones */
   constructor(limits: UnreadLimits, missed: (count: number) => void) {
     this.#held = new UnreadQueue(limits, ({ bytes }) => bytes.length);
     this.#missed = missed;
@@ -32,7 +34,7 @@ export class Inbox {
     else if (!message.ours) this.#held.push(message);
   }
 
-  /** A reader has closed without reading these. Those that no other reader got go to the next one. */
+  /** Takes back the messages that a closed reader left unread. If no other reader got one, it goes to the next. */
   takeBack(unread: readonly TopicMessage[]): void {
     for (const message of unread) {
       const holders = this.#holders.get(message)! - 1;
@@ -41,7 +43,10 @@ export class Inbox {
     }
   }
 
-  /** Ends all readers. @returns the messages that none of them got */
+  /**
+   * Ends all readers.
+   * @returns the messages that no reader received
+   */
   close(): readonly TopicMessage[] {
     this.#handOut();
     this.#reportMissed();
@@ -55,7 +60,7 @@ export class Inbox {
   }
 
   #handOut(): void {
-    // Each message may end its reader.
+    // Check for readers in each round, because any message may make its reader unsubscribe.
     while (this.#held.length > 0 && this.#messages.observed) {
       this.#reportMissed();
       if (this.#messages.observed) this.#give(this.#held.shift()!);

@@ -1,7 +1,7 @@
 /**
- * Messages of topics: bytes, with a nonce if the same bytes can be sent again. All members know both marks. The nonce
- * is part of the data, unlike that of a `repeat` mark. So a bridge can copy it, and other bridges know the message
- * again.
+ * The format of topic messages: bytes, with a nonce if the same bytes can be sent again. All members know both marks.
+ * Unlike the nonce of a `repeat` mark, this one is part of the data, so a bridge copies it and other bridges can
+ * deduplicate the message.
  */
 import type { Effect } from '../../base/agent.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -18,15 +18,15 @@ export interface TopicContent {
   readonly nonce: Uint8Array | undefined;
 }
 
-/** A message on a node. */
+/** A message with its local routing state. */
 export interface TopicMessage extends TopicContent {
-  /** How many more times it may be passed on, 0 to 15. */
+  /** How many more times the message may be forwarded, 0 to 15. */
   readonly hops: number;
-  /** Sent by this node, so its own readers do not get it. */
+  /** This node sent the message, so its own readers do not get it. */
   readonly ours: boolean;
 }
 
-/** As for `repeat` marks: 128 random bits do not collide. */
+/** The nonce has the size of that of a `repeat` mark: 128 random bits do not collide. */
 const NONCE_BYTES = 16;
 
 export type TopicMarks = {
@@ -48,14 +48,17 @@ export function idOf(topic: string, { bytes, nonce }: TopicContent, maxPayloadBy
   return rumorId(topic, mark, topicMarks.encode(mark, data, maxPayloadBytes));
 }
 
-/** Publishes a message. @param hops how far it may travel, if that is less than the config's */
+/**
+ * Creates the effect that publishes a message.
+ * @param hops its hop limit, if that is less than the config's
+ */
 export function invent({ bytes, nonce }: TopicContent, hops?: number): Effect {
   return nonce === undefined
     ? topicMarks.invent('bytes', bytes, hops)
     : topicMarks.invent('bytes-again', [nonce, bytes], hops);
 }
 
-/** Returns `undefined` for messages that are not of a topic. */
+/** Extracts the content of a received rumor; `undefined` if it is not a topic message. */
 export function contentOf(heard: Heard<TopicMarks> | undefined): TopicContent | undefined {
   if (heard?.mark === 'bytes') return { bytes: heard.data, nonce: undefined };
   return heard?.mark === 'bytes-again' ? { nonce: heard.data[0], bytes: heard.data[1] } : undefined;

@@ -9,7 +9,7 @@ import type { JoinOptions } from './topic.ts';
 /** The options with their defaults, and all addresses as URLs. */
 export type CheckedJoin = Required<JoinOptions>;
 
-/** A payload has up to 21 bytes besides the message: CBOR heads and a nonce. Rounded up. */
+/** The bytes that a payload adds to a message, rounded up from 21: CBOR heads and a nonce. */
 const OVERHEAD_BYTES = 32;
 const KNOWN: readonly string[] = ['name', 'bootstrap', 'hops', 'maxMessageBytes', 'repeat'];
 

@@ -14,14 +14,14 @@ import type { UnreadLimits } from './unread-queue.ts';
  * }
  */
 export interface TopicSubscription extends AsyncIterableIterator<Uint8Array>, AsyncDisposable {
-  /** The number of messages that it lost because it read too slowly. */
+  /** The number of messages that this reader lost because it read too slowly. */
   readonly lost: number;
   /** Ends the reader. Its unread messages wait for the next one, unless another reader got them. Safe to call twice. */
   close(): void;
 }
 
 export interface ReaderPort {
-  /** The reader reads again, or closes, after it lost this many messages. */
+  /** Reports lost messages, when the reader reads again or closes. */
   lagged(count: number): void;
   closed(unread: readonly TopicMessage[]): void;
 }
@@ -62,7 +62,7 @@ export class TopicReader implements TopicSubscription {
     return Promise.resolve({ done: true, value: undefined });
   }
 
-  /** No more messages will come. The unread ones can still be read. */
+  /** Ends the input. Unread messages can still be read. */
   end(): void {
     if (this.#state !== 'open') return;
     this.#state = 'ended';

@@ -12,7 +12,7 @@ import type { Published, TopicEvent } from './topic.ts';
 import { HOLD, KNOWN, MESSAGES, SAY, topicAgent } from './topic-agent.ts';
 import type { PublishRequest } from './topic-agent.ts';
 
-/** The running agent of a topic. An `App` fits. */
+/** The running agent of a topic, as far as the topic uses it. `RunningApp` implements this. */
 export interface TopicApp {
   poke(mark: string, data: unknown): Promise<void>;
   watch(path: string): Observable<MarkedData>;
@@ -20,45 +20,46 @@ export interface TopicApp {
   close(): Promise<void>;
 }
 
-/** The parts of the node that topics need. */
+/** The interface through which topics use their node. */
 export interface TopicsPort {
   readonly limits: NodeLimits;
   /** Sets a timer. The result cancels it. */
   after(delayMs: number, run: () => void): () => void;
   /**
-   * Resolves once the agent of that name is done with its queue, and its messages are on their way; after
-   * `limits.closeTimeoutMs` in any case.
+   * Resolves once the agent of that name has handled its queue and sent its messages, or after `limits.closeTimeoutMs`.
    */
   settled(name: string): Promise<void>;
   /**
    * Like `settled`, and then waits until the connected neighbours have acknowledged the agent's messages.
-   * @returns how many each has not acknowledged after `limits.closeTimeoutMs`
+   * @returns for each neighbour, the messages still unacknowledged after `limits.closeTimeoutMs`
    */
   flush(name: string): Promise<ReadonlyMap<PeerId, number>>;
   /** Pokes the agent, also while the node closes. */
   poke(name: string, mark: string, data: unknown): Promise<void>;
   run(name: string, agent: Agent): Promise<TopicApp>;
-  /** The peers that subscribe to our agent of that name. */
+  /** The peers that subscribe to the local agent of that name. */
   listeners(name: string): readonly PeerId[];
   /**
-   * Calls `up` for each subscriber of the agent, then `up` or `down` for each change. `kicked`: we ended the
-   * subscription.
+   * Calls `up` for each subscriber of the agent, then `up` or `down` for each change. `kicked`: see `ListenersPort`.
    */
   listen(name: string, on: { up(peer: PeerId): void; down(peer: PeerId, kicked: boolean): void }): void;
-  /** Keeps links to these addresses. The result ends that. */
+  /**
+   * Maintains links to these addresses.
+   * @returns a function that releases them
+   */
   contact(addresses: readonly string[]): () => void;
-  /** How the link to a peer ended. `undefined` while there is one. */
+  /** The reason why the link to a peer ended; `undefined` while there is a link. */
   linkEnd(peer: PeerId): string | undefined;
 }
 
-/** An event for all handles. */
+/** The events that all handles of a topic emit. */
 export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
-/** The messages that a topic has taken and not yet emitted, at the moment when a bridge begins to close. */
+/** The messages that a topic has accepted and not yet emitted, at the moment when a bridge begins to close. */
 export interface TopicBacklog {
-  /** False for a message that this node sent after that moment. */
+  /** Whether a message belongs to the backlog. False for one that this node sent after the backlog was taken. */
   has(message: TopicMessage): boolean;
-  /** Resolves once all are emitted. */
+  /** Resolves once the whole backlog is emitted. */
   readonly done: Promise<void>;
 }
 
@@ -72,9 +73,9 @@ export class SharedTopic {
   readonly #feeds = new Set<{ readonly source: SharedTopic }>();
   /** Messages that the agent is publishing, with the result once there is one. */
   readonly #publishing = new Map<RumorId, Publication | undefined>();
-  /** The pokes of those messages. */
+  /** The pending pokes of the messages in `#publishing`. */
   readonly #pokes = new Set<Promise<void>>();
-  /** Why the overlay dropped peers that are still subscribed. */
+  /** The overlay's reasons for dropping peers whose subscription has not ended yet. */
   readonly #reasons = new Map<PeerId, string>();
   readonly #ready: Promise<TopicApp>;
   readonly #onClose: (closed: Promise<void>) => void;
@@ -82,9 +83,9 @@ export class SharedTopic {
   #closing: Promise<void> | undefined;
   #awaitingNeighbor: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
-  /** False once the topic closes and its bridges have brought their last messages. */
+  /** False once the topic is closing and its bridges have copied their last messages. */
   #isPublishing = true;
-  /** True once the topic closes and its readers get nothing new. */
+  /** True once the topic is closing and its readers receive nothing new. */
   #isEnding = false;
 
   /**
@@ -102,11 +103,11 @@ export class SharedTopic {
     this.#onClose = onClose;
     this.#inbox = new Inbox(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
     this.#ready = this.#start(after);
-    // `ready` passes the error on.
+    // Prevent an unhandled rejection. `ready` reports the error.
     this.#ready.catch(() => undefined);
   }
 
-  /** All messages, also those of this node. A subscriber counts as a reader. */
+  /** Emits all messages, including this node's own. Each subscriber counts as a reader. */
   get messages$(): Observable<TopicMessage> {
     return this.#inbox.messages$;
   }
@@ -128,7 +129,7 @@ export class SharedTopic {
     return this.#closing !== undefined;
   }
 
-  /** The overlay dropped a neighbour. Its subscription ends soon after. */
+  /** Notes why the overlay dropped a neighbour, whose subscription ends soon afterwards. */
   neighborDown(peer: PeerId, reason: string): void {
     if (this.neighbors.includes(peer)) this.#reasons.set(peer, reason);
   }
@@ -150,7 +151,7 @@ export class SharedTopic {
     await (this.#holders.size === 0 || this.isClosed ? this.close() : this.#flush());
   }
 
-  /** `undefined` if there is none. */
+  /** The messages that are accepted and not yet emitted; `undefined` if there are none. */
   backlog(): TopicBacklog | undefined {
     if (this.#closing !== undefined) return { has: () => true, done: this.#closing };
     if (this.#publishing.size === 0) return undefined;
@@ -161,7 +162,10 @@ export class SharedTopic {
     };
   }
 
-  /** Notes a bridge into this topic. @returns forgets it */
+  /**
+   * Registers a bridge into this topic.
+   * @returns a function that unregisters it
+   */
   feedFrom(source: SharedTopic): () => void {
     const feed = { source };
     this.#feeds.add(feed);
@@ -173,7 +177,7 @@ export class SharedTopic {
     await this.#ready;
   }
 
-  /** Leaves the topic. Waits up to `limits.closeTimeoutMs` for the neighbours to acknowledge our messages. */
+  /** Leaves the topic. Waits up to `limits.closeTimeoutMs` for the neighbours to acknowledge this node's messages. */
   close(): Promise<void> {
     if (this.#closing === undefined) {
       this.#closing = this.#close();
@@ -183,8 +187,8 @@ export class SharedTopic {
   }
 
   /**
-   * Resolves with our neighbours once there is one. Without any, it gives up after `limits.neighborTimeoutMs`, or when
-   * we leave.
+   * Resolves with the neighbours once there is one. Without any, it gives up after `limits.neighborTimeoutMs`, or when
+   * the topic closes.
    */
   firstNeighbors(): Promise<readonly PeerId[]> {
     if (this.neighbors.length > 0 || this.#closing !== undefined) return Promise.resolve(this.neighbors);
@@ -201,7 +205,9 @@ export class SharedTopic {
     return this.#awaitingNeighbor;
   }
 
-  /** @param isCopy from a bridge, which may deliver its backlog while this topic or its node closes */
+  /**
+   * @param isCopy the message comes from a bridge, which may deliver its backlog while this topic or its node closes
+   */
   async publish(request: PublishRequest, isCopy: boolean): Promise<Published> {
     if (isCopy ? !this.#isPublishing : this.isClosed) return refused(request, 'left');
     const { id } = request;
@@ -252,7 +258,7 @@ export class SharedTopic {
     this.#events.next({ type: 'NeighborDown', peer, reason });
   }
 
-  /** Waits until the topics that feed this one, also over several bridges, have emitted what they have taken. */
+  /** Waits until the topics that feed this one, also over several bridges, have emitted their backlog. */
   async #catchUp(visited: Set<SharedTopic>): Promise<void> {
     visited.add(this);
     const waits = [...this.#feeds].map(async ({ source }) => {
@@ -271,11 +277,11 @@ export class SharedTopic {
 
   async #close(): Promise<void> {
     const app = await this.#ready.catch(() => undefined);
-    // Without an agent of ours, the name may be that of another.
+    // If the agent never started, its name may belong to another agent, which must not be touched.
     if (app !== undefined) {
       await this.#flush();
       this.#isEnding = true;
-      // Messages that the agent took before are still on their way here.
+      // Messages that the agent received before are still on their way to the inbox.
       await this.#port.settled(this.name);
       await this.#hold(this.#inbox.close());
       await app.close();
@@ -288,7 +294,7 @@ export class SharedTopic {
     this.#inbox.takeBack(unread);
   }
 
-  /** Saves messages for the next reader. If the disk does not take them, they are missed. */
+  /** Saves unread messages for the next reader. If the write fails, they are reported as `Missed`. */
   async #hold(messages: readonly TopicMessage[]): Promise<void> {
     if (messages.length === 0) return;
     let isSaved = false;

@@ -1,6 +1,6 @@
 /**
- * The agent of a topic. It publishes the messages that it is poked with, and emits those that it hears. `withGossip`
- * does the rest.
+ * The agent behind a topic. It publishes the messages that it is poked with, and emits those that it receives.
+ * `withGossip` does the rest.
  */
 import { fact, forget, refuse, save } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect } from '../../base/agent.ts';
@@ -12,15 +12,13 @@ import { contentOf, invent, topicMarks } from './message.ts';
 import type { TopicMessage, TopicMarks } from './message.ts';
 import { CONFIG_PATH, shownConfig } from './admin-config.ts';
 
-/** The mark of a poke that publishes a {@link PublishRequest}. */
+/** The mark of the poke that publishes a {@link PublishRequest}. */
 export const SAY = 'say';
-/**
- * The path that emits each message once, as a {@link TopicMessage}: our own, those of others, and those from bridges.
- */
+/** The path that emits each message once, as a {@link TopicMessage}, whether it is local, remote or from a bridge. */
 export const MESSAGES = '/messages';
 /** The mark of a poke that saves messages which no reader got. The next watch of {@link MESSAGES} gets them first. */
 export const HOLD = 'hold';
-/** The agent refuses to publish a message that it has sent or heard before. */
+/** The refusal reason for a message that the agent has already sent or received. */
 export const KNOWN = 'known';
 
 /** A message to publish. */
@@ -30,12 +28,12 @@ export interface PublishRequest {
   readonly id: RumorId;
 }
 
-/** Saved messages have this key, followed by a number that gives their order. */
+/** The key prefix of saved unread messages. A number that gives their order follows. */
 const HELD = 'held/';
 
 /**
- * The config allows the most hops, because each author limits its own messages.
- * @param isEnding whether the readers have ended. From then on, the agent saves what it hears in the same commit
+ * Creates the agent. Its config allows the most hops, because each author limits its own messages.
+ * @param isEnding whether the readers have ended. From then on, the agent saves each received message in its commit
  */
 export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
   let late = 0;
@@ -43,7 +41,7 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
     open: { paths: [CONFIG_PATH] },
     onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
     onPoke: ({ mark, data }, bowl) => {
-      // Negative numbers, since these came before the late ones.
+      // Negative numbers sort these messages before the ones that arrive while the topic closes.
       if (mark === HOLD)
         return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
       return mark === SAY ? publishOnce(data as PublishRequest, bowl) : refuse('not-open');

@@ -72,7 +72,7 @@ export class TopicHandle implements Topic {
       false,
     );
     const { accepted, sent, refused, passed } = published;
-    // Nobody was there. The first neighbour gets the message as well.
+    // There was no neighbour. Wait for the first one, which receives recent messages on subscribing.
     return accepted && !passed && sent.length + refused.length === 0
       ? { ...published, sent: await this.#shared.firstNeighbors() }
       : published;
@@ -85,7 +85,7 @@ export class TopicHandle implements Topic {
     return reader;
   }
 
-  /** Ends when we leave. Earlier messages can still be read. */
+  /** The iterator ends when this handle leaves. Messages from before can still be read. */
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
     return this.#read(this.allMessages$.pipe(takeUntil(this.#ended)), () => undefined);
   }
@@ -99,27 +99,30 @@ export class TopicHandle implements Topic {
     return this.leave();
   }
 
-  /** For bridges: all messages, also those of this node. Ends when the topic has closed. */
+  /** For bridges: emits all messages, including this node's own. Completes when the topic has closed. */
   get allMessages$(): Observable<TopicMessage> {
     return this.#shared.messages$;
   }
 
-  /** For bridges. */
+  /** For bridges: the messages that are accepted and not yet emitted. */
   backlog(): TopicBacklog | undefined {
     return this.#shared.backlog();
   }
 
-  /** For bridges: leaving waits for the messages that `source` has taken. @returns ends that */
+  /**
+   * For bridges: makes leaving wait for the backlog of `source`.
+   * @returns a function that undoes this
+   */
   feedFrom(source: TopicHandle): () => void {
     return this.#shared.feedFrom(source.#shared);
   }
 
-  /** For bridges: emits when we leave. */
+  /** For bridges: emits when this handle leaves. */
   get ended$(): Observable<void> {
     return this.#ended;
   }
 
-  /** Whether both handles are of the same topic and the same node. */
+  /** Whether both handles belong to the same topic on the same node. */
   sharesWith(other: TopicHandle): boolean {
     return this.#shared === other.#shared;
   }
@@ -163,7 +166,7 @@ export class TopicHandle implements Topic {
       joined ||= first;
       return first ? [{ type: 'Joined' }, event] : [event];
     };
-    // Once we leave, only losses matter.
+    // After `leave`, only events about lost messages are emitted.
     const isOfInterest = (event: SharedEvent): boolean => this.#leaving === undefined || 'count' in event;
     const changes$ = this.#shared.events$.pipe(filter(isOfInterest), mergeMap(withJoined));
     return this.#leaving === undefined ? concat(from(now), changes$) : changes$;
@@ -172,7 +175,7 @@ export class TopicHandle implements Topic {
   async #leave(): Promise<void> {
     this.#ended.next();
     this.#ending.unsubscribe();
-    // The links to the bootstrap addresses carry our last messages.
+    // Disconnect afterwards, because the last messages need the links to the bootstrap addresses.
     await this.#shared.leave(this);
     this.#disconnect();
     this.#left.next({ type: 'Left' });

@@ -1,4 +1,6 @@
-/** The types of topics: `node.join` broadcasts bytes to everybody who joins the same name. */
+/**
+ * The public types of topics: `node.join` broadcasts bytes to everybody who joins the same name. See docs/topics.md.
+ */
 import type { Observable } from 'rxjs';
 import type { Publication } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
@@ -7,7 +9,7 @@ import type { TopicSubscription } from './reader.ts';
 /** Options of `node.join`. */
 export interface JoinOptions {
   /**
-   * The name of the topic, 1 to 64 bytes. Everybody who joins the same name hears the same messages. No agent of this
+   * The name of the topic, 1 to 64 bytes. Everybody who joins the same name gets the same messages. No agent of this
    * node may have the name.
    */
   readonly name: string;
@@ -16,7 +18,10 @@ export interface JoinOptions {
    * any, it waits for others to connect.
    */
   readonly bootstrap?: readonly string[];
-  /** How far our messages travel, from 1 (only our neighbours) to 15. @defaultValue 15 */
+  /**
+   * The hop limit of this handle's messages, from 1 (only neighbours) to 15.
+   * @defaultValue 15
+   */
   readonly hops?: number;
   /** The longest message that this handle sends, in bytes. @defaultValue `limits.maxPayloadBytes` less 32, so 65,504 */
   readonly maxMessageBytes?: number;
@@ -33,24 +38,24 @@ export interface Published extends Omit<Publication, 'known'> {
   /** Whether the message was published. If not, nobody gets it, and `reason` says why. */
   readonly accepted: boolean;
   /**
-   * - `known`: this node has already sent or heard these bytes. See `repeat`.
+   * - `known`: this node has already sent or received these bytes. See `repeat`.
    * - `overloaded`: too many messages wait for the disk.
    * - `silent`: the config of the topic has `hops: 0`.
-   * - `left`: we have left the topic.
+   * - `left`: this node has left the topic.
    */
   readonly reason?: 'known' | 'overloaded' | 'silent' | 'left';
 }
 
 /** An event of a topic, from `topic.events$`. */
 export type TopicEvent =
-  /** We have our first neighbour. */
+  /** The topic has its first neighbour. */
   | { readonly type: 'Joined' }
-  /** A peer hears us now. */
+  /** A peer now receives this node's messages. */
   | { readonly type: 'NeighborUp'; readonly peer: PeerId }
   /**
-   * A peer does not hear us any more. It `left` the topic, was `displaced` or `evicted` by another neighbour,
-   * `dismissed` because most of what it sent was of no use, or `kicked` by us. Otherwise `reason` says how its
-   * link ended.
+   * A peer no longer receives this node's messages. It `left` the topic, was `displaced` or `evicted` by another
+   * neighbour, `dismissed` because most of its traffic was useless, or `kicked` by this node. Any other `reason` says
+   * how its link ended.
    */
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: string }
   /** A slow subscription has lost `count` messages since it last read one. */
@@ -58,15 +63,15 @@ export type TopicEvent =
   /** `count` messages came while there was no reader, and could not be kept: see `limits.maxUnread`. */
   | { readonly type: 'Missed'; readonly count: number }
   /**
-   * We leave, and this neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`, or before its
-   * link broke in the last minute.
+   * This node is leaving, and the neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`, or
+   * before its link broke in the last minute.
    */
   | { readonly type: 'Undelivered'; readonly peer: PeerId; readonly count: number }
-  /** The last event: we left, or the node closed. */
+  /** The last event: the handle left the topic, or the node closed. */
   | { readonly type: 'Left' };
 
 /**
- * A topic that we have joined, from `node.join`. If you join the same topic twice, both handles share their neighbours,
+ * A joined topic, from `node.join`. If you join the same topic twice, both handles share their neighbours,
  * and the node leaves with the last one. All readers get the same `Uint8Array`, so do not change it.
  * @example
  * await using topic = await node.join({ name: 'news', bootstrap: ['ws://203.0.113.7:7700'] });
@@ -77,7 +82,7 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
   readonly name: string;
   /** The longest message that {@link gossip} accepts, in bytes. */
   readonly maxMessageBytes: number;
-  /** The peers that hear us directly. */
+  /** The peers that receive this node's messages directly. */
   readonly neighbors: readonly PeerId[];
   /**
    * Sends a message to everybody in the topic, except the readers on this node. Members who come within ten minutes get
@@ -90,8 +95,8 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
    */
   gossip(bytes: Uint8Array): Promise<Published>;
   /**
-   * Emits each message of others once. Completes when we leave. `for await (const bytes of topic)` reads the same
-   * messages. Those that come while the topic has no reader wait for the next one, up to `limits.maxUnread`.
+   * Emits each message of other nodes once, and completes on leaving. `for await (const bytes of topic)` reads the same
+   * messages. Messages that arrive while the topic has no reader wait for the next one, up to `limits.maxUnread`.
    */
   readonly messages$: Observable<Uint8Array>;
   /**

@@ -1,11 +1,11 @@
-/** The topics that a node has joined. */
+/** The registry of the topics that a node has joined, which implements `node.join`. */
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic.ts';
 
-/** An app without topics never loads it. */
+/** The topic code loads on demand, so an app without topics never pays for it. */
 const load = /* @__PURE__ */ lazily(() => import('./topic-chunk.ts'));
 
 export class Topics {
@@ -39,7 +39,7 @@ export class Topics {
     }
   }
 
-  /** The overlay dropped a neighbour. */
+  /** Tells a topic why its overlay dropped a neighbour. */
   neighborDown(name: string, peer: PeerId, reason: string): void {
     this.#joined.get(name)?.neighborDown(peer, reason);
   }
