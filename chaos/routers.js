@@ -1,5 +1,5 @@
 // Puts two friends behind routers of each kind, in network namespaces of their own, and finds out how they are linked:
-// directly, or through a third friend who has an address. Writes the table of docs/two-homes.md. Needs Linux, root,
+// directly, or through a third friend who has an address. Writes the table of docs/guides/nat-traversal.md. Needs Linux, root,
 // iproute2 and nftables.
 //
 //   public network 203.0.113.0/24:    Dan (.10), the routers of Ann (.1) and Bob (.2)
@@ -36,7 +36,7 @@ const PATIENCE_MS = 15_000;
 
 const NET = `hs${process.pid}`;
 const NODE = fileURLToPath(new URL('router-node.js', import.meta.url));
-const PAGE = fileURLToPath(new URL('../docs/two-homes.md', import.meta.url));
+const PAGE = fileURLToPath(new URL('../docs/guides/nat-traversal.md', import.meta.url));
 
 const ip = (...args) => execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'pipe'] });
 const inside = (space, command) => ip('netns', 'exec', space, ...command.split(' '));

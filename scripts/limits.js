@@ -1,4 +1,4 @@
-// Makes the tables of docs/limits.md from the constants in `src`, and the docstrings of src/base/limits.ts:
+// Makes the tables of docs/reference/limits.md from the constants in `src`, and the docstrings of src/base/limits.ts:
 //   npm run limits [-- --check]
 import { readFileSync, writeFileSync } from 'node:fs';
 import process from 'node:process';
@@ -29,7 +29,7 @@ const ELSEWHERE = {
       'groups/presence/ephemeral-limiter.ts PER_SECOND',
     ],
     [
-      'Messages of all [apps in a group](wrap-your-app.md#in-a-group), as a share of `maxSavedBytes`: up to which a device writes, and up to which it stores those of others',
+      'Messages of all [apps in a group](../guides/wrap-your-app.md#in-a-group), as a share of `maxSavedBytes`: up to which a device writes, and up to which it stores those of others',
       'groups/messages/app-entries.ts WRITE_SHARE',
       'groups/messages/app-entries.ts STORE_SHARE',
     ],
@@ -228,7 +228,7 @@ const ELSEWHERE = {
       'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     ],
     [
-      'Traffic of a group for [redactions](never-together.md#messages-that-are-taken-back) at one keeper: at once, and then an hour',
+      'Traffic of a group for [redactions](../guides/offline-delivery.md#messages-that-are-taken-back) at one keeper: at once, and then an hour',
       'groups/keepers/redaction/uploads.ts BURST_BYTES',
       'groups/keepers/redaction/uploads.ts HOURLY_BYTES',
     ],
@@ -295,7 +295,7 @@ const ELSEWHERE = {
   ],
 };
 
-const PAGE = new URL('../docs/limits.md', import.meta.url);
+const PAGE = new URL('../docs/reference/limits.md', import.meta.url);
 const textOf = (file) => readFileSync(new URL(`../src/${file}`, import.meta.url), 'utf8');
 
 /** @returns the value of a constant, which may be made of others */
@@ -369,7 +369,7 @@ const before = readFileSync(PAGE, 'utf8');
 let page = before;
 for (const [heading, rows] of Object.entries(tables)) {
   const [intro] = new RegExp(`^##+ ${heading}\\n[^|]*`, 'm').exec(page) ?? [];
-  if (intro === undefined) throw new Error(`docs/limits.md has no heading "${heading}".`);
+  if (intro === undefined) throw new Error(`docs/reference/limits.md has no heading "${heading}".`);
   const at = page.indexOf(intro) + intro.length;
   const rest = page.slice(at).replace(/^(\|.*\n)+/, '');
   const lines = [['limit', 'value', ''].slice(0, rows[0].length), ...rows].map((row) => `| ${row.join(' | ')} |\n`);

@@ -1,5 +1,5 @@
-// Breaks nodes in every way that this project knows, for as long as you say, and writes docs/it-holds.md:
-//   npm run holds -- --minutes 60 [--seed 7] [--only kill] [--page docs/it-holds.md]
+// Breaks nodes in every way that this project knows, for as long as you say, and writes docs/internals/fault-testing.md:
+//   npm run holds -- --minutes 60 [--seed 7] [--only kill] [--page docs/internals/fault-testing.md]
 // It fails if something did not hold, and prints the command that does it again. `cases.js` has what happens.
 import { execFile, execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -77,6 +77,6 @@ const machine = `${cpus().length} cores with Node ${process.versions.node.split(
 const left = chosen.filter((one) => !results.has(one));
 const text = pageOf(results, { minutes: Math.round((Date.now() - beganMs) / 60_000), seed: first, machine, left });
 // A part of the cases makes no whole page.
-const page = values.page ?? (values.only === undefined ? 'docs/it-holds.md' : undefined);
+const page = values.page ?? (values.only === undefined ? 'docs/internals/fault-testing.md' : undefined);
 if (page !== undefined) writeFileSync(resolve(root, page), text);
 process.exitCode = [...results.values()].flat().some(({ faults }) => faults.length > 0) ? 1 : 0;

@@ -1,5 +1,5 @@
 // Installs the package as users do, each time in an empty folder, and runs ten lines of app there. Prints the table of
-// docs/installs.md:
+// docs/guides/installation.md:
 //   npm run installs [-- pnpm Vite]
 // Builds for browsers need chromium on the PATH.
 import { execFile, execFileSync, spawn } from 'node:child_process';

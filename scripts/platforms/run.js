@@ -1,5 +1,5 @@
 // Runs guest.js on every platform that hearsay supports, against the package as it would be published, and prints the
-// table of docs/installs.md:
+// table of docs/guides/installation.md:
 //   xvfb-run -a npm run platforms [-- Bun Firefox]
 // It names a platform that this machine lacks on standard error. For all of them, Debian has the packages chromium,
 // firefox-esr, webkit2gtk-driver and xvfb: WebKit needs a screen.

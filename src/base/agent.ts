@@ -332,7 +332,7 @@ export interface Publication {
 }
 
 /**
- * A diagnostic event of an agent, from `app.events$`. The names are stable, and docs/agents.md lists them. The other
+ * A diagnostic event of an agent, from `app.events$`. The names are stable, and docs/reference/agents.md lists them. The other
  * fields give details.
  */
 export interface AgentEvent {

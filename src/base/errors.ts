@@ -4,7 +4,7 @@
  */
 import { isBytes } from './util/is-bytes.ts';
 
-/** Every code a {@link HearsayError} can carry. Each has a line in docs/errors.md. */
+/** Every code a {@link HearsayError} can carry. Each has a line in docs/reference/errors.md. */
 export type ErrorCode =
   | 'HEARSAY_AGENT_FAILED'
   | 'HEARSAY_ALREADY_RUNNING'

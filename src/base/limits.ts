@@ -1,6 +1,6 @@
 /**
  * Resource limits and timeouts of a node. Users set those in {@link Limits}; the others are fixed, and only tests
- * change them. The docstrings of the fields are the source of docs/limits.md. Sans-I/O.
+ * change them. The docstrings of the fields are the source of docs/reference/limits.md. Sans-I/O.
  */
 import { expectObject } from './argument-checks.ts';
 import { expect } from './errors.ts';

@@ -1,6 +1,6 @@
 /**
  * The interface of a node's store. It uses group commit: the changes of one event-loop turn are written as one batch to
- * a write-ahead log, and acknowledged in order once they are on disk. See docs/storage.md.
+ * a write-ahead log, and acknowledged in order once they are on disk. See docs/reference/storage.md.
  */
 import type { Seen } from '../base/agent.ts';
 import type { PeerId, RumorId } from '../base/ids.ts';

@@ -96,8 +96,8 @@ const inBrowser = (): void => {
     await tab.close();
   });
 
-  test('the program and the page in docs/web-page.md talk, also after a reload, and a used link that somebody pastes says so', async () => {
-    const guide = readFileSync(new URL('../../docs/web-page.md', import.meta.url), 'utf8');
+  test('the program and the page in docs/guides/web-apps.md talk, also after a reload, and a used link that somebody pastes says so', async () => {
+    const guide = readFileSync(new URL('../../docs/guides/web-apps.md', import.meta.url), 'utf8');
     const [program = '', script = ''] = [...guide.matchAll(/^```js\n(.*?)^```$/gms)].map(([, code = '']) => code);
     const site = await serve({ '/page.js': await bundle(script) }, tls);
     // Ports that are free here, and this host.

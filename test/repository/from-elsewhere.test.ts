@@ -1,4 +1,4 @@
-/** Whatever docs/from-elsewhere.md names exists, and does what the page says if no other test shows it. */
+/** Whatever docs/guides/migrating.md names exists, and does what the page says if no other test shows it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import * as hearsay from '../../src/index.ts';
@@ -6,7 +6,7 @@ import type { GossipApp, HearsayNode, MarkSchemas, Topic } from '../../src/index
 import { next, TestNetwork } from '../support/nodes.ts';
 
 const ROOT = new URL('../../', import.meta.url);
-const page = readFileSync(new URL('docs/from-elsewhere.md', ROOT), 'utf8');
+const page = readFileSync(new URL('docs/guides/migrating.md', ROOT), 'utf8');
 /** The code in the last column. */
 const spans = [
   ...new Set(

@@ -12,7 +12,7 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 /** The first code of a language in a guide. */
 function codeIn(guide: string, language: string): string {
-  const text = readFileSync(new URL(`../../docs/${guide}.md`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../docs/guides/${guide}.md`, import.meta.url), 'utf8');
   return new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'ms').exec(text)?.[1] ?? '';
 }
 
@@ -36,15 +36,15 @@ async function end(...all: readonly Running[]): Promise<void> {
 }
 
 test('two friends talk, and go on after both started again without a link', async () => {
-  const ann = start('two-friends', 'Ann');
-  const bob = start('two-friends', 'Bob', await linkOf(ann));
+  const ann = start('group-chat', 'Ann');
+  const bob = start('group-chat', 'Bob', await linkOf(ann));
   ann.write('Are you there?');
   await reads(bob, 'Ann: Are you there?');
   bob.write('Yes');
   await reads(ann, 'Bob: Yes');
   await end(ann, bob);
 
-  const [annAgain, bobAgain] = [start('two-friends', 'Ann'), start('two-friends', 'Bob')];
+  const [annAgain, bobAgain] = [start('group-chat', 'Ann'), start('group-chat', 'Bob')];
   annAgain.write('And now?');
   await reads(bobAgain, 'Ann: Are you there?');
   await reads(bobAgain, 'Ann: And now?');
@@ -52,8 +52,8 @@ test('two friends talk, and go on after both started again without a link', asyn
 });
 
 test('two friends share a list, and the one who was away gets the changes', async () => {
-  const ann = start('shared-list', 'Ann-2');
-  const bob = start('shared-list', 'Bob-2', await linkOf(ann));
+  const ann = start('shared-documents', 'Ann-2');
+  const bob = start('shared-documents', 'Bob-2', await linkOf(ann));
   await linkOf(bob);
   ann.write('milk');
   await reads(bob, 'To buy: milk');
@@ -62,7 +62,7 @@ test('two friends share a list, and the one who was away gets the changes', asyn
   await reads(bob, 'To buy: milk, eggs');
   bob.write('milk');
   await reads(bob, 'To buy: eggs');
-  const annAgain = start('shared-list', 'Ann-2');
+  const annAgain = start('shared-documents', 'Ann-2');
   await reads(annAgain, 'To buy: eggs');
   await end(annAgain, bob);
 });
@@ -76,13 +76,13 @@ test('a founder names an admin, and hands the group over', async () => {
 test('a friend sends a photo, and a page shows it', async () => {
   const photo = join(mkdtempSync(join(dir, 'photos-')), 'view.jpg');
   writeFileSync(photo, 'not really a photo');
-  const ann = start('photos-and-files', 'Ann-3');
-  const bob = start('photos-and-files', 'Bob-3', await linkOf(ann), photo);
+  const ann = start('file-sharing', 'Ann-3');
+  const bob = start('file-sharing', 'Bob-3', await linkOf(ann), photo);
   await reads(ann, 'Bob-3 sent view.jpg: the view');
   expect(readFileSync(join(dir, 'received', 'view.jpg'), 'utf8')).toBe('not really a photo');
   await Promise.all([ann.kill(), bob.kill()]);
 
-  const { code } = transformSync(codeIn('photos-and-files', 'jsx'), { loader: 'jsx', jsx: 'automatic' });
+  const { code } = transformSync(codeIn('file-sharing', 'jsx'), { loader: 'jsx', jsx: 'automatic' });
   writeFileSync(builtFile('photo.js'), code);
   writeFileSync(
     builtFile('show-photo.js'),
@@ -105,7 +105,7 @@ test('a friend sends a photo, and a page shows it', async () => {
 });
 
 test('the React components show the chat and the list', async () => {
-  for (const guide of ['two-friends', 'shared-list'])
+  for (const guide of ['group-chat', 'shared-documents'])
     writeFileSync(
       builtFile(`${guide}-react.js`),
       transformSync(codeIn(guide, 'jsx'), { loader: 'jsx', jsx: 'automatic' }).code,

@@ -16,7 +16,7 @@ test('the npm package has the library and its documents, and nothing that only i
   });
   const [{ files, size }] = JSON.parse(listing) as [{ files: { path: string }[]; size: number }];
   const paths = files.map(({ path }) => path);
-  expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/command.md']));
+  expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/reference/cli.md']));
   expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([]);
   expect(size).toBeLessThan(2_300_000);
 });

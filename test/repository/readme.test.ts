@@ -130,12 +130,12 @@ describe('the examples', () => {
 });
 
 describe('the tables', () => {
-  test('docs/errors.md lists exactly the error codes, in order', () => {
+  test('docs/reference/errors.md lists exactly the error codes, in order', () => {
     expect(errorCodes().length).toBeGreaterThanOrEqual(30);
-    expect(listed('docs/errors.md', '# Errors')).toEqual(errorCodes());
+    expect(listed('docs/reference/errors.md', '# Errors')).toEqual(errorCodes());
   });
 
-  test('docs/limits.md has the limits of the code', () => {
+  test('docs/reference/limits.md has the limits of the code', () => {
     const { status, stderr } = spawnSync(process.execPath, ['scripts/limits.js', '--check'], {
       cwd: ROOT,
       encoding: 'utf8',
@@ -143,11 +143,11 @@ describe('the tables', () => {
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   });
 
-  test('docs/gossip.md lists every field of the gossip config with its default', () => {
-    const fields = listed('docs/gossip.md', '## Choosing');
+  test('docs/reference/gossip.md lists every field of the gossip config with its default', () => {
+    const fields = listed('docs/reference/gossip.md', '## Choosing');
     for (const [field, value] of Object.entries(DEFAULT_GOSSIP_CONFIG)) {
       expect(fields).toContain(field);
-      const line = textIn('docs/gossip.md')
+      const line = textIn('docs/reference/gossip.md')
         .split('\n')
         .find((each) => each.startsWith(`| \`${field}\` |`));
       expect(line).toContain(String(value));
@@ -158,24 +158,24 @@ describe('the tables', () => {
 describe('options and events', () => {
   const textOf = (file: string): string => readFileSync(join(ROOT, 'src', file), 'utf8');
 
-  test('docs/node.md lists exactly the options of createNode', () => {
+  test('docs/reference/node.md lists exactly the options of createNode', () => {
     const fields = [
       ...(textOf('node/options.ts').split('export interface NodeOptions')[1]?.split('\n}')[0] ?? '').matchAll(
         /readonly (\w+)\?:/g,
       ),
     ].map(([, name = '']) => name);
     expect(fields.length).toBeGreaterThan(10);
-    expect(listed('docs/node.md', '## Options').sort()).toEqual(fields.sort());
+    expect(listed('docs/reference/node.md', '## Options').sort()).toEqual(fields.sort());
   });
 
-  test('docs/groups.md lists exactly the events of groups', () => {
+  test('docs/reference/groups.md lists exactly the events of groups', () => {
     const [, names = ''] = /interface GroupEvent \{.*?readonly name:(.*?);/s.exec(textOf('groups/group.ts')) ?? [];
     const events = [...names.matchAll(/'([a-z-]+)'/g)].map(([, name = '']) => name);
     expect(events.length).toBeGreaterThan(5);
-    expect(listed('docs/groups.md', '## Problems').sort()).toEqual(events.sort());
+    expect(listed('docs/reference/groups.md', '## Problems').sort()).toEqual(events.sort());
   });
 
-  test('docs/agents.md lists every event of apps, and docs/node.md those of nodes', () => {
+  test('docs/reference/agents.md lists every event of apps, and docs/reference/node.md those of nodes', () => {
     const files = ['wrapper', 'runtime/host', 'network/peers', 'node'].flatMap((room) =>
       readdirSync(join(ROOT, 'src', room), { recursive: true, encoding: 'utf8' }).map((name) => join(room, name)),
     );
@@ -190,8 +190,8 @@ describe('options and events', () => {
     ];
     expect(namesOf(named).length).toBeGreaterThan(10);
     expect(namesOf(typed).length).toBeGreaterThan(10);
-    expect(listed('docs/agents.md', '## The app')).toEqual(expect.arrayContaining(namesOf(named)));
-    expect(listed('docs/node.md', '## Events')).toEqual(expect.arrayContaining(namesOf(typed)));
+    expect(listed('docs/reference/agents.md', '## The app')).toEqual(expect.arrayContaining(namesOf(named)));
+    expect(listed('docs/reference/node.md', '## Events')).toEqual(expect.arrayContaining(namesOf(typed)));
   });
 });
 

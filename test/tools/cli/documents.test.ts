@@ -5,9 +5,10 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { run } from './command.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-const documents = [...readdirSync(ROOT), ...readdirSync(`${ROOT}docs`).map((name) => `docs/${name}`)].filter((path) =>
-  path.endsWith('.md'),
-);
+const documents = [
+  ...readdirSync(ROOT),
+  ...readdirSync(`${ROOT}docs`, { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
+].filter((path) => path.endsWith('.md'));
 const textIn = (path: string): string => readFileSync(ROOT + path, 'utf8');
 const spansOf = (text: string): string[] => [...text.matchAll(/`([^`\n]+)`/g)].map(([, span = '']) => span);
 
@@ -72,14 +73,15 @@ describe('the documents', () => {
   test.each(documents)('every command line in %s is valid', (path) => {
     const text = textIn(path);
     const typed = [...text.matchAll(/^```sh\n(.*?)^```$/gms)].flatMap(([, block = '']) => block.split('\n'));
-    const scenarios = path === 'docs/simulator.md' ? spansOf(text).filter((span) => /^[a-z-]+ --/.test(span)) : [];
+    const scenarios =
+      path === 'docs/internals/simulator.md' ? spansOf(text).filter((span) => /^[a-z-]+ --/.test(span)) : [];
     const lines = [...typed, ...spansOf(text)].filter((line) => /^(npx --offline )?hearsay [a-z-]/.test(line));
     expect([...lines, ...scenarios.map((scenario) => `hearsay sim ${scenario}`)].flatMap(faultsOf)).toEqual([]);
   });
 
   test.each([
-    ['docs/command.md', '## Options'],
-    ['docs/from-elsewhere.md', '## The p2pgossip command'],
+    ['docs/reference/cli.md', '## Options'],
+    ['docs/guides/migrating.md', '## The p2pgossip command'],
   ])('every option that %s names under %j exists', (path, heading) => {
     const section = `\n${textIn(path)}`.split(`\n${heading}\n`)[1]?.split(/\n##? /)[0] ?? '';
     // There, the first column names the options of p2pgossip.
@@ -106,8 +108,8 @@ test.each([...HIDDEN, ...HIDDEN.map((name) => name.replaceAll('-', '_').replace(
   },
 );
 
-test('docs/from-elsewhere.md lists every option of p2pgossip', () => {
-  const section = textIn('docs/from-elsewhere.md').split('## The p2pgossip command')[1]?.split('\n## ')[0] ?? '';
+test('docs/guides/migrating.md lists every option of p2pgossip', () => {
+  const section = textIn('docs/guides/migrating.md').split('## The p2pgossip command')[1]?.split('\n## ')[0] ?? '';
   const old = [
     '--port',
     '-p',

@@ -75,8 +75,8 @@ describe('every command', () => {
     });
   }
 
-  test('docs/command.md names every command', async () => {
-    const page = readFileSync(new URL('../../../docs/command.md', import.meta.url), 'utf8');
+  test('docs/reference/cli.md names every command', async () => {
+    const page = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
     const { output } = await run(['--help']);
     const names = output.flatMap((text) => /^ {2}([a-z]+) /.exec(text)?.slice(1) ?? []);
     expect(names).toEqual([

@@ -608,9 +608,11 @@ const inBrowser = (): void => {
     expect((await relations()).filter((relation) => relation !== 'leeche')).toEqual([]);
   });
 
-  test('what docs/page.md says shows an app, and a page for friends', async () => {
+  test('what docs/guides/web-page.md says shows an app, and a page for friends', async () => {
     const recipes = [
-      ...readFileSync(new URL('../../../docs/page.md', import.meta.url), 'utf8').matchAll(/^```js\n(.*?)^```$/gms),
+      ...readFileSync(new URL('../../../docs/guides/web-page.md', import.meta.url), 'utf8').matchAll(
+        /^```js\n(.*?)^```$/gms,
+      ),
     ].map(([, code = '']) => code);
     recipes.push(`
 import { createNode, wsTransport } from 'hearsay';

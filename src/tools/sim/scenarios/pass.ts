@@ -60,7 +60,7 @@ export interface PassFigures {
 
 /**
  * Enough to reach ten thousand nodes. A rumor published at the end of its stem has to reach its origin (see
- * docs/passing.md).
+ * docs/concepts/proxy-passing.md).
  */
 const DEFAULT_HOPS = 10;
 /** Between two rumors, and between two linked ones. */

@@ -6,7 +6,7 @@ import type { Model, Said } from './model.ts';
 import { about } from './views.ts';
 import type { World } from './world.ts';
 
-/** How long a running node may take to purge its files (docs/storage.md). */
+/** How long a running node may take to purge its files (docs/reference/storage.md). */
 const PURGE_MS = 60_000;
 /** After ten purges in a row a node waits longer. Leaving and keeping cause some that the model does not count. */
 const PROMPT_PURGES = 6;

@@ -66,8 +66,8 @@ test('a seed gives the same trace whatever ran before it, and so do its steps', 
   expect(new Set(results.map((result) => result.trace)).size).toBe(SEEDS.length);
 });
 
-test('docs/it-holds.md lists each checker with its promise', () => {
-  const page = readFileSync(`${ROOT}docs/it-holds.md`, 'utf8');
+test('docs/internals/fault-testing.md lists each checker with its promise', () => {
+  const page = readFileSync(`${ROOT}docs/internals/fault-testing.md`, 'utf8');
   const rows = Object.entries(results[0]!.checkers).map(([name, promise]) => `| \`${name}\` | ${promise} |`);
   expect(rows.filter((row) => !page.includes(row))).toEqual([]);
 });
