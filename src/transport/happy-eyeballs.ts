@@ -1,16 +1,16 @@
 /**
- * Tries several ways to reach somebody, as browsers do with the addresses of a name ("happy eyeballs", RFC 8305): a
- * dead one costs a moment, and not the whole time that a dial may take.
+ * Happy Eyeballs (RFC 8305): staggered parallel connection attempts, so that a dead address costs a short delay and not
+ * a whole dial timeout.
  */
 import { unref } from '#platform';
 
-/** How long the last attempt may take before the next one begins beside it (RFC 8305, 5). */
+/** The delay before the next attempt starts in parallel with a pending one (RFC 8305, 5). */
 const HEAD_START_MS = 250;
 
 /**
- * Begins with the first item, and with the next one when an attempt failed, or after {@link HEAD_START_MS}. Attempts
- * that are still under way when one succeeds go on.
- * @param mayHurry whether an attempt may begin beside others now
+ * Resolves with the first attempt that succeeds. Starts with the first item, and starts the next when an attempt fails
+ * or after {@link HEAD_START_MS}. Attempts that are still pending at the first success are not cancelled.
+ * @param mayHurry whether an attempt may start now in parallel with pending ones
  * @throws AggregateError with the errors, once all attempts have failed
  */
 export function firstToAnswer<Item, Answer>(

@@ -1,6 +1,6 @@
 /**
- * A node's identity: an Ed25519 key pair, made from a seed that the platform keeps. Shell: it draws keys.
- * The seed is private. It never shows in a property, in JSON, in an inspection or in an error message.
+ * A node's identity: an Ed25519 key pair, derived from a seed that the platform stores. The seed is private: it never
+ * shows in a property, in JSON, in an inspection or in an error message. I/O adapter.
  */
 import { Buffer, readSeed, writeSeed } from '#platform';
 import { primitives } from '../base/crypto/index.ts';
@@ -13,9 +13,10 @@ import { isBytes } from '../base/util/is-bytes.ts';
 export interface Identity {
   /** The id under which others know the node: `publicKey` in hex. */
   readonly id: PeerId;
-  /** Ed25519, 32 bytes. */
+  /** The Ed25519 public key, 32 bytes. */
   readonly publicKey: Uint8Array;
   /**
+   * Signs a message.
    * @returns an Ed25519 signature of 64 bytes. Start the message with a domain tag, and never sign bytes that a peer
    *   chose entirely.
    */
@@ -79,7 +80,7 @@ class Ed25519Identity implements Identity {
   }
 
   sign(message: Uint8Array): Uint8Array {
-    // Node also signs text.
+    // Node's crypto also signs strings, so they are accepted here.
     expect(ArrayBuffer.isView(message) || typeof message === 'string', 'message', 'to be a Uint8Array', typeof message);
     return primitives().ed25519Sign(this.#seed, message);
   }

@@ -1,6 +1,6 @@
 /**
- * A network in memory. Its connections behave like sockets: ordered and reliable, but they can break or be left unread.
- * An unread connection buffers without limit, so senders have to watch `bufferedBytes`.
+ * An in-memory transport, for tests. Its connections behave like sockets: ordered and reliable, but they can break or
+ * be left unread. An unread connection buffers without limit, so senders have to watch `bufferedBytes`.
  */
 import { nextTurn } from '#platform';
 import { expectFunction, expectKey, optionsOf } from '../base/argument-checks.ts';
@@ -40,7 +40,7 @@ export class MemoryNetwork {
   readonly #stalled = new Set<string>();
   #lastHost = 0;
   #lastPort = 0;
-  /** Where somebody waits for the answer to an offer. */
+  /** Hole-punching offers that await an answer, by name. */
   readonly #offers = new Map<string, { readonly host: string; resolve(connection: Connection): void }>();
   #lastOffer = 0;
 
@@ -148,7 +148,7 @@ export class MemoryNetwork {
     });
   }
 
-  /** As over WebRTC: the offer names a place, and whoever answers it connects there. */
+  /** Imitates WebRTC hole punching: the offer holds a name, and the answering side connects to that name. */
   #holePunch(host: string, { offer, tell, signal }: HolePunchOptions): Promise<Connection> {
     const name = offer?.name ?? `place${(this.#lastOffer += 1)}`;
     const own = { name, password: 'x'.repeat(22), fingerprint: '0'.repeat(64), candidates: [] };
@@ -185,7 +185,7 @@ interface MemoryNetworkPort {
   forget(end: MemoryConnection): unknown;
 }
 
-/** The last item in a direction: the other end sends nothing more. */
+/** The end-of-stream marker: the other end sends nothing more. */
 const END = Symbol('end');
 
 class MemoryConnection implements Connection {
@@ -197,7 +197,7 @@ class MemoryConnection implements Connection {
   /** Messages from the other end that this one has not read. */
   #inbox: (Uint8Array | typeof END)[] = [];
   #inboxBytes = 0;
-  /** How many messages in the inbox have arrived. The others are still on their way. */
+  /** How many messages in the inbox have arrived. The others are still in flight. */
   #arrived = 0;
   #paused = false;
   /** This end sends nothing more. */

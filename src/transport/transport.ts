@@ -1,6 +1,6 @@
 /**
- * The transport port: ordered binary messages between two ends. hearsay has WebSockets, WebRTC and memory; you can add
- * your own, and test it with `transportCompliance` from `hearsay/testing`.
+ * The transport interface: ordered binary messages between two ends. hearsay has WebSockets, WebRTC and memory; you can
+ * add your own, and test it with `transportCompliance` from `hearsay/testing`.
  */
 import { HearsayError } from '../base/errors.ts';
 import type { HolePunchOptions } from './rtc/description.ts';
@@ -8,24 +8,24 @@ import type { HolePunchOptions } from './rtc/description.ts';
 /** Longest message, in bytes: one Noise message, which travels as one message of the transport. */
 export const MAX_MESSAGE_BYTES = 65_535;
 
-/** An ordered, reliable stream of binary messages. It may wait until the end of a turn to send them. */
+/** An ordered, reliable stream of binary messages. It may wait until the end of an event-loop turn to send them. */
 export interface Connection {
   /**
    * The other end's host as the socket sees it, such as "127.0.0.1" or "::1", for limits per address range. "" if there
    * is none.
    */
   readonly remoteHost: string;
-  /** The host of the friend who carries this connection, if one does. */
+  /** The host of the circuit relay, if the connection came in through one. */
   readonly carrier?: string | undefined;
   /** Bytes given to `send` that the system has not taken yet. */
   readonly bufferedBytes: number;
   /**
-   * Each message leaves in one piece, and a longer one may not get through some proxies. Absent if the length does not
-   * matter.
+   * The longest message to send, if each message leaves in one piece and a longer one may not pass some proxies. Absent
+   * if the length does not matter.
    */
   readonly safeMessageBytes?: number | undefined;
   /**
-   * Bytes in which the caller may build a message, and then has to send it at once. `send` keeps no view of them.
+   * A buffer in which the caller may build a message, which it must then send at once. `send` retains no view of it.
    * @internal
    */
   readonly scratch?: Uint8Array | undefined;
@@ -49,33 +49,36 @@ export interface Connection {
 }
 
 /**
- * The connection calls these, but never from within a call to itself. `onClose` comes exactly once, after the last
- * message. Its reason is the transport's word and never the peer's: `closed` in good order, `terminated` by us, `lost`,
- * or a word for the peer's mistake.
+ * Callbacks of a connection, which never calls them from within a call to itself. `onClose` comes exactly once, after
+ * the last message. Its reason comes from the transport and never from the peer: `closed` gracefully, `terminated` by
+ * this end, `lost`, or a code for the peer's protocol violation.
  */
 export interface ConnectionListener {
   onMessage(message: Uint8Array): void;
   onClose(reason: string): void;
-  /** `bufferedBytes` fell. Carriers need it; links look at `bufferedBytes` from time to time. */
+  /** `bufferedBytes` fell. Relays need this for backpressure; links poll `bufferedBytes` instead. */
   onSent?(): void;
 }
 
 /**
- * Somebody who dialled a door at our listening address, `…/wait` or `…/to/<call>`, and is not connected yet.
- * docs/protocol/links.md describes doors.
+ * A pending dial of a relay path (`…/wait`, `…/to/<reservation id>`) or a LAN path (`…/near/<key>`) under a listening
+ * address. It becomes a connection only when admitted. docs/protocol/links.md describes relays.
  */
 export interface Visitor {
   readonly path: string;
   readonly remoteHost: string;
-  /** A web page dials. Its browser opens one connection to us at a time, so others wait while this one does. */
+  /** Whether a web page dials. A browser opens one connection to a host at a time, so a pending dial blocks others. */
   readonly isPage?: boolean;
-  /** Connects it. @returns `undefined` if it has gone. The connection can be paused, and calls `onSent` */
+  /**
+   * Accepts the dial.
+   * @returns a connection that can be paused and calls `onSent`, or `undefined` if the dialler has gone
+   */
   admit(): Connection | undefined;
-  /** Turns it away: its dial fails with `HEARSAY_UNREACHABLE`. */
+  /** Refuses the dial, which fails with `HEARSAY_UNREACHABLE`. */
   refuse(): void;
 }
 
-/** An open address, which others can dial. */
+/** A listener on an address that others can dial. */
 export interface Listening {
   /** The address to dial, with the real port. */
   readonly address: string;
@@ -92,9 +95,10 @@ export interface Transport {
   /** The URL schemes that it serves, without the colon: `['ws', 'wss']`. */
   readonly schemes: readonly string[];
   /**
+   * Listens on an address.
    * @param address a URL without a peer id. Port 0 picks a free one.
-   * @param onVisitor takes whoever dials a door. Without it, they are ordinary connections. A transport that knows no
-   *   doors can ignore it.
+   * @param onVisitor handles dials of relay paths. Without it, they are ordinary connections. A transport without relay
+   *   support can ignore it.
    * @param secret 32 bytes that only this node knows, the same after each start, for a transport that needs a key of
    *   its own.
    * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`, `HEARSAY_BAD_ADDRESS`
@@ -106,18 +110,19 @@ export interface Transport {
     secret?: Uint8Array,
   ): Promise<Listening>;
   /**
+   * Opens a connection to an address.
    * @param admits whether to connect to an IP address that the host name resolves to. Allows all by default. A
    *   transport that resolves no names can ignore it.
    * @throws HearsayError `HEARSAY_UNREACHABLE` (also when `signal` aborts), `HEARSAY_BAD_ADDRESS`
    */
   dial(address: string, signal: AbortSignal, admits?: (ip: string) => boolean): Promise<Connection>;
   /**
-   * Our user says that others reach this node at these addresses.
+   * Tells the transport the addresses of the option `announce`, at which others reach this node.
    * @internal
    */
   announced?(addresses: readonly string[]): void;
   /**
-   * Opens a connection to a peer that cannot be dialled, but has a link to us: both tell each other where they are.
+   * Opens a direct connection by hole punching, to a peer that cannot be dialled. An existing link does the signalling.
    * @throws HearsayError `HEARSAY_UNREACHABLE`
    * @internal
    */
@@ -130,7 +135,10 @@ export function unreachable(address: string, cause?: unknown): HearsayError {
   return new HearsayError('HEARSAY_UNREACHABLE', { field: 'address', message, value: address, cause });
 }
 
-/** Waits for the answer, which may still come when we have given up. @throws HearsayError `HEARSAY_UNREACHABLE` */
+/**
+ * Waits for `answer` until the signal aborts. The work behind `answer` is not cancelled.
+ * @throws HearsayError `HEARSAY_UNREACHABLE`
+ */
 export function unlessAborted<Answer>(answer: Promise<Answer>, address: string, signal?: AbortSignal): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(unreachable(address, signal?.reason));
@@ -150,7 +158,7 @@ export function listenFailed(address: string, remedy: string, cause?: unknown): 
   });
 }
 
-/** The same for a port that the system does not give us. */
+/** The error of a failed bind: `HEARSAY_PORT_IN_USE` if the port is taken, else `HEARSAY_LISTEN_FAILED`. */
 export function bindFailed(
   address: string,
   port: number | undefined,

@@ -1,8 +1,8 @@
 /**
- * Addresses of peers: `ws://host:port`, `wss://host[:port]`, `memory://name`, and any other `scheme://host` that a
- * transport serves. With `#<peer id>` at the end, only that peer may answer. They are parsed as WHATWG URLs; names are
- * not resolved here. Users may also write multiaddrs, which start with a slash. {@link readAddress} turns them into
- * URLs.
+ * Parsing and classification of peer addresses (docs/protocol/links.md#addresses): `ws://host:port`,
+ * `wss://host[:port]`, `memory://name`, and any other `scheme://host` that a transport serves. With `#<peer id>` at the
+ * end, only that peer may answer. They are parsed as WHATWG URLs; names are not resolved here. Users may also write
+ * multiaddrs, which start with a slash. {@link readAddress} turns them into URLs.
  */
 import { assert, HearsayError } from '../../base/errors.ts';
 import { isPeerId } from '../../base/ids.ts';
@@ -11,23 +11,22 @@ import { isInRange, parseIp } from './ip.ts';
 import type { Ip } from './ip.ts';
 import { fromMultiaddr } from './multiaddr.ts';
 
-/** A parsed address. */
 export interface Address {
   /**
-   * For the transport: without the peer id and a lone slash, normalised by the URL class (for `ws`: lower-case host,
-   * canonical IP, no default port).
+   * The URL that a transport gets: without the peer id or a lone slash, and normalised by the URL class (for `ws`:
+   * lower-case host, canonical IP, no default port).
    */
   readonly url: string;
-  /** Such as `ws`, without the colon. */
+  /** The URL scheme without the colon, such as `ws`. */
   readonly scheme: string;
   /**
-   * A name, or an IP address without brackets. Never empty. For `libp2p`, that of the multiaddr behind the id, or the
-   * id if there is none.
+   * A host name, or an IP address without brackets. Never empty. For `libp2p`, the host of the multiaddr behind the id,
+   * or the id if there is no multiaddr.
    */
   readonly host: string;
-  /** By default 80 for `ws` and 443 for `wss`. `undefined` for schemes without ports. */
+  /** The port, by default 80 for `ws` and 443 for `wss`. `undefined` for schemes without ports. */
   readonly port: number | undefined;
-  /** The peer that must answer there. */
+  /** The peer that must answer at this address. */
   readonly peer?: PeerId;
   /** A part of a multiaddr that hearsay does not use: `/p2p/…`, or the port behind a `dnsaddr`. */
   readonly ignored?: string;
@@ -84,7 +83,7 @@ function fromUrl(url: string, text: string): Address {
   if (peer !== '' && !isPeerId(peer)) throw bad('to have a peer id of 64 hex digits behind `#`', text);
 
   const path = parsed.pathname === '/' ? '' : parsed.pathname;
-  // Any other multiaddr may lead to a socket of this machine, such as `/unix/…`.
+  // A libp2p multiaddr without a host, such as `/unix/…`, may lead to a socket of this machine.
   const host = scheme === 'libp2p' && path !== '' ? (MULTIADDR_HOST.exec(path)?.[1] ?? 'localhost') : parsed.hostname;
   return {
     url: `${scheme}://${parsed.host}${path}`,
@@ -114,17 +113,17 @@ export function formatAddress(url: string, peer?: PeerId): string {
 export type PrivateNetwork =
   'nowhere' | '10/8' | '100.64/10' | 'loopback' | 'link-local' | '172.16/12' | '192.168/16' | 'unique-local';
 
-/** An address, and how many of its first bits count. */
+/** A CIDR range: an IP address and a prefix length out of 128 bits. */
 interface Range {
   readonly ip: Ip;
   readonly bits: number;
 }
 
-// A range of IPv4 addresses has the IPv4-mapped ones, too.
+// An IPv4 range also matches the IPv4-mapped form of its addresses.
 const PRIVATE_RANGES: readonly (readonly [Range, PrivateNetwork])[] = [
   [range('0.0.0.0', 8), 'nowhere'], // this network, RFC 1122: Linux dials itself there
   [range('10.0.0.0', 8), '10/8'], // RFC 1918
-  [range('100.64.0.0', 10), '100.64/10'], // shared by the customers of one carrier, RFC 6598
+  [range('100.64.0.0', 10), '100.64/10'], // carrier-grade NAT, RFC 6598
   [range('127.0.0.0', 8), 'loopback'],
   [range('169.254.0.0', 16), 'link-local'], // RFC 3927; cloud metadata lives there
   [range('172.16.0.0', 12), '172.16/12'], // RFC 1918
@@ -182,7 +181,7 @@ export function hostPrefix(host: string): string {
     .join(':')}::/64`;
 }
 
-/** @param bits as people write them: of 32 for IPv4 */
+/** @param bits the prefix length as in CIDR notation: out of 32 for IPv4, out of 128 for IPv6 */
 function range(text: string, bits: number): Range {
   const ip = parseIp(text);
   assert(ip !== undefined, 'a range starts with an IP address');
@@ -203,7 +202,7 @@ function withoutZone(host: string): string {
 }
 
 function bad(rule: string, text: unknown): HearsayError {
-  // There may be a password before an `@`.
+  // Redact everything before an `@`, because it may hold a password.
   const value = typeof text === 'string' ? text.replace(/\/\/.*@/, '//…@') : text;
   return new HearsayError('HEARSAY_BAD_ADDRESS', { field: 'address', rule, value });
 }

@@ -1,11 +1,11 @@
-/** Which addresses of a peer are worth a dial from here. */
+/** Orders a peer's addresses for dialling, by how likely they are to be reachable from this node's networks. */
 import { needsLocalNetworkPermission, pageHost } from '#platform';
 import { parseAddress, privateNetworkOf } from './address.ts';
 
 /**
- * Most nodes announce their address at home first. In other homes nobody answers there.
- * @param ours hosts in our own networks
- * @returns those where the peer is likely to answer, and the others
+ * Splits addresses into public or same-network ones (`near`) and those on other private networks (`far`). Most nodes
+ * announce their LAN address first, which is unreachable from any other LAN.
+ * @param ours hosts in this node's own networks
  */
 export function splitByLikelihood(
   addresses: readonly string[],
@@ -16,15 +16,15 @@ export function splitByLikelihood(
   return [addresses.filter(isNear), addresses.filter((address) => !isNear(address))];
 }
 
-/** The private network of a host. Homes have small ones in 192.168/16, which differ in the third number. */
+/** The private network of a host. Home networks in 192.168/16 are told apart by their /24. */
 function networkOf(host: string): string | undefined {
   const network = privateNetworkOf(host);
   return network === '192.168/16' ? host.slice(0, host.lastIndexOf('.')) : network;
 }
 
 /**
- * Leaves out addresses for which the browser would ask the user, if there are others. For dials that no user waits for:
- * a friend may just be away.
+ * In a browser, leaves out addresses that would trigger a local-network permission prompt, if other addresses remain.
+ * For background dials: the peer may just be offline, which does not justify a prompt.
  */
 export async function withoutPermissionPrompt(addresses: readonly string[]): Promise<readonly string[]> {
   const page = pageHost();

@@ -1,6 +1,6 @@
 /**
  * Resolves `dnsaddr://<name>`. The owner of the name lists addresses in TXT records of `_dnsaddr.<name>`, each
- * `dnsaddr=<multiaddr>` (multiformats/multiaddr, protocols/DNSADDR.md). Shell: it asks the name server.
+ * `dnsaddr=<multiaddr>` (multiformats/multiaddr, protocols/DNSADDR.md). I/O adapter.
  */
 import { resolveTxt } from '#platform';
 import { HearsayError } from '../../base/errors.ts';
@@ -11,7 +11,7 @@ import type { Address } from './address.ts';
 const MAX_ADDRESSES = 16;
 /** The most names to look up for one address. Public ones use five. */
 const MAX_NAMES = 16;
-/** Time for one of two attempts, in ms. */
+/** Timeout of each of the two attempts at a DNS query. */
 const ANSWER_TIMEOUT_MS = 2_500;
 
 /** Reads the TXT records of a name, each in pieces. Rejects if there are none. */

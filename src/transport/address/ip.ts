@@ -1,13 +1,16 @@
-/** IP addresses as numbers, for Node and browsers alike. Pure. */
+/** Parses IPv4 and IPv6 addresses and matches prefixes, in Node and browsers alike. Sans-I/O. */
 
-/** Eight groups of 16 bits. An IPv4 address has its IPv4-mapped form, `::ffff:a.b.c.d` (RFC 4291, 2.5.5.2). */
+/**
+ * An IP address as eight groups of 16 bits. An IPv4 address has its IPv4-mapped form, `::ffff:a.b.c.d` (RFC 4291,
+ * 2.5.5.2).
+ */
 export type Ip = readonly number[];
 
 const BYTE = '(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
 const IPV4: RegExp = new RegExp(`^${BYTE}(?:\\.${BYTE}){3}$`);
 const IPV6: RegExp = /^[\da-f:.]*:[\da-f:.]*$/i;
 
-/** @returns `undefined` for a name */
+/** Parses an IPv4 or IPv6 literal. @returns `undefined` for anything else, such as a host name */
 export function parseIp(text: string): Ip | undefined {
   const isIpv6 = IPV6.test(text);
   if (!isIpv6 && !IPV4.test(text)) return undefined;
@@ -21,7 +24,7 @@ export function parseIp(text: string): Ip | undefined {
   return [...head, ...new Array<number>(8 - head.length - tail.length).fill(0), ...tail];
 }
 
-/** Whether the first `bits` of 128 are equal. */
+/** Whether two addresses agree in their first `bits` of 128 bits. */
 export function isInRange(ip: Ip, range: Ip, bits: number): boolean {
   return ip.every((group, i) => {
     const compared = Math.min(16, Math.max(0, bits - 16 * i));

@@ -1,42 +1,45 @@
 /**
- * Doors: addresses at which a friend lets others reach a node that they cannot dial. The friend listens at an address,
- * the node waits at `<address>/wait`, and others dial `<address>/to/<call>`. And gates, where a node lets in peers that
- * found it in the same network: `<address>/near/<key>`. Pure.
+ * URL paths for circuit relays and LAN discovery (docs/protocol/links.md). A peer with a reservation holds standby
+ * connections at `<relay>/wait`, and others dial its relay address, `<relay>/to/<reservation id>`. Peers that found a
+ * node by mDNS dial its access-controlled LAN listener at `<address>/near/<key>`. Sans-I/O.
  */
 
 const WAIT = '/wait';
 const NEAR = '/near/';
 const PATH_SUFFIX = /\/(?:wait|(?:to|near)\/[0-9a-f]{32})$/;
 
-/** Where to wait for callers, at a friend who listens at this address. */
+/** The address of standby connections, at the relay that listens on `address`. */
 export function standbyAddress(address: string): string {
   return `${address}${WAIT}`;
 }
 
-/** The address to dial for a node that waits there. @param call 32 hex digits */
+/**
+ * The address at which others dial a peer through the relay that listens on `address`.
+ * @param call the reservation id, 32 hex digits
+ */
 export function relayAddress(address: string, call: string): string {
   return `${address}/to/${call}`;
 }
 
 /**
- * The end of an address or path that is for a door or a gate: `/wait`, `/to/<call>`, `/near/<key>`, or "" if there is
+ * The relay or LAN suffix of an address or path: `/wait`, `/to/<reservation id>`, `/near/<key>`, or "" if there is
  * none.
  */
 export function pathSuffixIn(address: string): string {
   return PATH_SUFFIX.exec(address)?.[0] ?? '';
 }
 
-/** The call in a path of {@link pathSuffixIn}; `undefined` for `/wait`. */
+/** The reservation id in a suffix from {@link pathSuffixIn}; `undefined` for `/wait`. */
 export function reservationIdIn(path: string): string | undefined {
   return path === WAIT ? undefined : path.slice('/to/'.length);
 }
 
-/** The address to dial for a node nearby. @param key 32 hex digits */
+/** The address of the LAN listener of a node that mDNS found. @param key the access key, 32 hex digits */
 export function nearbyAddress(address: string, key: string): string {
   return `${address}${NEAR}${key}`;
 }
 
-/** The key in a path of {@link pathSuffixIn}, if it is for a gate. */
+/** The access key in a suffix from {@link pathSuffixIn}, if the suffix is that of a LAN listener. */
 export function nearbyKeyIn(path: string): string | undefined {
   return path.startsWith(NEAR) ? path.slice(NEAR.length) : undefined;
 }
@@ -45,7 +48,7 @@ export function isNearbyAddress(address: string): boolean {
   return nearbyKeyIn(pathSuffixIn(address)) !== undefined;
 }
 
-/** Whether a friend carries the connections to this address. */
+/** Whether connections to this address pass through a circuit relay. */
 export function isRelayAddress(address: string): boolean {
   const path = pathSuffixIn(address);
   return path !== '' && path !== WAIT && nearbyKeyIn(path) === undefined;

@@ -1,9 +1,9 @@
 /**
- * Certificates bind the static key of a secure channel to an identity, for a week at most. Time is an argument here.
- * The identity signs that key and never a conversation, so nobody can prove to others that one took place.
+ * Certificates that bind a Noise static key to an Ed25519 identity, for a week at most. The caller supplies the time.
+ * The identity signs that key and never a conversation, so conversations are deniable.
  *
- * Layout, in bytes: identity key 32 · X25519 key 32 · not before 8 · not after 8 · signature 64.
- * Times are milliseconds since 1970, big-endian. The signature is over the domain tag and the first 80 bytes.
+ * Layout, in bytes: identity key 32 · X25519 key 32 · not before 8 · not after 8 · signature 64. Times are milliseconds
+ * since 1970, big-endian. The signature is over the domain tag and the first 80 bytes.
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -74,7 +74,7 @@ export function verifyCertificate(bytes: Uint8Array, remoteStatic: Uint8Array, n
   if (notAfterMs - notBeforeMs > CERTIFICATE_VALIDITY_MS) return { ok: false, reason: 'too-long' };
   const peer = peerIdOf(bytes.subarray(0, KEY_BYTES));
   if (!verify(peer, signedPart(bytes), bytes.subarray(SIGNED_BYTES))) return { ok: false, reason: 'bad-signature' };
-  // Last, so that only the holder of a valid certificate learns about our clock.
+  // The clock check comes last, so that only the holder of a valid certificate learns this node's time.
   if (nowMs < notBeforeMs - CLOCK_TOLERANCE_MS || nowMs > notAfterMs + CLOCK_TOLERANCE_MS) {
     return { ok: false, reason: 'clock-skew', nowMs, notBeforeMs, notAfterMs };
   }

@@ -1,7 +1,7 @@
 /**
- * The secure channel over one connection: a handshake, then sealed frames of messages. Shell.
- * It has no timers. Its owner limits the time for the handshake and for closing, and sends pings.
- * Messages of one turn of the event loop share frames, which leave when the turn ends.
+ * The secure channel over one connection: a Noise handshake, then encrypted frames of messages
+ * (docs/protocol/links.md#frames). The channel has no timers: its owner enforces the handshake and close timeouts, and
+ * sends pings. Messages of one event-loop turn share frames, which are sent when the turn ends. I/O adapter.
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -18,75 +18,77 @@ import { FIRST_VERSION, readRefusal } from './hello.ts';
 import { NONE, TAG_BYTES } from './noise-state.ts';
 import type { CipherState } from './noise-state.ts';
 
-/** The channel calls these, but never from within a call to the channel. */
+/** Callbacks of a channel. The channel never calls them from within a call to itself. */
 export interface ChannelListener {
   /**
-   * The peer is authenticated and, if we dialled, has let us in. Comes once, before any message. To turn the peer away,
+   * The peer is authenticated and, if we dialled, has let us in. Called once, before any message. To refuse the peer,
    * close the channel in this call.
    */
   onReady(peer: PeerId): void;
   /**
-   * The listener may keep the bytes. They may be a view of a frame of up to 64 KiB, which then stays in memory with
-   * them.
+   * Delivers one message. The listener may retain the bytes, but they may be a view of a frame of up to 64 KiB, which
+   * then stays in memory.
    */
   onMessage(message: Uint8Array): void;
-  /** The peer goes on with its link here: the next message has that number. */
+  /** The peer has migrated its link to this channel. `number` is the sequence number of its next message. */
   onResume(number: number): void;
-  /** A piece of what the peer gave to `sendParcel`. `leftBytes` follow. The listener may keep the bytes. */
+  /**
+   * Delivers a piece of a bulk transfer (`sendParcel`), of which `leftBytes` remain. The listener may retain the bytes.
+   */
   onParcel(label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** The peer has sent everything, and keeps reading until the connection closes. */
   onGoaway(reason: string): void;
-  /** Comes once, as the last call. */
+  /** The channel has closed. Called exactly once, after all other callbacks. */
   onClose(fault: ChannelFault): void;
 }
 
-/** When to take a new key, whichever comes first. */
+/** Thresholds for rekeying one direction of a channel. The first one reached applies. */
 export interface RekeyAfter {
   readonly frames: number;
-  /** Bytes of sealed frames. */
+  /** Bytes of ciphertext. */
   readonly bytes: number;
 }
 
-/** After 2^16 frames or 1 GiB. */
+/** Rekey after 2^16 frames or 1 GiB. */
 export const REKEY_AFTER: RekeyAfter = Object.freeze({ frames: 2 ** 16, bytes: 2 ** 30 });
 
 export interface ChannelOptions {
-  /** Belongs to the channel from then on. */
+  /** The underlying connection. The channel takes ownership of it. */
   readonly connection: Connection;
   readonly party: Party;
   readonly dialled: boolean;
-  /** A friend carries the connection, perhaps slowly. Then `bufferedBytes` also counts what is on its way. */
+  /** Whether the connection is relayed, and so perhaps slow. Then `bufferedBytes` also counts bytes in flight. */
   readonly isCarried?: boolean;
   /** The peer that must answer our dial, if we know it. */
   readonly expected: PeerId | undefined;
   /** Wall clock for certificates: ms since 1970, a whole number. */
   readonly now: () => number;
   readonly listener: ChannelListener;
-  /** Delays what comes over the connection until it is its turn. By default nothing waits. */
+  /** Wraps the connection's listener, so that a scheduler can delay reads. By default nothing is delayed. */
   readonly inTurn?: (listener: ConnectionListener) => ConnectionListener;
-  /** For tests. Must be the same at both ends. @defaultValue {@link REKEY_AFTER} */
+  /** Rekey thresholds, for tests. Must be the same at both ends. @defaultValue {@link REKEY_AFTER} */
   readonly rekeyAfter?: RekeyAfter;
 }
 
 /**
  * handshake: not authenticated yet. admission: the dialler waits for the first frame, which says whether it was let in.
- * open: messages both ways. closing: we have sent everything and read nothing more. closed: the end.
+ * open: messages both ways. closing: we have sent everything and read nothing more. closed: final.
  */
 type State = 'handshake' | 'admission' | 'open' | 'closing' | 'closed';
 
 /**
- * From this many on, we ask whether the peer has read them. More than a ping, or two idle peers would ping each other
- * for ever.
+ * Unacknowledged bytes on a relayed connection above which the channel pings, to learn that the peer has read them.
+ * Larger than a ping, or two idle peers would ping each other for ever.
  */
 const ASK_FROM_BYTES = 512;
 
-/** One end of a channel. The dialling end says hello in its constructor. */
+/** One end of a secure channel. The dialling end sends its hello from the constructor. */
 export class SecureChannel {
   readonly #options: ChannelOptions;
   readonly #connection: Connection;
   /**
-   * Until the handshake is done. Its secrets must not live as long as the link, because the keys of all frames follow
-   * from them.
+   * The handshake state, dropped once the handshake is done. Its secrets must not live as long as the link, because the
+   * keys of all frames derive from them.
    */
   #side: HandshakeSide | undefined;
   readonly #writer: ChannelFrameWriter;
@@ -99,13 +101,15 @@ export class SecureChannel {
   #frames = 0;
   #sentBytes = 0;
   #receivedBytes = 0;
-  /** When we asked for an answer that has not come yet. */
+  /** When the unanswered ping or handshake message was sent. */
   #askedAtMs: number | undefined;
   #rttMs: number | undefined;
-  /** What we had sent then, and what the peer has read for sure. */
+  /**
+   * `#sentBytes` at the time of the latest ping. The pong copies it to `#readBytes`, which the peer has surely read.
+   */
   #askedBytes = 0;
   #readBytes = 0;
-  /** The parcel that is coming. Until all of it is here, the connection brings no frames. */
+  /** The bulk transfer being received. Until it is complete, the connection delivers raw pieces and no frames. */
   #parcel: { readonly label: Uint8Array; leftBytes: number } | undefined;
   #isFlushDue = false;
   #pongDue = false;
@@ -145,12 +149,12 @@ export class SecureChannel {
     return this.#connection.remoteHost;
   }
 
-  /** Frames received so far, as a sign of life. */
+  /** Frames and pieces of bulk transfers received so far. The link core reads this as evidence of liveness. */
   get frames(): number {
     return this.#frames;
   }
 
-  /** Bytes of sealed messages so far, and of the handshake. */
+  /** Bytes sent on the connection so far, including the handshake. */
   get sentBytes(): number {
     return this.#sentBytes;
   }
@@ -159,14 +163,14 @@ export class SecureChannel {
     return this.#receivedBytes;
   }
 
-  /** The latest round trip: that of the handshake, then of each ping. */
+  /** The latest round-trip time, measured by the handshake and then by each ping. */
   get rttMs(): number | undefined {
     return this.#rttMs;
   }
 
   /**
-   * Bytes given to `send` that the system has not taken yet. If a friend carries the connection: that the peer has not
-   * read.
+   * Bytes given to `send` that the operating system has not taken yet. On a relayed connection, bytes that the peer has
+   * not acknowledged.
    */
   get bufferedBytes(): number {
     return (
@@ -187,9 +191,10 @@ export class SecureChannel {
   }
 
   /**
-   * Sends bytes beside the frames, and copies none of them. The caller has sealed them, and the peer waits for them:
-   * older nodes do not know parcels. Does nothing after `goaway` or the end.
-   * @param label a few bytes by which the peer knows what comes
+   * Sends a bulk transfer outside the frames, without copying. The caller must have encrypted the bytes, and the peer
+   * must have requested them, because not every release understands bulk transfers. Does nothing after `goaway` or once
+   * closed.
+   * @param label a few bytes by which the peer identifies the transfer
    */
   sendParcel(label: Uint8Array, parts: readonly Uint8Array[]): void {
     if (this.#state !== 'open' || this.#saidGoaway) return;
@@ -201,19 +206,19 @@ export class SecureChannel {
     this.#askIfRead();
   }
 
-  /** Asks the peer for a sign of life, unless it has yet to answer the last time. */
+  /** Sends a ping, unless the previous one is still unanswered. */
   ping(): void {
     if (this.#askedAtMs !== undefined) return;
     this.#asked();
     this.#control({ type: 'ping' });
   }
 
-  /** Tells the peer that its link goes on here: the next message has that number. */
+  /** Tells the peer that the link has migrated to this channel. `number` is the sequence number of the next message. */
   resume(number: number): void {
     this.#control({ type: 'resume', number });
   }
 
-  /** Reads nothing for now, or goes on reading. */
+  /** Pauses or resumes reading from the connection. */
   hold(isHeld: boolean): void {
     if (isHeld) this.#connection.pause?.();
     else this.#connection.resume?.();
@@ -226,7 +231,7 @@ export class SecureChannel {
     this.#saidGoaway = true;
   }
 
-  /** Says goaway, sends everything buffered, and closes. Drops whatever still arrives. */
+  /** Sends goaway, flushes the buffer, and closes. Drops any message that still arrives. */
   close(reason: string): void {
     if (this.#state !== 'open') return this.terminate(reason);
     this.goaway(reason);
@@ -323,7 +328,7 @@ export class SecureChannel {
     if (inbound.type === 'parcel' && inbound.length > 0)
       this.#parcel = { label: inbound.label, leftBytes: inbound.length };
     if (inbound.type === 'pong') this.#onAnswer();
-    // One pong a turn is enough for any number of pings.
+    // One pong per event-loop turn answers any number of pings.
     if (inbound.type !== 'ping' || this.#pongDue) return;
     this.#pongDue = true;
     this.#control({ type: 'pong' });
@@ -350,7 +355,7 @@ export class SecureChannel {
     this.#askIfRead();
   }
 
-  /** Over a friend, what the system has taken may still be far from the peer. */
+  /** Pings for an acknowledgement on a relayed connection, where sent bytes may still be queued at the relay. */
   #askIfRead(): void {
     if (this.#options.isCarried === true && this.#sentBytes - this.#readBytes > ASK_FROM_BYTES) this.ping();
   }
@@ -398,8 +403,8 @@ export class SecureChannel {
 }
 
 /**
- * Seals or opens the frames of one direction, in order. It takes a new key after a number of frames or bytes, which
- * both ends count alike.
+ * Encrypts or decrypts the frames of one direction, in order. Rekeys after a number of frames or bytes, which both ends
+ * count alike.
  */
 export class FrameCipher {
   readonly #cipher: CipherState;
@@ -418,7 +423,7 @@ export class FrameCipher {
     return sealed;
   }
 
-  /** @returns `undefined` if the other end did not seal this. After that the direction is unusable. */
+  /** Decrypts a frame. @returns `undefined` if authentication fails, after which the cipher is unusable */
   open(sealed: Uint8Array): Uint8Array | undefined {
     const frame = this.#cipher.open(sealed);
     if (frame !== undefined) this.#count(sealed.length);

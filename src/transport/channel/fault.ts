@@ -1,20 +1,20 @@
-/** Why a channel failed or ended. The side that was dialled counts the reason, and the dialler gets an error. */
+/** Reasons why a channel failed or closed. The answering side counts them, and the dialler turns them into errors. */
 import { HearsayError } from '../../base/errors.ts';
 
 export interface ChannelFault {
   /**
-   * Before authentication: `bad-certificate`, `clock-skew`, `not-hearsay`, `refused`, `self`, `wrong-key` (the
-   * network's password), `wrong-network`, `wrong-peer`, `wrong-version`. After it: a `FrameFault`, or `bad-seal`. At
-   * any time: the word with which the transport or one side closed it.
+   * A stable reason code. Before authentication: `bad-certificate`, `clock-skew`, `not-hearsay`, `refused`, `self`,
+   * `wrong-key` (the network's password), `wrong-network`, `wrong-peer`, `wrong-version`. After it: a `FrameFault`, or
+   * `bad-seal`. At any time: the reason with which the transport or one side closed the channel.
    */
   readonly reason: string;
-  /** With `refused`: the peer's reason. */
+  /** The peer's own reason, if `reason` is `refused`. */
   readonly detail?: string;
-  /** With `clock-skew`: both clocks, ms since 1970. Theirs may be as old as their certificate. */
+  /** Both clocks in ms since 1970, if `reason` is `clock-skew`. The peer's may be as old as its certificate. */
   readonly clocks?: { readonly oursMs: number; readonly theirsMs: number };
 }
 
-/** By reason. A Map, because a reason may be a peer's word, such as `__proto__`. */
+/** Error messages by reason. A Map, because a peer may choose the reason, such as `__proto__`. */
 const MESSAGES: ReadonlyMap<string, (address: string) => string> = new Map([
   ['bad-certificate', (address) => `The peer at ${address} could not prove its identity.`],
   ['not-hearsay', (address) => `Something other than hearsay answers at ${address}. Check the address.`],
@@ -66,7 +66,7 @@ export function isNotHearsay(error: unknown): boolean {
   return error instanceof HearsayError && error.code === 'HEARSAY_HANDSHAKE_FAILED' && error.value === 'not-hearsay';
 }
 
-/** A peer may claim any number, and not every number is a date. */
+/** Formats a time from a peer, which may be any number and so no valid date. */
 function shownTime(ms: number): string {
   const date = new Date(ms);
   return Number.isNaN(date.getTime()) ? `${ms} ms since 1970` : date.toISOString();

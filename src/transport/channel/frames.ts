@@ -1,18 +1,19 @@
 /**
- * A frame is the plaintext of one sealed message of the channel. It is a sequence of records:
+ * Framing of the secure channel (docs/protocol/links.md#frames). A frame is the plaintext of one Noise message, and is
+ * a sequence of records:
  *
  *   record = varint(length << 2 | kind) ‖ `length` bytes     kind 0: a message, or the last chunk of one
  *                                                            kind 1: a chunk, with more to follow
  *                                                            kind 2: a control
  *   control = 0 (ping) | 1 (pong) | 2 ‖ reason (goaway) | 3 ‖ number, 6 bytes (resume)
- *             | 4 ‖ length, 4 bytes ‖ label (parcel)
+ *             | 4 ‖ length, 4 bytes ‖ label (bulk transfer)
  *
- * We skip records of kind 3 and other controls, and whatever follows a ping, a pong or a number: later versions may
+ * We skip records of kind 3 and other controls, and whatever follows a ping, a pong or a number: future versions may
  * send them.
  *
  * The varint is LEB128, in its shortest form. A message of up to 32 KiB is always one record, so the reader does not
- * have to copy it. The chunks of a message follow each other, with only controls between them. No sockets, no clock, no
- * cipher.
+ * have to copy it. The chunks of a message follow each other, with only controls between them. This file does no I/O
+ * and no encryption.
  */
 import { giveBack, MAX_UNPOOLED_BYTES, lend } from '../../base/util/buffer-pool.ts';
 import { MAX_MESSAGE_BYTES as MAX_SEALED_BYTES } from '../transport.ts';
@@ -21,7 +22,7 @@ import { NONE, TAG_BYTES } from './noise-state.ts';
 /** Longest frame: 65,519 bytes, a Noise message without its tag. */
 export const MAX_FRAME_BYTES: number = MAX_SEALED_BYTES - TAG_BYTES;
 
-/** Longer messages are cut into chunks. Messages of 16 KiB stay whole, which halves their cost. */
+/** Messages longer than this are cut into chunks. Messages of 16 KiB stay whole, which halves their cost. */
 export const CHUNK_BYTES: number = 32 * 1024;
 
 /** Longest message: the largest payload, 1 MiB, with 4 KiB for headers. */
@@ -31,9 +32,10 @@ export const MAX_CHANNEL_MESSAGE_BYTES: number = 1024 * 1024 + 4 * 1024;
 export const MAX_REASON_LENGTH = 64;
 
 /**
- * A signal between the two channels themselves. After `goaway` the sender sends nothing more, but keeps reading. With
- * `resume` a link goes on that had another connection: the next message here has that number, counted from the start of
- * the link. `parcel`: the next `length` bytes of the connection are no frames. See `SecureChannel.sendParcel`.
+ * A control record between the two ends of a channel. After `goaway` the sender sends nothing more, but keeps reading.
+ * `resume` migrates a link from another connection: the next message here has that sequence number, counted from the
+ * start of the link. `parcel` announces a bulk transfer: the next `length` bytes of the connection are not frames. See
+ * `SecureChannel.sendParcel`.
  */
 export type Control =
   | { readonly type: 'ping' }
@@ -66,7 +68,7 @@ const PARCEL = 4;
 const NUMBER_BYTES = 6;
 const LENGTH_BYTES = 4;
 
-/** Three bytes of seven bits hold any length of a frame and its kind. */
+/** Longest record header: a varint of three bytes holds the kind and any length that fits a frame. */
 const MAX_HEADER_BYTES = 3;
 
 /** A frame with less room than this counts as full, because a chunk of a few bytes costs more than it carries. */
@@ -77,13 +79,14 @@ export class ChannelFrameWriter {
   readonly #emit: (frame: Uint8Array) => void;
   readonly #maxFrameBytes: number;
   readonly #chunkBytes: number;
-  /** The open frame, with room for more. A small buffer serves the next frame, too; a large one goes back. */
+  /** The buffer of the open frame. A small buffer is reused for the next frame; a large one returns to the pool. */
   #frame = NONE;
   #used = 0;
 
   /**
-   * @param emit gets each frame once it is full, and the last one at {@link end}. It is valid until `emit` returns
-   * @param maxFrameBytes shorter frames than the longest, for a way that does not let those through
+   * @param emit gets each frame once it is full, and the last one at {@link end}. The frame is valid until `emit`
+   *   returns
+   * @param maxFrameBytes a lower limit, for a connection that cannot pass frames of full size
    */
   constructor(emit: (frame: Uint8Array) => void, maxFrameBytes: number = MAX_FRAME_BYTES) {
     this.#emit = emit;
@@ -152,7 +155,7 @@ export class ChannelFrameWriter {
   }
 }
 
-/** @returns the same lent bytes, or larger ones with those that are used */
+/** Grows a pooled buffer by `more` bytes if needed. @returns the same buffer, or a larger one with the `used` bytes */
 function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): Uint8Array<ArrayBuffer> {
   const needed = used + more;
   if (needed <= bytes.length) return bytes;
@@ -162,7 +165,7 @@ function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): U
   return grown;
 }
 
-/** Takes frames apart and joins chunks. After a fault it is unusable. */
+/** Parses frames and reassembles chunked messages. After a fault the reader is unusable. */
 export class ChannelFrameReader {
   /**
    * The chunks so far of an unfinished message. Copied, or a chunk of one byte would keep its whole frame in memory.
@@ -182,7 +185,7 @@ export class ChannelFrameReader {
       const start = at + (header < 0x80 ? 1 : header < 0x4000 ? 2 : MAX_HEADER_BYTES);
       const end = start + (header >>> KIND_BITS);
       if (header < 0 || end > frame.length) return { ok: false, reason: 'bad-length' };
-      // `subarray` of a Buffer takes half as long again.
+      // A plain view, because `subarray` of a Buffer takes 50 % longer.
       const next = this.#record(
         header & KIND_MASK,
         new Uint8Array(frame.buffer, frame.byteOffset + start, end - start),
@@ -220,7 +223,7 @@ export class ChannelFrameReader {
   #assemble(chunk: Uint8Array): boolean {
     const needed = this.#assembled + chunk.length;
     if (needed > MAX_CHANNEL_MESSAGE_BYTES) return false;
-    // A peer cannot claim much memory without sending.
+    // The buffer grows only with bytes received, so a peer cannot claim much memory without sending.
     this.#assembly = withRoom(this.#assembly, this.#assembled, chunk.length);
     this.#assembly.set(chunk, this.#assembled);
     this.#assembled = needed;
@@ -277,12 +280,12 @@ function encodeNumber(number: number, bytes: number): readonly number[] {
   return Array.from({ length: bytes }, (_, i) => Math.floor(number / 256 ** (bytes - 1 - i)) % 256);
 }
 
-/** @param body has the number behind its first byte */
+/** Reads a big-endian number that follows the type byte of a control. */
 function decodeNumber(body: Uint8Array, bytes: number): number {
   return body.subarray(1, 1 + bytes).reduce((sum, byte) => sum * 256 + byte, 0);
 }
 
-/** Only printable ASCII, because a reason ends up in other people's logs and terminals. */
+/** Limits a goaway reason to printable ASCII, because it ends up in other people's logs and terminals. */
 function reasonText(reason: string): string {
   return reason.slice(0, MAX_REASON_LENGTH).replace(/[^\x20-\x7e]/g, '?');
 }

@@ -1,14 +1,15 @@
 /**
- * The handshake of a secure channel, from the first byte to two ciphers. It takes three messages of at most 1 KiB:
+ * The handshake of a secure channel, from the first byte to two ciphers (docs/protocol/links.md#handshake). It takes
+ * three messages of at most 1 KiB:
  *
  *   dialler → hello (hello.ts)   ← Noise message 2, with a certificate   → Noise message 3, with a certificate
  *
  * The hello has the dialler's versions. If version 2 is among them, the answerer's own follows its certificate.
- * Whatever else follows a certificate is for later versions.
+ * Whatever else follows a certificate is for future versions.
  *
  * The pattern is Noise XX, or XXpsk3 in a network with a password. Afterwards both sides have proved who they are, but
- * the dialler does not know yet whether it was let in: the first sealed frame says so. No sockets or clocks here, and
- * no message from a peer makes this throw.
+ * the dialler does not know yet whether it was let in: the first encrypted frame says so. No sockets or clocks here,
+ * and no message from a peer makes this throw.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -37,9 +38,9 @@ const MAX_HANDSHAKE_BYTES = 1024;
 export interface Party {
   readonly self: PeerId;
   readonly network: NetworkKey;
-  /** X25519, 32 bytes. */
+  /** The X25519 static secret key, 32 bytes. */
   readonly staticSecret: Uint8Array;
-  /** Names that key. See certificate.ts. */
+  /** Binds the static key to the identity. See certificate.ts. */
   readonly certificate: Uint8Array;
 }
 
@@ -51,12 +52,12 @@ export type HandshakeStep =
       readonly type: 'done';
       readonly message: Uint8Array | undefined;
       readonly peer: PeerId;
-      /** The newest that the peer speaks. */
+      /** The newest link protocol version that the peer speaks. */
       readonly version: number;
       readonly send: CipherState;
       readonly receive: CipherState;
     }
-  /** The handshake failed. Send the refusal, if there is one, in the clear. */
+  /** The handshake failed. The channel sends the refusal, if there is one, in the clear. */
   | { readonly type: 'failed'; readonly fault: ChannelFault; readonly refusal: Uint8Array | undefined };
 
 /** One side of a handshake. */
@@ -64,7 +65,7 @@ export interface HandshakeSide {
   receive(message: Uint8Array, nowMs: number): HandshakeStep;
 }
 
-/** The side that dialled. */
+/** The initiator of the handshake. */
 export class DiallingSide implements HandshakeSide {
   readonly #party: Party;
   readonly #expected: PeerId | undefined;
@@ -73,7 +74,7 @@ export class DiallingSide implements HandshakeSide {
 
   /**
    * @param expected the peer that must answer. Any other peer learns only that somebody dialled.
-   * @param versions other ones for tests, which dial as older or newer nodes do
+   * @param versions the link protocol versions to offer. Tests use this to dial as other releases do
    */
   constructor(party: Party, expected: PeerId | undefined, versions: Uint8Array = VERSIONS) {
     this.#party = party;
@@ -82,7 +83,7 @@ export class DiallingSide implements HandshakeSide {
     this.#handshake = newHandshake(party, true, versions);
   }
 
-  /** The first message. Call this once. */
+  /** Writes the first message of the handshake. Call this once. */
   hello(): Uint8Array {
     return encodeHello(this.#party.network, this.#handshake.writeMessage(NONE), this.#versions);
   }
@@ -102,7 +103,7 @@ export class DiallingSide implements HandshakeSide {
   }
 }
 
-/** The side that was dialled. */
+/** The responder of the handshake. */
 export class AnsweringSide implements HandshakeSide {
   readonly #party: Party;
   #handshake: Handshake | undefined;
@@ -124,7 +125,7 @@ export class AnsweringSide implements HandshakeSide {
     if (this.#handshake.readMessage(hello.noise) === undefined) return failed('not-hearsay');
     const { certificate } = this.#party;
     this.#version = hello.offered.at(-1) ?? FIRST_VERSION;
-    // Nodes of the first version refuse anything but a certificate.
+    // Nodes of link protocol v1 refuse a payload that holds more than a certificate.
     const payload = this.#version === FIRST_VERSION ? certificate : concat([certificate, Uint8Array.of(VERSION)]);
     return { type: 'reply', message: this.#handshake.writeMessage(payload) };
   }
@@ -148,12 +149,12 @@ function newHandshake({ network, staticSecret }: Party, initiator: boolean, offe
 
 type Judged = { readonly ok: true; readonly peer: PeerId } | { readonly ok: false; readonly fault: ChannelFault };
 
-/** @param payload begins with the certificate */
+/** Verifies the certificate at the start of a handshake payload, and refuses a connection to this node itself. */
 function judge(self: PeerId, payload: Uint8Array, { remoteStatic = NONE }: Handshake, nowMs: number): Judged {
   const verdict = verifyCertificate(payload.subarray(0, CERTIFICATE_BYTES), remoteStatic, nowMs);
   if (verdict.ok) return verdict.peer === self ? { ok: false, fault: { reason: 'self' } } : verdict;
   if (verdict.reason !== 'clock-skew') return { ok: false, fault: { reason: 'bad-certificate' } };
-  // The peer dated its certificate by its own clock, so this is our best guess at that clock.
+  // The peer dated its certificate by its own clock, so that date is the best estimate of the peer's time.
   return { ok: false, fault: { reason: 'clock-skew', clocks: { oursMs: nowMs, theirsMs: verdict.notBeforeMs } } };
 }
 

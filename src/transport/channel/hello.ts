@@ -1,32 +1,33 @@
 /**
- * The two messages that are sent in the clear, before the secure channel exists. Everything else is Noise.
+ * Version negotiation and refusals: the two messages that are sent in the clear, before the secure channel exists.
+ * Everything else is Noise.
  *
  *   hello   = count ‖ versions, ascending ‖ first Noise message ‖ check (16 bytes)
  *   refusal = 1 (version) | 2 (network) | 3 (key) | 4 ‖ our clock, ms since 1970, 8 bytes big-endian (clock skew)
  *
  * The check is an HMAC of the bytes before it, under a key that follows from the network id. With it we recognise other
  * networks without a Diffie-Hellman. It proves nothing; that is left to Noise. It covers whether there is a password,
- * but not the password itself, or an eavesdropper could try passwords on it. A refusal is shorter than any sealed
- * message (16 bytes). The dialler believes one only until the first sealed frame arrives.
+ * but not the password itself, or an eavesdropper could try passwords on it. A refusal is shorter than any encrypted
+ * message (16 bytes). The dialler believes one only until the first encrypted frame arrives.
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import type { ChannelFault } from './fault.ts';
 import { TAG_BYTES } from './noise-state.ts';
 
-/** The protocol versions that we speak, rising. */
+/** The link protocol versions that this node speaks, ascending. */
 export const VERSIONS: Uint8Array = Uint8Array.of(1, 2);
 
-/** The first version. Its nodes do not say which one they speak, and refuse what they do not know. */
+/** Link protocol v1. Its nodes do not state their version when they answer, and refuse anything unknown. */
 export const FIRST_VERSION = 1;
 
-/** The newest version that we speak. */
+/** The newest link protocol version that this node speaks. */
 export const VERSION: number = Math.max(...VERSIONS);
 
 /** Identifies a network. Only nodes of the same network talk to each other. */
 export interface NetworkKey {
   readonly id: string;
-  /** 32 bytes, stretched from the password; `undefined` in an open network. */
+  /** The Noise pre-shared key: 32 bytes, stretched from the password. `undefined` in an open network. */
   readonly key: Uint8Array | undefined;
 }
 
@@ -48,7 +49,7 @@ const WRONG_KEY = 3;
 const CLOCK_SKEW = 4;
 const CLOCK_BYTES = 8;
 
-/** Both sides must agree on this: the protocol, the offered versions, and the network. */
+/** The Noise prologue, on which both sides must agree: the protocol, the offered versions, and the network. */
 export function prologue(network: NetworkKey, offered: Uint8Array): Uint8Array {
   return concat([PROLOGUE_TAG, Uint8Array.of(offered.length), offered, new TextEncoder().encode(network.id)]);
 }
@@ -59,7 +60,7 @@ export function encodeHello(network: NetworkKey, noise: Uint8Array, versions: Ui
   return concat([checked, check(network.id, network.key !== undefined, checked)]);
 }
 
-/** Never throws. If the message is not a hello, we do not answer it. */
+/** Parses a hello and checks its version and network. Never throws. A message that is no hello gets no refusal. */
 export function readHello(network: NetworkKey, message: Uint8Array): HelloRead {
   const count = message[0] ?? 0;
   const offered = message.slice(1, 1 + count);
@@ -76,10 +77,10 @@ export function readHello(network: NetworkKey, message: Uint8Array): HelloRead {
   return refused('wrong-network', WRONG_NETWORK);
 }
 
-/** The answer to a third message that was sealed with another network password. */
+/** The refusal of a third handshake message that was encrypted with another network password. */
 export const WRONG_KEY_REFUSAL: Uint8Array = Uint8Array.of(WRONG_KEY);
 
-/** The answer to a certificate that is not valid by our clock. */
+/** The refusal of a certificate that is not valid by this node's clock. */
 export function clockSkewRefusal(nowMs: number): Uint8Array {
   const refusal = new Uint8Array(1 + CLOCK_BYTES);
   refusal[0] = CLOCK_SKEW;
@@ -93,7 +94,7 @@ export function readRefusal(message: Uint8Array, nowMs: number): ChannelFault | 
   if (message.length === 1 && message[0] === WRONG_NETWORK) return { reason: 'wrong-network' };
   if (message.length === 1 && message[0] === WRONG_KEY) return { reason: 'wrong-key' };
   const [code = 0] = message;
-  // A later version has more reasons.
+  // An unknown refusal code comes from a newer version of the protocol.
   if (code > CLOCK_SKEW && message.length < TAG_BYTES) return { reason: 'wrong-version' };
   if (message.length !== 1 + CLOCK_BYTES || code !== CLOCK_SKEW) return undefined;
   const theirsMs = Number(new DataView(message.buffer, message.byteOffset).getBigUint64(1));

@@ -12,15 +12,15 @@ export const MAX_NOISE_MESSAGE_BYTES = 65_535;
 /** Length of every key: public, secret, cipher and pre-shared. */
 export const KEY_BYTES = 32;
 
-/** Sealing adds this many bytes. */
+/** Length of the AEAD tag that encryption appends. */
 export const TAG_BYTES = 16;
 
-/** No bytes at all. */
+/** A shared empty array. */
 export const NONE: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 
 /**
- * A key and its counter (spec, section 5.1). Each end of a direction holds one; they must see the same messages in the
- * same order.
+ * A key and its nonce counter (spec, section 5.1). Each end of a direction holds one; they must see the same messages
+ * in the same order.
  */
 export class CipherState {
   #key: Uint8Array;
@@ -49,7 +49,7 @@ export class CipherState {
 
   /**
    * DecryptWithAd.
-   * @returns `undefined`, and leaves the counter alone, if the key does not fit, the message is too long or the counter
+   * @returns `undefined`, and leaves the counter alone, if authentication fails, the message is too long or the counter
    *   is used up
    */
   open(sealed: Uint8Array, associated: Uint8Array = NONE): Uint8Array | undefined {

@@ -18,7 +18,7 @@ export type Token = 'e' | 's' | 'ee' | 'es' | 'se' | 'ss' | 'psk';
 
 /** A handshake pattern (spec, section 7). The initiator sends the first message, and then they alternate. */
 export interface NoisePattern {
-  /** As in the protocol name, which goes into the hash: "XX", "XXpsk3". */
+  /** The pattern's part of the protocol name, which is hashed: "XX", "XXpsk3". */
   readonly name: string;
   /** The initiator's keys that the responder knows before the first message. */
   readonly initiatorPre?: readonly 's'[];
@@ -30,7 +30,7 @@ export interface NoisePattern {
 /** Mutual authentication; both static keys travel encrypted. */
 export const XX: NoisePattern = { name: 'XX', messages: [['e'], ['e', 'ee', 's', 'es'], ['s', 'se']] };
 
-/** The same for peers that share a secret. An initiator without it is refused at the third message. */
+/** XX with a pre-shared key. An initiator without the key is refused at the third message. */
 export const XXpsk3: NoisePattern = { name: 'XXpsk3', messages: [['e'], ['e', 'ee', 's', 'es'], ['s', 'se', 'psk']] };
 
 interface KeyPair {
@@ -42,14 +42,14 @@ interface KeyPair {
 export interface HandshakeOptions {
   readonly pattern: NoisePattern;
   readonly initiator: boolean;
-  /** Bytes that both sides must agree on. They are not sent. */
+  /** Bytes that both sides must agree on. The prologue is hashed, but not sent. */
   readonly prologue: Uint8Array;
   readonly staticSecret?: Uint8Array;
-  /** For test vectors only. By default a random one is drawn. */
+  /** A fixed ephemeral key, for test vectors only. By default a random one is drawn. */
   readonly ephemeralSecret?: Uint8Array;
   /** The other side's static key, if the pattern needs it beforehand. It must not be weak. */
   readonly remoteStatic?: Uint8Array;
-  /** One for each `psk` of the pattern, in order. */
+  /** One pre-shared key for each `psk` token of the pattern, in order. */
   readonly psk?: Uint8Array | readonly Uint8Array[];
 }
 
@@ -128,7 +128,7 @@ export class Handshake {
     return payload;
   }
 
-  /** The two transport ciphers. Only once, because a second pair would reuse the nonces. */
+  /** Derives the two transport ciphers. Allowed only once, because a second pair would reuse the nonces. */
   split(): { send: CipherState; receive: CipherState } {
     assert(this.complete && this.#state !== 'split', 'a complete handshake is split once');
     this.#state = 'split';
@@ -192,7 +192,7 @@ export class Handshake {
 
   #mixEphemeral(publicKey: Uint8Array): void {
     this.#symmetric.mixHash(publicKey);
-    if (this.#usesPsk) this.#symmetric.mixKey(publicKey); // section 9.2
+    if (this.#usesPsk) this.#symmetric.mixKey(publicKey); // Noise spec, section 9.2
   }
 
   /** Mixes in a secret that only the two sides can compute. @returns `false` if it was all zeros */

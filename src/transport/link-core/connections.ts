@@ -1,45 +1,45 @@
-/** All connections that the link core knows, by stage. Pure. */
+/** The link core's table of connections, by stage, with the timeout of each stage. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionId, LinkLimits } from './events.ts';
 
 /**
- * How long a connection may stay in these stages, so that what is on its way arrives. A link that moves off a friend
- * leaves up to 2 MiB behind, which takes 16 s at the friend's pace. Whoever says goodbye to a peer waits less, because
- * a node closes meanwhile.
+ * How long a connection may stay `losing` or `leaving`, so that messages in flight arrive. A link that migrates off a
+ * relay leaves up to 2 MiB behind, which takes 16 s at the relay's rate limit. A `leaving` connection gets less time,
+ * because the node may be closing.
  */
 const DRAIN_MS = { losing: 30_000, leaving: 2_000 };
 
 /**
- * dialling: we dialled, and it is not authenticated yet. accepted: they dialled, and it is not authenticated yet.
- * linked: carries messages. losing: its peer has a better connection, but we read this one until both have said goaway.
- * leaving: is being closed.
+ * The life cycle of a connection. dialling: outbound, not authenticated yet. accepted: inbound, not authenticated yet.
+ * linked: the peer's link uses it. losing: the peer has a better connection, but this one is read until both sides have
+ * sent goaway. leaving: being closed.
  */
 export type Stage = 'dialling' | 'accepted' | 'linked' | 'losing' | 'leaving';
 
-/** The core's notes on one connection. */
+/** The link core's state of one connection. */
 export interface ConnectionState {
   readonly id: ConnectionId;
   readonly dialled: boolean;
-  /** Known once authenticated. */
+  /** The remote peer, once authenticated. */
   peer: PeerId | undefined;
   readonly hostPrefix: string;
-  /** The host of the friend who carries it, if it came in through one. */
+  /** The host of the relay, if the connection came in through one. */
   readonly carrier: string | undefined;
-  /** A friend carries it. Known once authenticated. */
+  /** Whether the connection is relayed. Known once authenticated. */
   isCarried: boolean;
   stage: Stage;
-  /** When it entered its stage. */
+  /** When the connection entered its stage. */
   sinceMs: number;
   /** Frames received up to the last reading. */
   frames: number;
   heardAtMs: number;
   /** When we sent a ping that is still unanswered. */
   pingedAtMs: number | undefined;
-  /** How long the peer may take to answer it. */
+  /** How long the peer may take to answer the pending ping. */
   patienceMs: number;
-  /** Since when its buffer holds more than `maxStalledBytes`. */
+  /** Since when the send buffer has held more than `maxStalledBytes`. */
   stalledSinceMs: number | undefined;
-  /** Its buffer held more than `maxBufferedBytes`, and we have not reported it as drained since. */
+  /** Whether the send buffer exceeded `maxBufferedBytes`, and has not been reported as drained since. */
   congested: boolean;
   saidGoaway: boolean;
   heardGoaway: boolean;
@@ -54,7 +54,7 @@ const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
 export class Connections {
   readonly #limits: LinkLimits;
   readonly #byId = new Map<ConnectionId, ConnectionState>();
-  /** Oldest first. All connections of a stage have the same time, so the first is the first to expire. */
+  /** The connections of each stage, oldest first. A stage has one timeout, so its first connection expires first. */
   readonly #stages: Readonly<Record<Stage, Set<ConnectionState>>> = {
     dialling: new Set(),
     accepted: new Set(),

@@ -1,4 +1,4 @@
-/** State that the parts of the link core share. Pure. */
+/** State and helpers that the parts of the link core share. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import { Connections } from './connections.ts';
 import type { ConnectionState } from './connections.ts';
@@ -10,7 +10,7 @@ export class LinkContext {
   readonly limits: LinkLimits;
   readonly needOf: (peer: PeerId) => LinkNeed;
   readonly connections: Connections;
-  /** The connection that carries the link to each peer. Oldest link first. */
+  /** The current connection of each peer's link. Oldest link first. */
   readonly links: Map<PeerId, ConnectionState> = new Map();
   /** The node is closing: accept and dial nothing. */
   closing = false;
@@ -27,7 +27,9 @@ export class LinkContext {
     this.connections = new Connections(limits);
   }
 
-  /** Whether one more may be dialled, with so many under way. Links that are not needed would give way. */
+  /**
+   * Whether `maxLinks` allows another dial beside `underWay` pending ones. Links that are not needed can be evicted.
+   */
   mayDial(underWay: number): boolean {
     const { maxLinks } = this.limits;
     if (underWay + this.links.size < maxLinks) return true;
@@ -38,7 +40,7 @@ export class LinkContext {
     this.effects.push(effect);
   }
 
-  /** Lets this connection carry the link to the peer from now on. */
+  /** Makes a connection the current one of the link to the peer. */
   assignLink(peer: PeerId, connection: ConnectionState): void {
     this.connections.move(connection, 'linked', this.nowMs);
     connection.heardAtMs = this.nowMs;
@@ -46,13 +48,13 @@ export class LinkContext {
     this.checkWithin(checkIntervalMs(this.limits));
   }
 
-  /** Says goodbye on a connection, and keeps reading until it is closed. */
+  /** Sends goaway and closes a connection, which stays `leaving` until it is closed. */
   leave(connection: ConnectionState, reason: string): void {
     this.emit({ type: 'Close', connection: connection.id, reason });
     this.connections.move(connection, 'leaving', this.nowMs);
   }
 
-  /** Ends a link soon, unless the peer answers a ping. */
+  /** Pings the peer, and ends the link unless a frame arrives within `patienceMs`. */
   probe(connection: ConnectionState, patienceMs: number): void {
     startProbe(connection, patienceMs, this.nowMs);
     this.emit({ type: 'Ping', connection: connection.id });

@@ -1,4 +1,4 @@
-/** Decides between two connections to the same peer, by the rule in link-core.ts. Pure. */
+/** Resolves duplicate connections to the same peer, by the rule in the header of link-core.ts. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkContext } from './context.ts';
@@ -6,7 +6,7 @@ import type { LinkContext } from './context.ts';
 /** From this age on a link counts as a success, and a second connection is a new attempt, not a simultaneous dial. */
 export const STABLE_MS = 5_000;
 
-/** How long a link may be silent once its peer dials us through a friend (our choice: the time for a handshake). */
+/** How long a link may stay silent after its peer dials through a relay (our choice: the handshake timeout). */
 const PROBE_TIMEOUT_MS = 5_000;
 
 /** The goaway reason on the losing connection. */
@@ -21,7 +21,7 @@ export class DuplicateConnections {
 
   resolve(peer: PeerId, current: ConnectionState, challenger: ConnectionState): void {
     if (!this.#beats(peer, challenger, current)) {
-      // The peer may have lost the direct connection, and we have not noticed.
+      // A relayed duplicate suggests that the peer has lost the direct connection without this node noticing.
       if (challenger.isCarried) this.#context.probe(current, PROBE_TIMEOUT_MS);
       return this.#lose(peer, challenger);
     }
@@ -45,7 +45,7 @@ export class DuplicateConnections {
     return challenger.dialled === this.#decidesFor(peer);
   }
 
-  /** Whether we decide, and not the peer. */
+  /** Whether this node picks the loser: the peer with the smaller id does. */
   #decidesFor(peer: PeerId): boolean {
     return this.#context.self < peer;
   }
@@ -57,8 +57,8 @@ export class DuplicateConnections {
   }
 
   /**
-   * The peer sends nothing more on this connection, because there is a better one. The later one to hear that closes
-   * it: nothing is on its way then.
+   * Handles the peer's goaway on a connection that lost to a better one. The side that receives the second goaway
+   * closes the connection, because nothing is in flight then.
    */
   givenUp(peer: PeerId, connection: ConnectionState): void {
     connection.heardGoaway = true;

@@ -1,14 +1,14 @@
-/** Inputs and effects of the link core. Pure. */
+/** Inputs and effects of the link core. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 
-/** Names a connection from its dial or its acceptance to its end. The core counts them up and never reuses one. */
+/** Identifies a connection from its dial or acceptance until it closes. The core counts ids up and never reuses one. */
 export type ConnectionId = number;
 
 /** The reason that a transport gives when a socket died (see ConnectionListener). */
 export const LOST = 'lost';
 
-/** The goaway reason of a node that runs short of links, and ends one that it does not need. */
+/** The goaway reason of a node that is short of links and evicts one. */
 export const CROWDED = 'crowded';
 
 export type LinkLimits = Pick<
@@ -29,7 +29,7 @@ export interface Reading {
   readonly connection: ConnectionId;
   /** Frames received so far. */
   readonly frames: number;
-  /** Bytes that we sent and the system has not taken yet. */
+  /** Bytes sent that the operating system has not taken yet. */
   readonly bufferedBytes: number;
 }
 
@@ -39,18 +39,15 @@ export interface Reading {
  */
 export type LinkNeed = 'idle' | 'used' | 'needed';
 
-/** Something that happened. */
+/** An input of the link core. */
 export type LinkInput =
-  /**
-   * This machine may have been asleep until now, or is in another network. With a reading of each linked connection.
-   */
+  /** This machine woke from sleep or changed networks. `readings` covers each linked connection. */
   | { readonly type: 'Woken'; readonly readings: readonly Reading[] }
   /** Dial an address once. The id is a new one, from `LinkCore.nextId`. */
   | { readonly type: 'DialRequested'; readonly connection: ConnectionId }
   /**
    * An inbound connection, with a new id. `hostPrefix`: the address range that one attacker is assumed to hold, or ""
-   * if unknown.
-   * `carrier`: the host of the friend who carries it, if one does.
+   * if unknown. `carrier`: the host of the relay, if the connection is relayed.
    */
   | {
       readonly type: 'Accepted';
@@ -58,7 +55,7 @@ export type LinkInput =
       readonly hostPrefix: string;
       readonly carrier: string | undefined;
     }
-  /** The handshake succeeded. `isCarried`: over a connection that a friend carries. */
+  /** The handshake succeeded. `isCarried`: the connection is relayed. */
   | {
       readonly type: 'Authenticated';
       readonly connection: ConnectionId;
@@ -74,26 +71,26 @@ export type LinkInput =
   | { readonly type: 'DisconnectRequested'; readonly peer: PeerId; readonly reason: string }
   /** The node is closing: accept and dial nothing from now on. */
   | { readonly type: 'CloseRequested' }
-  /** With a reading of each linked connection. */
+  /** The core's timer fired. `readings` covers each linked connection. */
   | { readonly type: 'TimerFired'; readonly readings: readonly Reading[] };
 
-/** Something the shell must now do. */
+/** An effect that the link core asks its I/O adapter to perform. */
 export type LinkEffect =
-  /** Dial the address of the `DialRequested`, then shake hands. */
+  /** Dial the address of the `DialRequested`, then run the handshake. */
   | { readonly type: 'Dial'; readonly connection: ConnectionId }
-  /** Turn a connection away: with a goaway if it is authenticated, without a word if not. */
+  /** Refuse a connection: with a goaway if it is authenticated, silently if not. */
   | { readonly type: 'Refuse'; readonly connection: ConnectionId; readonly reason: string }
-  /** There is a link to the peer now, and this connection carries it. */
+  /** A link to the peer is up, over this connection. */
   | { readonly type: 'Up'; readonly peer: PeerId; readonly connection: ConnectionId }
-  /** From now on this connection carries the link to the peer. */
+  /** The link to the peer migrates to this connection. */
   | { readonly type: 'Switch'; readonly peer: PeerId; readonly connection: ConnectionId }
-  /** `isBroken`: neither side ended the link. */
+  /** The link to the peer is down. `isBroken`: it failed, and neither side closed it. */
   | { readonly type: 'Down'; readonly peer: PeerId; readonly reason: string; readonly isBroken: boolean }
   /** A congested link can take messages again. */
   | { readonly type: 'Drained'; readonly peer: PeerId }
-  /** Announce that we send nothing more, and keep reading. */
+  /** Send goaway, and keep reading. */
   | { readonly type: 'Goaway'; readonly connection: ConnectionId; readonly reason: string }
-  /** Announce that we send nothing more, flush the buffer, and close. */
+  /** Send goaway, flush the buffer, and close. */
   | { readonly type: 'Close'; readonly connection: ConnectionId; readonly reason: string }
   /** Close at once, in any state. */
   | { readonly type: 'Terminate'; readonly connection: ConnectionId; readonly reason: string }

@@ -1,13 +1,17 @@
 /**
- * Decides which connections live: one link per pair of peers, heartbeats, slow readers, and limits before
- * authentication. Pure: it knows connections by number, and leaves bytes and keys to the channel.
+ * The state machine behind links: one link per pair of peers, heartbeats, slow readers, and limits on half-open
+ * connections. It knows connections by id, and leaves bytes and keys to the secure channel. The protocol is in
+ * docs/protocol/links.md.
  *
- *   - Two connections between the same peers: a direct one wins over one that a friend carries. Otherwise the newer one
- *     wins if the same side dialled both, or if the older one is past 5 s (the peer restarted). Otherwise the one that
- *     the smaller id dialled wins. The peer with the smaller id decides, and says goaway `duplicate` on the loser. The
- *     other peer only guesses, by the same rule: two judges with two clocks would sometimes drop both.
- *   - A peer that says goaway has sent everything, and keeps reading. Once both have said it the connection closes, so
- *     nothing is lost. After 2 s it is cut, or after 30 s if the link goes on over another one.
+ *   - Duplicate connections: a direct one wins over a relayed one. Otherwise the newer one wins if the same side
+ *     dialled both, or if the older one is past 5 s (the peer restarted). Otherwise the one that the smaller id dialled
+ *     wins. The peer with the smaller id decides, and sends goaway `duplicate` on the loser. The other peer only
+ *     predicts the result by the same rule: two deciders with two clocks would sometimes drop both.
+ *   - Graceful close: a peer that sends goaway has sent everything, and keeps reading. Once both sides have sent it the
+ *     connection closes, so nothing is lost. A connection is cut after 2 s, or after 30 s if the link has migrated to
+ *     another one.
+ *
+ * Sans-I/O.
  */
 import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import { assertNever } from '../../base/errors.ts';
@@ -31,7 +35,7 @@ export class LinkCore {
   readonly #context: LinkContext;
   readonly #duplicates: DuplicateConnections;
   #lastId = 0;
-  /** When the shell's timer fires. */
+  /** When the timer that was last set fires. */
   #timerMs = Infinity;
 
   /** @param needOf how much the link to a peer is needed. Asked only when links run short. */
@@ -40,7 +44,7 @@ export class LinkCore {
     this.#duplicates = new DuplicateConnections(this.#context);
   }
 
-  /** A new id, for a connection that begins in the shell. */
+  /** Allocates the id of a connection that the I/O adapter is about to dial or has accepted. */
   nextId(): ConnectionId {
     this.#lastId += 1;
     return this.#lastId;
@@ -56,7 +60,7 @@ export class LinkCore {
   }
 
   /**
-   * Advances the machine by one input. The shell must perform every returned effect, in order. `nowMs` is monotonic.
+   * Advances the machine by one input. The caller must perform every returned effect, in order. `nowMs` is monotonic.
    */
   step(input: LinkInput, nowMs: number): readonly LinkEffect[] {
     const context = this.#context;
@@ -111,21 +115,21 @@ export class LinkCore {
     const { connections, limits, closing, nowMs } = this.#context;
     const ofPrefix =
       hostPrefix === '' ? 0 : connections.in('accepted').filter((other) => other.hostPrefix === hostPrefix).length;
-    // One caller gets half of the places of the friend who carries it.
+    // A relayed caller gets half of the half-open slots that its relay gets.
     const room = ofPrefix < limits.maxHalfOpenPerPrefix * (carrier === undefined ? 1 : 1 / 2);
     if (closing || !room)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });
-    // An honest handshake takes two round trips, so the oldest is the least likely to be one.
+    // An honest handshake takes two round trips, so the oldest half-open connection is the least likely to be honest.
     const [oldest] = this.#halfOpenToEvict(carrier);
     if (oldest !== undefined) this.#cut(oldest, 'half-open');
     connections.add(id, 'accepted', nowMs, hostPrefix, carrier);
   }
 
-  /** The half-open connections of which one gives way to a new one. None while there is room. */
+  /** The half-open connections that a new one may evict, oldest first. Empty while there is room. */
   #halfOpenToEvict(carrier: string | undefined): readonly ConnectionState[] {
     const { connections, limits } = this.#context;
     const halfOpen = connections.in('accepted');
-    // A friend who carries may lie about who calls, so all that it brings gets the places of one range.
+    // A relay may lie about its callers, so all its connections share the slots of one address range.
     const ofCarrier = carrier === undefined ? [] : halfOpen.filter((other) => other.carrier === carrier);
     if (ofCarrier.length >= limits.maxHalfOpenPerPrefix) return ofLargestOwner(ofCarrier, (other) => other.hostPrefix);
     return halfOpen.length >= limits.maxHalfOpen ? ofLargestOwner(halfOpen, rangeOf) : [];
@@ -151,7 +155,10 @@ export class LinkCore {
     }
   }
 
-  /** A friend carries few calls for us, and cannot tell which ones we need. Idle links get half of them. */
+  /**
+   * Evicts an idle link through a relay if idle links hold more than half of this node's circuits there. The relay
+   * allows few circuits, and cannot tell which ones this node needs.
+   */
   #freeRelayCircuits(carrier: string): void {
     const { links, limits, needOf } = this.#context;
     const idle = [...links].flatMap(([peer, link]) =>
@@ -162,7 +169,7 @@ export class LinkCore {
     if (oldest?.peer !== undefined) this.#onDisconnectRequested(oldest.peer, CROWDED);
   }
 
-  /** Ends a link for another one, if any gives way. */
+  /** Evicts a link for a new connection. @returns `false` if no link may be evicted */
   #makeRoom(newcomer: ConnectionState): boolean {
     const peer = linkToEvict(this.#context.links, newcomer, this.#context.needOf)?.peer;
     if (peer !== undefined) this.#onDisconnectRequested(peer, CROWDED);
@@ -202,7 +209,7 @@ export class LinkCore {
     if (peer === undefined) return;
     this.#context.links.delete(peer);
     this.#context.emit({ type: 'Down', peer, reason, isBroken: reason === LOST && !heardGoaway });
-    // What still comes there belongs to this link, and not to the next.
+    // Messages still in flight on losing connections belong to this link, and must not reach the next one.
     for (const other of this.#context.connections.in('losing'))
       if (other.peer === peer) this.#context.leave(other, reason);
   }
@@ -232,14 +239,14 @@ export class LinkCore {
     }
   }
 
-  // Time.
+  // Timers.
 
-  /** Links may have died without a sound. Peers that answer keep theirs. */
+  /** Probes every link after sleep or a network change, because links may have died silently. */
   #onWoken(readings: readonly Reading[]): void {
     for (const { connection: id, frames } of readings) {
       const connection = this.#context.connections.get(id);
       if (connection?.stage !== 'linked') continue;
-      // Frames from before are no sign of life.
+      // Frames from before the wake-up do not prove that the link is alive.
       connection.frames = frames;
       this.#context.probe(connection, WAKE_TIMEOUT_MS);
     }
@@ -282,7 +289,7 @@ export class LinkCore {
     else if (connection.peer !== undefined) this.#context.emit({ type: 'Drained', peer: connection.peer });
   }
 
-  /** One timer serves everything. If it fires too early, the next step sets it again. */
+  /** Sets the one timer that serves all deadlines. If it fires too early, the next step sets it again. */
   #setTimer(): void {
     const { nextCheckMs, connections, nowMs } = this.#context;
     const wakeMs = Math.min(nextCheckMs, connections.earliestMs);

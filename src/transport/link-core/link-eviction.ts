@@ -1,13 +1,13 @@
-/** Which link gives way when all places are taken. Pure. */
+/** The eviction policy for links, which applies when `maxLinks` are open. Sans-I/O. */
 import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkNeed } from './events.ts';
 
 /**
- * The link that ends for a new one: the oldest idle one of the address range that has the most. If none is idle, one
- * that is only used gives way to a needed one, or to one of a range that has fewer.
- * @param links the oldest first
+ * Chooses the link to evict for a new connection: the oldest idle link of the address range with the most idle links.
+ * If none is idle, a link that is merely `used` yields to a needed one, or to one from a range with fewer links.
+ * @param links oldest first
  */
 export function linkToEvict(
   links: ReadonlyMap<PeerId, ConnectionState>,
@@ -26,8 +26,8 @@ export function linkToEvict(
 }
 
 /**
- * The range that a connection counts for. A friend who carries may lie about who calls, so all that it brings counts as
- * one.
+ * The address range that a connection counts against. A relay may lie about its callers, so all its connections count
+ * as one range.
  */
 export function rangeOf({ id, hostPrefix, carrier }: ConnectionState): string {
   return carrier ?? (hostPrefix === '' ? `connection ${id}` : hostPrefix);

@@ -1,8 +1,10 @@
-/** Checks whether the other end of a link is still there, and reads. Pure. */
+/** Failure detection for links: heartbeats find a dead peer, and send-buffer checks find a slow reader. Sans-I/O. */
 import type { ConnectionState } from './connections.ts';
 import type { LinkLimits, Reading } from './events.ts';
 
-/** How often to check a congested link. A link that drains `maxBufferedBytes` (1 MiB) in this time carries 50 MiB/s. */
+/**
+ * How often to check a congested link. A link that drains `maxBufferedBytes` (1 MiB) in this time transfers 50 MiB/s.
+ */
 export const DRAIN_POLL_MS = 20;
 
 /** A link that holds this many times `maxStalledBytes` closes without waiting for `stalledMs`. */
@@ -17,9 +19,9 @@ export function checkIntervalMs({ heartbeatMs, stalledMs }: LinkLimits): number 
 }
 
 /**
- * Restarts all clocks after a late check: the event loop was blocked, so the peer's answers may still be in our sockets
- * (js-libp2p #3504). If we hear nothing new now, we ask at once: in a hidden tab every check is late, and a friend who
- * carries the link ends it when it stays silent.
+ * Restarts a connection's timeouts after a late check: the event loop was blocked, so the peer's answers may still be
+ * in the sockets (js-libp2p #3504). If no new frame has arrived, the next check pings at once: in a hidden tab every
+ * check is late, and a relay closes a circuit that stays silent.
  */
 export function restartClocks(connection: ConnectionState, nowMs: number): void {
   connection.heardAtMs = -Infinity;
@@ -28,8 +30,8 @@ export function restartClocks(connection: ConnectionState, nowMs: number): void 
 }
 
 /**
- * The connection may be dead: gives the peer this long for a sign of life, and not two heartbeats. Send a ping with
- * this.
+ * Gives the peer of a suspect connection `patienceMs` to send a frame, instead of two heartbeat intervals. An earlier
+ * deadline stays. The caller sends the ping.
  */
 export function startProbe(connection: ConnectionState, patienceMs: number, nowMs: number): void {
   if (connection.pingedAtMs !== undefined && connection.pingedAtMs + connection.patienceMs <= nowMs + patienceMs)
@@ -38,7 +40,10 @@ export function startProbe(connection: ConnectionState, patienceMs: number, nowM
   connection.patienceMs = patienceMs;
 }
 
-/** Any frame is a sign of life. After `heartbeatMs` of silence we ping, and after as much again the link is dead. */
+/**
+ * The heartbeat check. Any frame proves liveness. After `heartbeatMs` of silence a ping is due, and after as much again
+ * the link is dead.
+ */
 export function checkSilence(
   connection: ConnectionState,
   { frames }: Reading,
@@ -59,7 +64,10 @@ export function checkSilence(
   return 'ping';
 }
 
-/** Congested above `maxBufferedBytes`, drained below half of it, stalled if it stays above `maxStalledBytes`. */
+/**
+ * The send-buffer check. A connection is congested above `maxBufferedBytes`, drained below half of that, and stalled if
+ * it stays above `maxStalledBytes` for `stalledMs`.
+ */
 export function checkBuffer(
   connection: ConnectionState,
   bufferedBytes: number,

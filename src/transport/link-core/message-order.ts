@@ -1,40 +1,39 @@
 /**
- * Puts the messages of a link in the order in which the peer sent them, while the link moves from one connection to
- * another. Pure.
+ * A reorder buffer that preserves the order of a link's messages while the link migrates between connections.
  *
- * Each message has a number, counted from the start of the link. A peer that goes on over another connection says which
- * number comes first there.
+ * Each message has an implicit sequence number, counted from the start of the link. A peer that migrates states the
+ * first sequence number of the new connection. Sans-I/O.
  */
 import type { ConnectionId } from './events.ts';
 
-/** Counted for each message besides its bytes, or empty ones would be free. */
+/** Overhead charged for each buffered message, or empty messages would be free. */
 const HEAD_BYTES = 64;
 
 /**
- * What a message is. next: hand it over. early: others come before it, over a slower connection. again: the peer has
- * begun a new link.
+ * How a message relates to the expected sequence number. next: deliver it. early: its predecessors are still on a
+ * slower connection. again: the number was used before, so the peer has begun a new link.
  */
 export type MessageArrival = 'next' | 'early' | 'again';
 
 export class MessageOrder {
-  /** The message to hand over next. */
+  /** The sequence number of the next message to deliver. */
   #next = 0;
-  /** The number of the next message on each connection; 0 if there is none. */
+  /** The sequence number of the next message on each connection. A connection without an entry is at 0. */
   readonly #numbers = new Map<ConnectionId, number>();
   readonly #early = new Map<number, Uint8Array>();
   #earlyBytes = 0;
 
-  /** Bytes of messages that came early. */
+  /** Bytes of buffered out-of-order messages, including their overhead. */
   get earlyBytes(): number {
     return this.#earlyBytes;
   }
 
-  /** The peer goes on over this connection, with the message of that number. */
+  /** Records that the peer continues on this connection, starting with sequence number `number`. */
   resumed(connection: ConnectionId, number: number): void {
     this.#numbers.set(connection, number);
   }
 
-  /** A message came. If it is early, it waits here for {@link take}. */
+  /** Classifies a received message. An early one is buffered for {@link take}. */
   received(connection: ConnectionId, message: Uint8Array): MessageArrival {
     const number = this.#numbers.get(connection) ?? 0;
     this.#numbers.set(connection, number + 1);
@@ -49,7 +48,7 @@ export class MessageOrder {
     return 'early';
   }
 
-  /** @returns the next message, if it came early */
+  /** Removes and returns the next message in sequence, if it is buffered. */
   take(): Uint8Array | undefined {
     const message = this.#early.get(this.#next);
     if (message === undefined) return undefined;
@@ -59,7 +58,7 @@ export class MessageOrder {
     return message;
   }
 
-  /** The connection is closed. What came early there is safe. */
+  /** Forgets a closed connection. Early messages from it stay buffered. */
   ended(connection: ConnectionId): void {
     this.#numbers.delete(connection);
   }

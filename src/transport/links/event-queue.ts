@@ -1,9 +1,9 @@
-/** Delivers events to the app one at a time, in order, and never from within a call that the app made. */
+/** Delivers link events to the owner of `Links` one at a time, in order, and never from within one of its calls. */
 import { cancelTurn, nextTurn } from '#platform';
 import type { Turn } from '#platform';
 
 export class LinkEventQueue {
-  /** The events of one turn: at most a few for each connection. Messages do not go through here. */
+  /** The events of one event-loop turn: at most a few for each connection. Messages bypass this queue. */
   readonly events: (() => void)[] = [];
   #delivering = false;
   #turnEnd: Turn | undefined;
@@ -13,7 +13,7 @@ export class LinkEventQueue {
     this.events.push(event);
   }
 
-  /** Delivers all events now. For callers that are socket events or timers. */
+  /** Delivers all events now. For use in socket events and timers. */
   deliver(): void {
     if (this.#delivering) return;
     cancelTurn(this.#turnEnd);
@@ -26,7 +26,7 @@ export class LinkEventQueue {
     }
   }
 
-  /** Delivers all events when the turn ends. For callers that are calls of the app. */
+  /** Delivers all events in the next event-loop turn. For use within calls from the owner of `Links`. */
   deliverLater(): void {
     if (this.events.length === 0 || this.#delivering) return;
     this.#turnEnd ??= nextTurn(() => this.deliver());

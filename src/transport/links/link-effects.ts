@@ -1,4 +1,4 @@
-/** Performs the effects of the link core. Shell. */
+/** Performs the effects of the link core, and tracks the current connection of each link. I/O adapter. */
 import { assert, assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SecureChannel } from '../channel/channel.ts';
@@ -8,22 +8,22 @@ import type { OpenConnections } from './open-connections.ts';
 import type { LinksOptions } from './options.ts';
 import type { LinkEventQueue } from './event-queue.ts';
 
-/** The longest delay of a Node timer. If it fires too early, the core sets it again. */
+/** The longest delay of a Node timer. If the timer fires too early, the core sets it again. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** A link, and the connection that carries it. */
+/** A link and its current connection. */
 export interface OpenLink {
   connection: ConnectionId;
   channel: SecureChannel;
-  /** A friend carries it. */
+  /** Whether the current connection is relayed. */
   isCarried: boolean;
-  /** Messages that we sent, over all its connections. */
+  /** Messages sent over all connections of the link, which is the next sequence number. */
   sent: number;
   readonly order: MessageOrder;
 }
 
 export interface LinkEffectRunnerPort {
-  /** With a reading of each linked connection. */
+  /** The core's timer fired. `readings` covers each linked connection. */
   onTimer(readings: readonly Reading[]): void;
 }
 
@@ -47,12 +47,12 @@ export class LinkEffectRunner {
     this.#port = port;
   }
 
-  /** By peer. A live view. */
+  /** A live view of the open links, by peer. */
   get openLinks(): ReadonlyMap<PeerId, OpenLink> {
     return this.#openLinks;
   }
 
-  /** Of each linked connection. */
+  /** The frame count and send-buffer size of each linked connection. */
   get readings(): readonly Reading[] {
     return Array.from(this.#openLinks.values(), ({ connection, channel: { frames, bufferedBytes } }) => ({
       connection,
@@ -92,7 +92,6 @@ export class LinkEffectRunner {
     }
   }
 
-  /** Stops the timer. */
   stop(): void {
     clearTimeout(this.#timer);
   }

@@ -1,6 +1,6 @@
 /**
- * Links to peers: the shell around the link core. It passes requests and events to the core, which decides, and
- * performs the core's effects.
+ * Authenticated, encrypted, ordered links to peers, at most one per peer (docs/protocol/links.md). This is the I/O side
+ * of the link core: it passes requests and socket events to the core, and performs the core's effects.
  */
 import { onWake } from '#platform';
 import { expect, HearsayError } from '../../base/errors.ts';
@@ -34,13 +34,15 @@ const loadDnsaddr = /* @__PURE__ */ lazily(() => import('../address/dnsaddr.ts')
 /** Length of Noise's pre-shared key. */
 const NETWORK_KEY_BYTES = 32;
 
-/** The end of a search. `isForeign`: only something other than hearsay answered. */
+/**
+ * The result of `Links.search`. `peer` answered, if any did. `isForeign`: only services other than hearsay answered.
+ */
 export interface SearchResult {
   readonly peer: PeerId | undefined;
   readonly isForeign: boolean;
 }
 
-/** The links of a node, or what stands in for them in a simulation. */
+/** The public interface of {@link Links}, which a simulation can also implement. */
 export type AnyLinks = Pick<Links, keyof Links>;
 
 /** All links of a node. */
@@ -52,7 +54,7 @@ export class Links {
   readonly #effects: LinkEffectRunner;
   readonly #openLinks: ReadonlyMap<PeerId, OpenLink>;
   readonly #listenings = new Set<Listening>();
-  /** Dials under way, by what they are for. */
+  /** Pending dials, by address, expected peer and `vet` flag. Equal dials share one promise. */
   readonly #dials = new Map<string, Promise<PeerId>>();
   readonly #inputs: LinkInput[] = [];
   #stepping = false;
@@ -105,13 +107,17 @@ export class Links {
     return listening.address;
   }
 
-  /** Listens at a friend's door, which can be closed on its own. @throws HearsayError as {@link listen} */
+  /**
+   * Listens through a reservation at the relay `friend`. The listener can be closed on its own.
+   * @throws HearsayError as {@link listen}
+   */
   async openDoor(address: string, friend: PeerId): Promise<Listening> {
     return this.#closable(await this.#listen(address, (socket) => this.#accept(socket, friend)));
   }
 
   /**
-   * Lets in only those who bring a key that is admitted, see door.ts. It can be closed on its own.
+   * Opens a LAN listener that accepts only connections whose path holds an admitted key (address/relay-address.ts). The
+   * listener can be closed on its own.
    * @throws HearsayError as {@link listen}
    */
   async openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
@@ -161,7 +167,7 @@ export class Links {
   async #dial(address: string, peer: PeerId | undefined, vet: boolean): Promise<PeerId> {
     if (peer === this.#options.identity.id) throw handshakeError({ reason: 'self' }, address);
     if (peer !== undefined && this.isUp(peer)) return peer;
-    // An overlay may need a pal whom we are dialling already.
+    // Equal dials are merged: an overlay may need a pal that is already being dialled.
     const aim = `${address.replace(/#.*/, '')} ${peer} ${vet}`;
     const known = this.#dials.get(aim);
     if (known !== undefined) return known;
@@ -179,9 +185,9 @@ export class Links {
   }
 
   /**
-   * Takes a connection to a peer that was opened over the link to it. The link moves there if the peer proves itself,
-   * and stays where it is if not.
-   * @param begins whether we begin the handshake
+   * Adopts a hole-punched connection to a peer. The link migrates to it if the peer authenticates, and stays where it
+   * is otherwise.
+   * @param begins whether this node initiates the handshake
    */
   add(peer: PeerId, socket: Connection, begins: boolean): void {
     if (!begins || this.#closing !== undefined) return this.#accept(socket, undefined);
@@ -209,7 +215,10 @@ export class Links {
     return true;
   }
 
-  /** See {@link SecureChannel.sendParcel}. If the link moves, messages may overtake it. @returns `false` without one */
+  /**
+   * Sends a bulk transfer; see {@link SecureChannel.sendParcel}. If the link migrates, messages may overtake it.
+   * @returns `false` if there is no link
+   */
   sendParcel(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
     const link = this.#openLinks.get(peer);
     if (link === undefined) return false;
@@ -223,7 +232,7 @@ export class Links {
       this.#call({ type: 'Buffered', connection, bufferedBytes });
   }
 
-  /** Whether more than `maxBufferedBytes` wait for the peer to read. `onDrained` says when to go on. */
+  /** Whether more than `maxBufferedBytes` wait for the peer to read. `onDrained` signals when to resume sending. */
   congested(peer: PeerId): boolean {
     const bufferedBytes = this.#openLinks.get(peer)?.channel.bufferedBytes ?? 0;
     return bufferedBytes > this.#options.limits.maxBufferedBytes;
@@ -233,14 +242,14 @@ export class Links {
     return this.#core.isUp(peer);
   }
 
-  /** Whether a friend carries the link to that peer. */
+  /** Whether the link to the peer is relayed. */
   isCarried(peer: PeerId): boolean {
     return this.#openLinks.get(peer)?.isCarried === true;
   }
 
   /**
-   * The newest version of the protocol that a peer with a link speaks. Do not send it what came later. Without a link,
-   * the first version.
+   * The newest link protocol version that a linked peer speaks, or 1 without a link. Do not send a peer messages of a
+   * newer version.
    */
   versionOf(peer: PeerId): number {
     return this.#openLinks.get(peer)?.channel.version ?? FIRST_VERSION;
@@ -251,7 +260,7 @@ export class Links {
     return this.#core.peers();
   }
 
-  /** Every link in figures. Also pings each peer, for the next round trip. */
+  /** Statistics of every link. Also pings each peer, so that the next call has a fresh round-trip time. */
   list(): readonly Link[] {
     return listLinks(this.#openLinks, this.#connections);
   }
@@ -261,7 +270,7 @@ export class Links {
     return this.#connections.traffic;
   }
 
-  /** Whether we dialled the connection that carries this link. If both sides dialled, that can change after `onUp`. */
+  /** Whether this node dialled the link's current connection. If both sides dialled, that can change after `onUp`. */
   isDialled(peer: PeerId): boolean {
     const link = this.#openLinks.get(peer);
     return link !== undefined && this.#connections.get(link.connection)?.dialled === true;
@@ -273,7 +282,7 @@ export class Links {
   }
 
   /**
-   * Says goodbye to all peers, allows 2 s to deliver what was sent, and leaves no timer or socket behind. Safe to call
+   * Sends goaway to all peers, allows 2 s to deliver what was sent, and leaves no timer or socket behind. Safe to call
    * twice.
    */
   close(): Promise<void> {
@@ -294,12 +303,12 @@ export class Links {
     this.#eventQueue.deliver();
   }
 
-  /** Dials all addresses of a peer, or those that an address stands for, until one answers. Never throws. */
+  /** Dials the addresses of a peer id, or those that an address resolves to, until one answers. Never throws. */
   async search(target: string): Promise<SearchResult> {
     const isAddress = !isPeerId(target);
     const dial = (address: string): Promise<PeerId> =>
       this.#dial(address, isAddress ? parseAddress(address).peer : target, !isAddress);
-    // With many friends away, there would be no room left for a dial that somebody waits for.
+    // Limits parallel attempts: with many pals offline, they would leave no slot for a dial that a user waits for.
     const mayHurry = (): boolean => this.#dials.size < this.#options.limits.maxLinks / 4;
     try {
       const addresses = isAddress
@@ -326,7 +335,7 @@ export class Links {
     if (this.#closing !== undefined) throw closed();
   }
 
-  // Inputs. The core is never re-entered, and the app is never called back from within its own call.
+  // Inputs. The core is never re-entered, and the owner is never called back from within its own call.
 
   #call(input: LinkInput): void {
     this.#step(input);
@@ -377,13 +386,13 @@ export class Links {
     if (peer === undefined || link === undefined) return;
     const arrival = link.order.received(id, message);
     if (arrival === 'next') return this.#deliver(peer, link, message);
-    // A limit for browsers, where some connections cannot be held.
+    // The bound on early bytes is for browsers, where some connections cannot be paused.
     if (arrival === 'again' || link.order.earlyBytes > this.#options.limits.maxStalledBytes)
       return this.#call({ type: 'DisconnectRequested', peer, reason: LOST });
     channel?.hold(true);
   }
 
-  /** With a message, those that came before their turn. */
+  /** Delivers a message, then the buffered messages that follow it in sequence. */
   #deliver(peer: PeerId, link: OpenLink, message: Uint8Array): void {
     const hadEarly = link.order.earlyBytes > 0;
     for (
@@ -397,8 +406,8 @@ export class Links {
   }
 
   /**
-   * After a change in the order of a peer's messages: if some were lost with a connection, the link begins anew, so
-   * that both sides know.
+   * Applies a change to a peer's reorder buffer. If messages were lost with a connection, ends the link, so that both
+   * sides learn of the loss.
    */
   #reorder({ channel }: OpenConnection, change: (order: MessageOrder) => void): void {
     const peer = channel?.peer;

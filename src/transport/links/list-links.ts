@@ -1,4 +1,4 @@
-/** The links in figures, for people. */
+/** Per-link statistics, for metrics and status output. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Link } from '../../base/metrics.ts';
 import { parseAddress } from '../address/address.ts';
@@ -6,7 +6,7 @@ import { pathSuffixIn } from '../address/relay-address.ts';
 import type { OpenLink } from './link-effects.ts';
 import type { OpenConnections } from './open-connections.ts';
 
-/** Also pings each peer, so that the next call knows the round trip of now. */
+/** Lists all links. Also pings each peer, so that the next call has a fresh round-trip time. */
 export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections: OpenConnections): readonly Link[] {
   const hosts = new Map<string, PeerId>();
   for (const [peer, { connection }] of openLinks) {
@@ -30,7 +30,7 @@ export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections:
   });
 }
 
-/** Where the friend listens who has a door at this address. */
+/** The relay's own address within a relay address. */
 function relayOf(address: string): string {
   const { url } = parseAddress(address);
   return url.slice(0, url.length - pathSuffixIn(url).length);

@@ -1,6 +1,6 @@
 /**
- * Opens connections, holds their channels, and reports the ones that fail. Shell. The link core decides which
- * connections live.
+ * Dials and accepts connections, holds their secure channels, and reports failures. The link core decides which
+ * connections stay open. I/O adapter.
  */
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -19,7 +19,7 @@ import type { LinkEventQueue } from './event-queue.ts';
 import { ReadScheduler } from './read-scheduler.ts';
 import { TransportsByScheme } from './transports-by-scheme.ts';
 
-/** A caller of `connect`. */
+/** The pending promise of a `Links.connect` call. */
 interface DialRequest {
   resolve(peer: PeerId): void;
   reject(error: HearsayError): void;
@@ -28,24 +28,24 @@ interface DialRequest {
 /** A connection, from its dial or its acceptance until its socket is closed. */
 export interface OpenConnection {
   readonly id: ConnectionId;
-  /** We begin the handshake. */
+  /** Whether this node initiates the handshake. */
   readonly dialled: boolean;
-  /** The address that we dialled; `undefined` if the peer dialled us, or we met in another way. */
+  /** The address that this node dialled. `undefined` for inbound and hole-punched connections. */
   readonly address: string | undefined;
   /** The peer that must answer our dial, if we know it. */
   readonly expected: PeerId | undefined;
   /** Whether to ask {@link LinksOptions.vet} before dialling. */
   readonly vet: boolean;
   readonly abort: AbortController;
-  /** Already open, so there is nothing to dial. */
+  /** A hole-punched socket, which is already open and needs no dial. */
   readonly socket: Connection | undefined;
   request: DialRequest | undefined;
   channel: SecureChannel | undefined;
-  /** A friend carries it. */
+  /** Whether the connection is relayed. */
   isCarried: boolean;
-  /** The friend at whose door it came in. */
+  /** The relay through which an inbound connection came. */
   via: PeerId | undefined;
-  /** It became a link, or we have reported why it did not. */
+  /** Whether the connection became a link, or its failure has been reported. */
   reported: boolean;
 }
 
@@ -55,9 +55,9 @@ export interface Traffic {
   readonly receivedBytes: number;
 }
 
-/** Events of the connections. Called from socket events. */
+/** Callbacks of {@link OpenConnections}, called from socket events. */
 export interface OpenConnectionsPort {
-  /** Hears everything but its end, which is {@link onGone}. */
+  /** The listener for all events of a connection's channel except its close, which goes to {@link onGone}. */
   listenerFor(connection: OpenConnection): Omit<ChannelListener, 'onClose'>;
   /** The socket is closed, or there never was one. The connection is already forgotten, but not reported. */
   onGone(connection: OpenConnection, reason: string, error: HearsayError | undefined): void;
@@ -75,7 +75,7 @@ export class OpenConnections {
   readonly #transports: TransportsByScheme;
   readonly #connections = new Map<ConnectionId, OpenConnection>();
   readonly #readScheduler = new ReadScheduler();
-  /** Over connections that have ended. */
+  /** Traffic of the connections that have closed. */
   #past: Traffic = { sentBytes: 0, receivedBytes: 0 };
 
   constructor(options: LinksOptions, eventQueue: LinkEventQueue, port: OpenConnectionsPort) {
@@ -95,17 +95,17 @@ export class OpenConnections {
     return this.#connections.get(id);
   }
 
-  /** The connections to that peer. */
+  /** The authenticated connections to a peer. */
   of(peer: PeerId): readonly OpenConnection[] {
     return [...this.#connections.values()].filter(({ channel }) => channel?.peer === peer);
   }
 
-  /** Over all connections, also those that have ended. */
+  /** Traffic of all connections, open and closed. */
   get traffic(): Traffic {
     return [...this.#connections.values()].reduce((sum, { channel }) => plus(sum, channel), this.#past);
   }
 
-  /** @param onVisitor takes those who dial a door there */
+  /** Listens on an address. @param onVisitor handles dials of relay and LAN paths under that address */
   listen(
     address: string,
     onConnection: (socket: Connection) => void,
@@ -151,7 +151,7 @@ export class OpenConnections {
 
   shakeHands(connection: OpenConnection, socket: Connection): void {
     const { now, needOf } = this.#options;
-    // Until we know the peer, it may be a friend. It cannot send much before.
+    // An unauthenticated peer is scheduled as a pal, because it may be one. It cannot send much before the handshake.
     const isFriend = (): boolean =>
       connection.channel?.peer === undefined || needOf === undefined || needOf(connection.channel.peer) === 'needed';
     const { dialled, address, expected } = connection;
@@ -227,7 +227,7 @@ function notDialled(address: string): HearsayError {
 
 function dialError(fault: ChannelFault, address: string): HearsayError {
   const error = handshakeError(fault, address);
-  // A friend who carries may let us in before it knows that nobody will answer.
+  // A relay may accept a dial before it knows that the callee will not answer.
   const isNobody = isRelayAddress(parseAddress(address).url) && ['closed', 'lost'].includes(fault.reason);
   return isNobody ? unreachable(address, error) : error;
 }

@@ -1,4 +1,4 @@
-/** Options and events of the links. */
+/** Options and event callbacks of `Links`. */
 import type { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
@@ -6,7 +6,7 @@ import type { Identity } from '../identity.ts';
 import type { LinkNeed } from '../link-core/events.ts';
 import type { Transport, Visitor } from '../transport.ts';
 
-/** Called one at a time from socket events and timers, never from within a call to `Links`. */
+/** Link events, delivered one at a time from socket events and timers, never from within a call to `Links`. */
 export interface LinkEvents {
   /**
    * There is a link to the peer. For each peer, `onUp` and `onDown` alternate. `dialled`: the address, if we dialled.
@@ -15,35 +15,37 @@ export interface LinkEvents {
     peer: PeerId,
     info: { readonly dialled: string | undefined; readonly host: string; readonly isCarried: boolean },
   ): void;
-  /** The link goes on over another connection, which a friend carries or not. */
+  /** The link migrated from a relayed connection to a direct one, or back. `isCarried`: it is now relayed. */
   onMoved(peer: PeerId, isCarried: boolean): void;
   /** The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. */
   onDown(peer: PeerId, reason: string, isBroken: boolean): void;
   /**
-   * The receiver may keep the bytes. They may be a view of a frame of up to 64 KiB, so copy a small part that you keep
-   * for long.
+   * Delivers one message. The receiver may retain the bytes. They may be a view of a frame of up to 64 KiB, so copy a
+   * small part that you retain for long.
    */
   onMessage(peer: PeerId, message: Uint8Array): void;
-  /** A piece of what the peer gave to `sendParcel`. `leftBytes` follow. The receiver may keep the bytes. */
+  /**
+   * Delivers a piece of a bulk transfer (`sendParcel`), of which `leftBytes` remain. The receiver may retain the bytes.
+   */
   onParcel(peer: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** We refused an inbound connection. */
   onRefused(reason: string, host: string): void;
   /** A dial failed. `peer`: the one that we expected there, if any. */
   onDialFailed(peer: PeerId | undefined, address: string, error: HearsayError): void;
-  /** This computer was asleep until now, or is in another network. */
+  /** This machine woke from sleep or changed networks. */
   onWoken(): void;
   /** The buffer of a link that was `congested` fell below half of `maxBufferedBytes`. */
   onDrained(peer: PeerId): void;
 }
 
-/** See {@link LinksOptions.vet}. */
+/** The verdict of {@link LinksOptions.vet} on an address. */
 export type Vetted = { readonly ok: false } | { readonly ok: true; readonly admits?: (ip: string) => boolean };
 
 export interface LinksOptions {
   readonly identity: Identity;
-  /** Nodes of other networks are refused. */
+  /** The network's id. Nodes of other networks are refused. */
   readonly networkId: string;
-  /** 32 bytes, derived from the network's password. */
+  /** The Noise pre-shared key: 32 bytes, derived from the network's password. */
   readonly networkKey?: Uint8Array;
   readonly transports: readonly Transport[];
   readonly limits: NodeLimits;
@@ -57,11 +59,11 @@ export interface LinksOptions {
    */
   readonly vet?: (peer: PeerId | undefined, url: string) => Vetted;
   /**
-   * How much the link to a peer is needed. Those that are not give way to others when `maxLinks` are open. By default
-   * all are needed.
+   * How much the link to a peer is needed. When `maxLinks` are open, links that are not needed can be evicted. By
+   * default all are needed.
    */
   readonly needOf?: (peer: PeerId) => LinkNeed;
-  /** Takes those who dial a door at our listening addresses. */
+  /** Handles dials of relay paths under this node's listening addresses. */
   readonly onVisitor?: (visitor: Visitor) => void;
   readonly events: LinkEvents;
 }

@@ -1,22 +1,23 @@
 /**
- * Shares the time of the event loop between connections. Shell. Once the messages of a turn have taken 10 ms, strangers
- * wait for the next turn. A friend waits only once its own messages have taken 10 ms. We do not read from a connection
- * that waits, so TCP slows the sender. A connection without others gets all the time there is.
+ * Fair scheduling of reads between connections. Once the messages of an event-loop turn have taken 10 ms, strangers
+ * wait for the next turn. A needed peer, such as a pal, waits only once its own messages have taken 10 ms. A waiting
+ * connection is paused, so TCP slows its sender. A connection without competitors gets all the time there is.
+ * I/O adapter.
  */
 import { nextTurn } from '#platform';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
-/** Our choice: short enough that nobody notices, and a hundred times as long as most messages take. */
+/** The time budget of one turn (our choice: too short to notice, and a hundred times what most messages take). */
 const TURN_MS = 10;
-/** Less time than this is carried into the next turn, so that a quiet node schedules nothing for each message. */
+/** Used time below this carries over into the next turn, so that a quiet node schedules nothing for each message. */
 const CARRY_OVER_MS = 1;
 
 interface Reader {
   readonly connection: Connection;
   readonly isFriend: () => boolean;
-  /** Messages that came while it had to wait, oldest first. Few, because the connection is paused. */
+  /** Deferred deliveries, oldest first. They are few, because the connection is paused. */
   readonly waiting: (() => void)[];
-  /** Time that it took in `turn`. */
+  /** Time that the connection's messages took in turn number `turn`. */
   usedMs: number;
   turn: number;
 }
@@ -24,13 +25,13 @@ interface Reader {
 export class ReadScheduler {
   readonly #waiting = new Set<Reader>();
   #turn = 0;
-  /** Time that all took in this turn. */
+  /** Time that the messages of all connections took in the current turn. */
   #usedMs = 0;
   #isScheduled = false;
 
   /**
-   * The same listener, which is called when it is the connection's turn. In a browser that is at once, because its
-   * sockets cannot wait.
+   * Wraps a listener so that it is called within the connection's time budget. A connection that cannot pause, as in a
+   * browser, gets the listener unchanged.
    */
   share(connection: Connection, listener: ConnectionListener, isFriend: () => boolean): ConnectionListener {
     if (connection.pause === undefined) return listener;
@@ -68,14 +69,14 @@ export class ReadScheduler {
     nextTurn(() => this.#next());
   }
 
-  /** Those who waited come first, one message each at a time. */
+  /** Starts a new turn, and serves the waiting connections round-robin, one message at a time. */
   #next(): void {
     this.#isScheduled = false;
     this.#turn += 1;
     this.#usedMs = 0;
     for (const reader of this.#waiting) {
       if (!this.#mayRun(reader)) continue;
-      // If it has more, it comes again at the end.
+      // A reader with more messages is added again, at the end of the set.
       this.#waiting.delete(reader);
       const call = reader.waiting.shift();
       if (call !== undefined) this.#run(reader, call);

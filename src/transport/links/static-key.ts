@@ -1,4 +1,4 @@
-/** Our static key and its certificate for handshakes, renewed every day. Shell: it draws keys. */
+/** This node's Noise static key and its certificate, rotated every day. I/O adapter. */
 import { primitives } from '../../base/crypto/index.ts';
 import { issueCertificate } from '../channel/certificate.ts';
 import type { Party } from '../channel/handshake.ts';
@@ -14,8 +14,8 @@ const RENEW_AFTER_MS = 24 * 60 * 60 * 1000;
 const KEY_BYTES = 32;
 
 /**
- * A secret for the keys of our transports. It follows from our identity, so that addresses with a fingerprint stay the
- * same after a restart.
+ * A secret from which transports derive their keys. It derives from the identity, so that addresses with a certificate
+ * fingerprint survive a restart.
  */
 export function transportSecret(identity: Identity): Uint8Array {
   return primitives().sha256(identity.sign(new TextEncoder().encode('hearsay/1 transport')));
@@ -34,7 +34,10 @@ export class StaticKey {
     this.#issuedMs = nowMs;
   }
 
-  /** For a new handshake. Those under way keep their old keys. Also renews after the clock was set back. */
+  /**
+   * The keys for a new handshake, rotated first if they are a day old or the clock was set back as far. Handshakes in
+   * progress keep their keys.
+   */
   party(nowMs: number): Party {
     if (Math.abs(nowMs - this.#issuedMs) >= RENEW_AFTER_MS) {
       this.#party = this.#issue(nowMs);

@@ -28,7 +28,9 @@ export class TransportsByScheme {
     return this.#serving(scheme, address).listen(url, onConnection, onVisitor, secret);
   }
 
-  /** @throws HearsayError also if the transport throws something else */
+  /**
+   * Dials with the transport for the address. @throws HearsayError always of this class, whatever the transport throws
+   */
   async dial(
     address: string,
     expected: PeerId | undefined,
@@ -47,7 +49,7 @@ export class TransportsByScheme {
   #serving(scheme: string, address: string): Transport {
     const transport = this.#transports.get(scheme);
     if (transport !== undefined) return transport;
-    // A scheme with a plus is for a friend's door (network/relay/relay-client.ts). No user writes it.
+    // Schemes with a plus are internal to the relay client (network/relay/relay-client.ts), so the error omits them.
     const schemes = [...this.#transports.keys()].filter((each) => !each.includes('+'));
     const rule = `to begin with one of ${schemes.map((each) => `${each}://`).join(', ')}`;
     throw new HearsayError('HEARSAY_BAD_ADDRESS', { field: 'address', rule, value: address });

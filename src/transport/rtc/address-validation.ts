@@ -1,7 +1,7 @@
 /**
- * Who wants to talk at an `rtc://` port. A packet's sender can be forged, so each caller first has to answer a question
- * that we send there. Until it has, it costs us 12 random bytes and a place among {@link MAX_CHALLENGES}, and no native code
- * sees a byte of it.
+ * Source address validation at an `rtc://` port. The source of a UDP packet can be spoofed, so each caller must first
+ * answer a STUN request sent to its address. Until then it costs 12 random bytes and one of {@link MAX_CHALLENGES}
+ * slots, and no native code sees its packets.
  */
 import { randomBytes } from 'node:crypto';
 import { ofLargestOwner } from '../../base/util/largest-owner.ts';
@@ -10,11 +10,11 @@ import { hostPrefix } from '../address/address.ts';
 import { ICE_TEXT } from './description.ts';
 import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stun.ts';
 
-/** Our choice: at 10,000 forged packets a second, a real caller still has 100 ms to answer. */
+/** Pending challenges (our choice: at 10,000 spoofed packets a second, a real caller still has 100 ms to answer). */
 export const MAX_CHALLENGES = 1_024;
 /**
- * Callers that have answered, and whose connection is not open yet: in all, and of one address range. As many as there
- * are half-open links.
+ * Validated callers whose connection is not open yet: in all, and from one address range. The same bounds as for
+ * half-open links.
  */
 const MAX_OPENING = 64;
 const MAX_OPENING_PER_RANGE = 8;
@@ -22,18 +22,18 @@ const MAX_OPENING_PER_RANGE = 8;
 export interface UdpSender {
   readonly host: string;
   readonly port: number;
-  /** The address of ours that it wrote to, if we know that. */
+  /** The local address to which the sender wrote, if known. */
   readonly asked?: string | undefined;
 }
 
-/** What a caller said about itself in its first packet. */
+/** The ICE credentials that a caller stated in its first packet. */
 export interface Caller extends UdpSender {
-  /** The name by which it calls us: its own password in hex, then the path of a door, if it is for one. */
+  /** The ICE username fragment that the caller uses for this node: its own password in hex, then any relay path. */
   readonly called: string;
   readonly name: string;
   readonly password: string;
   readonly door: string;
-  /** Its latest packet, which is still to be answered. */
+  /** The caller's latest packet, which is still unanswered. */
   readonly packet: Buffer;
 }
 
@@ -41,23 +41,23 @@ interface Challenged extends Caller {
   readonly challenge: Buffer;
 }
 
-/** `<our name>:<the caller's name>` */
+/** The STUN username of a caller: `<this node's username fragment>:<the caller's>`. */
 const CALL =
   /^(?<called>(?<password>(?:[0-9a-f]{2}){22,64})(?<door>\/wait|\/to\/[0-9a-f]{32})?):(?<name>[A-Za-z0-9+/]{4,256})$/;
 
 export class AddressValidator {
   readonly #password: string;
   readonly #send: (packet: Buffer, to: UdpSender) => void;
-  /** By address, the oldest first. */
+  /** Callers with a pending challenge, by source address, oldest first. */
   readonly #challenged = new Map<string, Challenged>();
 
-  /** @param password ours, which is in our address */
+  /** @param password this node's ICE password, which is part of its address */
   constructor(password: string, send: (packet: Buffer, to: UdpSender) => void) {
     this.#password = password;
     this.#send = send;
   }
 
-  /** Takes a packet from somebody we do not talk with. @returns the caller, once it has answered */
+  /** Handles a packet from a source without a connection. @returns the caller, once it has answered its challenge */
   received(packet: Buffer, from: UdpSender): Caller | undefined {
     const key = keyOf(from);
     const known = this.#challenged.get(key);
@@ -76,7 +76,7 @@ export class AddressValidator {
       { transaction: asked.challenge, username: `${asked.name}:${asked.called}` },
       asked.password,
     );
-    // Nobody can use us to send a victim more than he sends us.
+    // No amplification: a spoofed source never gets more bytes than the attacker sent.
     if (challenge.length <= packet.length) this.#send(challenge, from);
     return undefined;
   }
@@ -87,8 +87,8 @@ export function keyOf({ host, port }: UdpSender): string {
 }
 
 /**
- * Whether there is a place for one more caller from this host. If all are taken, the oldest of the address range with
- * the most gives way.
+ * Whether another caller from this host may open a connection. If all slots are taken, evicts the oldest caller of the
+ * address range with the most.
  */
 export function makeRoom(opening: readonly { readonly caller: Caller; cancel(): void }[], host: string): boolean {
   const rangeOf = ({ caller }: { readonly caller: Caller }): string => hostPrefix(caller.host);

@@ -1,4 +1,4 @@
-/** Addresses of the form `rtc://<IP address>:<port>/<fingerprint>`, perhaps with a door behind it. Pure. */
+/** Parses WebRTC addresses, `rtc://<IP address>:<port>/<fingerprint>`, which may end in a relay path. Sans-I/O. */
 import { HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../address/address.ts';
 import { pathSuffixIn } from '../address/relay-address.ts';
@@ -10,13 +10,17 @@ export interface RtcAddress {
   readonly port: number;
   /** SHA-256 of the certificate, in base64url; "" if there is none. */
   readonly fingerprint: string;
-  /** `/wait`, `/to/<call>` or "". */
+  /** The relay path: `/wait`, `/to/<reservation id>` or "". */
   readonly door: string;
 }
 
 const FORM = /^rtc:\/\/[^/]+(?:\/(?<fingerprint>[\w-]{43}))?(?<door>\/.*)?$/;
 
-/** @param use to dial an address, it needs a fingerprint @throws HearsayError `HEARSAY_BAD_ADDRESS` */
+/**
+ * Parses an `rtc://` address.
+ * @param use an address to dial must have a fingerprint
+ * @throws HearsayError `HEARSAY_BAD_ADDRESS`
+ */
 export function rtcAddress(text: string, use: 'dial' | 'listen'): RtcAddress {
   const { url, host, port } = parseAddress(text);
   const { fingerprint = '', door = '' } = FORM.exec(url)?.groups ?? {};

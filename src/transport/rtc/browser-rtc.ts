@@ -1,4 +1,4 @@
-/** WebRTC for browsers, which dial and cannot listen. See rtc-transport.ts. */
+/** The WebRTC transport for browsers, which can dial and hole-punch, but cannot listen. See rtc-transport.ts. */
 import { HearsayError } from '../../base/errors.ts';
 import type { Transport } from '../transport.ts';
 import { cannotListen } from '../ws/browser-ws.ts';
@@ -20,7 +20,7 @@ export function rtc(): Transport {
   };
 }
 
-/** Nobody can ask a page. */
+/** Does nothing: a page cannot serve STUN. */
 export function answerStun(_host: string, _port: number): Promise<undefined> {
   return Promise.resolve(undefined);
 }

@@ -1,13 +1,13 @@
 /**
- * The certificate of an `rtc://` address. It follows from a secret, so that its fingerprint, which is part of the
- * address, stays the same after a restart. For Node. It proves nothing about the peer: that is up to the handshake
- * inside.
+ * The self-signed DTLS certificate of an `rtc://` address, for Node. It derives from a secret, so that its fingerprint,
+ * which is part of the address, survives a restart. It does not authenticate the peer: the Noise handshake inside the
+ * connection does.
  */
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { p256 } from '@noble/curves/nist.js';
 
 export interface Certificate {
-  /** PEM. */
+  /** The certificate in PEM, as is `key`. */
   readonly certificate: string;
   readonly key: string;
   /** SHA-256 of the certificate. */
@@ -23,10 +23,10 @@ const NAME = der(
   SEQUENCE,
   der(0x31, der(SEQUENCE, Buffer.from('0603550403', 'hex'), der(0x0c, Buffer.from('hearsay')))),
 );
-/** For ever: nobody looks at it. */
+/** The certificate never expires, because nobody checks its validity period. */
 const VALIDITY = der(SEQUENCE, der(0x18, Buffer.from('20200101000000Z')), der(0x18, Buffer.from('99991231235959Z')));
 
-/** @param secret 32 bytes */
+/** Derives a P-256 key and its certificate deterministically. @param secret 32 bytes */
 export function certificateFrom(secret: Uint8Array): Certificate {
   const { secretKey } = p256.keygen(
     createHash('sha512').update('hearsay/1 rtc').update(secret).digest().subarray(0, 48),
@@ -40,7 +40,7 @@ export function certificateFrom(secret: Uint8Array): Certificate {
   });
   const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' });
   const facts = der(SEQUENCE, INTEGER_ONE, ECDSA_WITH_SHA256, NAME, VALIDITY, NAME, publicKey);
-  // Node signs with a random number, and the fingerprint would be another one each time.
+  // Noble signs deterministically. Node's ECDSA is randomised, which would change the fingerprint at each start.
   const signature = Buffer.from(p256.sign(facts, secretKey, { format: 'der' }));
   const certificate = der(SEQUENCE, facts, ECDSA_WITH_SHA256, der(0x03, Buffer.of(0), signature));
   return {

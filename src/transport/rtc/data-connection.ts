@@ -1,7 +1,7 @@
 /**
- * A connection over a WebRTC data channel, in Node and in browsers. Data channels cannot be paused, so the ends count:
- * each may have {@link WINDOW_BYTES} on the way that the other has not read. Binary messages are messages; a text is a
- * number of bytes read, or {@link BYE}.
+ * A connection over a WebRTC data channel, in Node and in browsers. Data channels cannot be paused, so this adds
+ * credit-based flow control: each end may have {@link WINDOW_BYTES} in flight that the other has not read. Binary
+ * messages are payload. A text message is a window update (a number of bytes read), or {@link BYE}.
  */
 import { nextTurn, unref } from '#platform';
 import { assert } from '../../base/errors.ts';
@@ -9,19 +9,19 @@ import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
 export const WINDOW_BYTES: number = 1024 * 1024;
-/** Counted for each message besides its bytes, or empty ones would be free. */
+/** Overhead charged to the window for each message, or empty messages would be free. */
 const HEAD_BYTES = 64;
-/** We say how much we have read each time it is this much. */
+/** A window update is sent each time this many bytes have been read. */
 const REPORT_BYTES: number = WINDOW_BYTES / 4;
-/** The sender sends nothing more. */
+/** The end-of-stream marker: the sender sends nothing more. */
 const BYE = 'bye';
 /** How long the other end may take to answer a {@link BYE}. */
 const CLOSE_TIMEOUT_MS = 10_000;
 
-/** The channel below. It calls {@link DataConnection.opened}, `received` and `lost`. */
+/** The underlying data channel. It calls {@link DataConnection.opened}, `received` and `lost`. */
 export interface DataChannelPort {
   send(message: Uint8Array | string): void;
-  /** Ends the channel, and all that was opened for it. Can be called twice. */
+  /** Closes the channel and its peer connection. Safe to call twice. */
   end(): void;
 }
 
@@ -31,10 +31,10 @@ export class DataConnection implements Connection {
   #listener: ConnectionListener | undefined;
   #outbox: (Uint8Array | typeof BYE)[] = [];
   #outboxBytes = 0;
-  /** How much more we may send. Nothing until the channel is open. */
+  /** The remaining send window. Zero until the channel is open. */
   #roomBytes = 0;
   #inbox: (Uint8Array | typeof BYE)[] = [];
-  /** Received, but not reported as read. */
+  /** Bytes received that no window update has covered yet. */
   #unreportedBytes = 0;
   #readBytes = 0;
   #paused = false;
@@ -92,7 +92,7 @@ export class DataConnection implements Connection {
     nextTurn(() => this.#read());
   }
 
-  // What the channel says.
+  // Events of the data channel.
 
   opened(): void {
     this.#roomBytes = WINDOW_BYTES;
@@ -115,7 +115,7 @@ export class DataConnection implements Connection {
     this.#stop(this.#closing ? 'closed' : 'lost');
   }
 
-  /** The other end has read so many bytes. */
+  /** Handles a window update: the other end has read `bytes` more bytes. */
   #onRead(bytes: number): void {
     if (!Number.isInteger(bytes) || bytes <= 0 || this.#roomBytes + bytes > WINDOW_BYTES)
       return this.#stop('bad-window');
@@ -141,7 +141,8 @@ export class DataConnection implements Connection {
   }
 
   /**
-   * Hands over what has arrived. If nobody ever listened before we closed, drops it, up to the other end's {@link BYE}.
+   * Delivers received messages. If the connection was closed without ever having a listener, discards them up to the
+   * other end's {@link BYE}.
    */
   #read(): void {
     while (this.#endReason === undefined && !this.#paused && (this.#listener !== undefined || this.#closing)) {
@@ -161,7 +162,7 @@ export class DataConnection implements Connection {
   }
 
   #onBye(): void {
-    // Whoever gets the second one ends the channel, so that the first is not lost with it.
+    // The end that receives the second BYE closes the channel, so that the first BYE is not lost with it.
     if (this.#saidBye) this.#channel.end();
     else this.#channel.send(BYE);
     unref(setTimeout(() => this.#channel.end(), CLOSE_TIMEOUT_MS));

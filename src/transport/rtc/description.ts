@@ -1,57 +1,56 @@
-/** What the two ends of a WebRTC connection tell each other. Pure. */
+/** The ICE and DTLS parameters that two WebRTC endpoints exchange. Sans-I/O. */
 
-/** Where one end may be found. */
+/** An ICE candidate: a UDP address at which an endpoint may be reachable. */
 export interface Candidate {
-  /** An IP address, or see {@link isMdnsName}. */
+  /** An IP address, or an mDNS name; see {@link isMdnsName}. */
   readonly host: string;
   readonly port: number;
 }
 
-/** One end of a connection, as the other one is told about it. */
+/** The parameters of one WebRTC endpoint, as signalled to the other. */
 export interface EndpointDescription {
-  /** 4 to 256 characters of {@link ICE_TEXT}. */
+  /** The ICE username fragment: 4 to 256 characters of {@link ICE_TEXT}. */
   readonly name: string;
-  /** 22 to 256 of them. */
+  /** The ICE password: 22 to 256 characters of {@link ICE_TEXT}. */
   readonly password: string;
-  /** SHA-256 of its certificate, in hex. */
+  /** SHA-256 of the endpoint's DTLS certificate, in hex. */
   readonly fingerprint: string;
   /**
-   * Its part in the exchange of descriptions. The one that answers begins the encryption (DTLS), because it is the
-   * later one to be ready.
+   * The endpoint's role in the offer/answer exchange. The answerer starts the DTLS handshake, because it is ready last.
    */
   readonly part: 'offer' | 'answer';
   readonly candidates: readonly Candidate[];
 }
 
-/** How two peers that have a link agree on another connection. */
+/** Options of one hole-punching attempt between two peers that already have a link. */
 export interface HolePunchOptions {
-  /** Friends who tell us how others see us (STUN), by name or IP address. */
+  /** STUN servers, by name or IP address. They are other hearsay nodes. */
   readonly stun: readonly Candidate[];
-  /** Where the other end seems to be, for limits per address range. */
+  /** The other endpoint's apparent host, for limits per address range. */
   readonly remoteHost: string;
-  /** What the other end offers. Without it, we make the offer. */
+  /** The other endpoint's offer. Without one, this node makes the offer. */
   readonly offer?: EndpointDescription;
-  /** Tells the other end about ours. Resolves with the answer to our offer. */
+  /** Signals this endpoint's description. Resolves with the answer, if the description is an offer. */
   tell(own: EndpointDescription): Promise<EndpointDescription | undefined>;
   readonly signal: AbortSignal;
 }
 
-/** Of each kind: our own addresses, and those that friends see. */
+/** The most host candidates in a description. Server-reflexive ones, from STUN, have a bound of their own. */
 export const MAX_HOST_CANDIDATES = 6;
 export const MAX_REFLEXIVE_CANDIDATES = 2;
 export const MAX_CANDIDATES: number = MAX_HOST_CANDIDATES + MAX_REFLEXIVE_CANDIDATES;
 
-/** What names and passwords are made of (RFC 8839, 5.4). */
+/** The grammar of ICE username fragments and passwords (RFC 8839, 5.4). */
 export const ICE_TEXT: RegExp = /^[A-Za-z0-9+/]{4,256}$/;
 
 const MDNS_NAME = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.local$/;
 
-/** Whether a browser hides its address behind this name. Only browsers in the same network can look it up. */
+/** Whether a host is an mDNS name behind which a browser hides its address. Only browsers on its LAN resolve it. */
 export function isMdnsName(host: string): boolean {
   return MDNS_NAME.test(host);
 }
 
-/** The same end for those who cannot look up such names. */
+/** Removes mDNS candidates from a description, for endpoints that cannot resolve them. */
 export function withoutMdnsCandidates(end: EndpointDescription): EndpointDescription {
   return { ...end, candidates: end.candidates.filter(({ host }) => !isMdnsName(host)) };
 }

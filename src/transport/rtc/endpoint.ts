@@ -1,4 +1,4 @@
-/** Opens connections with one end of a data channel, whichever library is behind it. */
+/** Dialling and hole punching on top of a WebRTC endpoint, for both the browser's and the native implementation. */
 import { Buffer, nextTurn, unref } from '#platform';
 import { unreachable } from '../transport.ts';
 import type { Connection } from '../transport.ts';
@@ -6,26 +6,23 @@ import type { RtcAddress } from './address.ts';
 import type { DataConnection } from './data-connection.ts';
 import type { EndpointDescription, HolePunchOptions } from './description.ts';
 
-/** We give up a dial after this much time, as over WebSockets. */
+/** The timeout of a dial, the same as over WebSockets. */
 const DIAL_TIMEOUT_MS = 5_000;
-/**
- * The same for a meeting. What the ends tell each other may have to queue behind 1 MiB on a carried link, which takes 8
- * s.
- */
+/** The timeout of a hole-punching attempt. Signalling may queue behind 1 MiB on a relayed link, which takes 8 s. */
 const HOLE_PUNCH_TIMEOUT_MS = 30_000;
 
-/** How long an end may look for its candidates. Friends who are there answer at once. */
+/** The timeout of ICE candidate gathering. A STUN server that is online answers at once. */
 const GATHER_TIMEOUT_MS = 1_000;
 
 export interface RtcEndpoint {
   readonly connection: DataConnection;
-  /** Offers a connection, or answers an offer. */
+  /** Creates an offer, or the answer to the given offer. */
   begin(offer?: EndpointDescription): Promise<void> | void;
-  /** Resolves when it has found out where others may reach it. */
+  /** Resolves when ICE candidate gathering is complete. */
   readonly gathered: Promise<void>;
-  /** How the other end is told about it. */
+  /** This endpoint's description, for signalling. */
   own(): EndpointDescription;
-  /** The other end's answer to our offer. */
+  /** Applies the other endpoint's answer to this endpoint's offer. */
   answered(answer: EndpointDescription): Promise<void> | void;
 }
 
@@ -33,13 +30,13 @@ export interface EndpointOptions {
   readonly remoteHost: string;
   readonly stun: HolePunchOptions['stun'];
   onOpen(): void;
-  /** It never opened, or it is gone. */
+  /** The data channel failed to open, or has closed. */
   onLost(): void;
 }
 
 type Open = (options: EndpointOptions) => RtcEndpoint;
 
-/** Connects to an end of which we know only the address. */
+/** Connects to a listening node without signalling, from its `rtc://` address alone. */
 export function dial(open: Open, to: RtcAddress, signal: AbortSignal): Promise<Connection> {
   return connect(open, { remoteHost: to.host, stun: [] }, to.url, signal, DIAL_TIMEOUT_MS, async (end) => {
     await end.begin();
@@ -48,9 +45,10 @@ export function dial(open: Open, to: RtcAddress, signal: AbortSignal): Promise<C
 }
 
 /**
- * The end that listens there. It has never heard of us. So we call it by a name that holds our own password and the
- * door we are at: its first packet then tells it everything. Its password is its fingerprint.
- * @param password ours
+ * Synthesises the answer of a listening node. There is no signalling, so the listener's username fragment is made to
+ * hold the dialler's ICE password and the relay path: the first STUN packet then tells the listener all it needs. The
+ * listener's ICE password is its fingerprint.
+ * @param password the dialler's ICE password
  */
 function listenerAt({ host, port, fingerprint, door }: RtcAddress, password: string): EndpointDescription {
   const digits = Buffer.from(fingerprint, 'base64').toString('hex'); // Reads base64url, too.
@@ -95,7 +93,7 @@ function connect(
     const cancel = (): void => end.connection.terminate();
     const timeout = unref(setTimeout(cancel, timeoutMs));
     signal.addEventListener('abort', cancel, { once: true });
-    // Browsers do not like to be closed from within their own calls.
+    // Deferred, because browsers handle it badly when a connection is closed from within their own calls.
     agree(end).catch(() => nextTurn(cancel));
   });
 }

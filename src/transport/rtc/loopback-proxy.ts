@@ -1,6 +1,6 @@
 /**
- * The way of a caller's packets. The native end of its connection listens on this computer only, and hears the caller
- * through a socket of this route. Shell.
+ * A UDP proxy for one caller of an `rtc://` port. The caller's native WebRTC endpoint binds to loopback only, and
+ * exchanges the caller's packets through this proxy's socket. I/O adapter.
  */
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
@@ -8,34 +8,37 @@ import type { Caller, UdpSender } from './address-validation.ts';
 import type { DataConnection } from './data-connection.ts';
 
 export const LOOPBACK = '127.0.0.1';
-/** How long a caller may take from its answer to an open channel. */
+/** How long a validated caller may take to open its data channel. */
 const OPEN_TIMEOUT_MS = 5_000;
-/** For the last packets of a connection that ends. */
+/** How long the proxy outlives its connection, to forward the last packets. */
 const LINGER_MS = 500;
-/** The first byte of the packets that begin the encryption. */
+/** The DTLS content type of handshake records, which is their first byte. */
 const DTLS_HANDSHAKE = 22;
-/** One caller in ten is not ready for the first of them, and the native end would repeat it after a second. */
+/**
+ * The delay before the first DTLS handshake packet is sent again. One caller in ten is not ready for it, and the native
+ * endpoint would retransmit only after a second.
+ */
 const DTLS_RESEND_MS = 50;
 
 export interface LoopbackProxyPort {
   toCaller(packet: Buffer): void;
-  /** The native end can be opened. */
+  /** The proxy's socket is bound, so the native endpoint can be opened. */
   ready(): void;
   over(): void;
 }
 
 export class LoopbackProxy {
   readonly caller: Caller;
-  /** Once there is a native end. */
+  /** The connection, once the native endpoint exists. */
   connection: DataConnection | undefined;
   isOpen = false;
   isOver = false;
   readonly #port: LoopbackProxyPort;
   readonly #socket: Socket;
   readonly #timeout: NodeJS.Timeout;
-  /** Where the native end listens, once it has sent something. */
+  /** The port of the native endpoint, learned from its first packet. */
   #nativePort: number | undefined;
-  /** The caller's latest packet, until then. */
+  /** The caller's latest packet, held until the native endpoint's port is known. */
   #packet: Buffer;
   #hasResent = false;
 
@@ -49,7 +52,7 @@ export class LoopbackProxy {
     this.#timeout = setTimeout(() => this.cancel(), OPEN_TIMEOUT_MS);
   }
 
-  /** Where the native end hears the caller. */
+  /** The loopback port that the native endpoint takes for the caller's. */
   get innerPort(): number {
     return this.#socket.address().port;
   }
@@ -64,13 +67,13 @@ export class LoopbackProxy {
     clearTimeout(this.#timeout);
   }
 
-  /** Gives the caller up. */
+  /** Aborts the caller's connection, or just the proxy if there is none yet. */
   cancel(): void {
     if (this.connection === undefined) this.end();
     else this.connection.lost();
   }
 
-  /** The native end is gone, or will never be. */
+  /** Closes the proxy, because the native endpoint has closed or will never open. */
   end(): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -96,12 +99,12 @@ export class LoopbackProxy {
   }
 }
 
-/** Sends a packet back. One that cannot be sent is lost, as many are. */
+/** Sends a UDP packet and ignores errors, which amount to packet loss. */
 export function reply(socket: Socket, packet: Buffer, { host, port }: UdpSender): void {
   try {
     socket.send(packet, port, host, ignore);
   } catch {
-    // A forged sender may have port 0, which Node refuses.
+    // A spoofed source may have port 0, which Node refuses.
   }
 }
 

@@ -1,4 +1,4 @@
-/** One end of a data channel with `node-datachannel`, which has no other part in hearsay. */
+/** A WebRTC endpoint on the optional package `node-datachannel`, which hearsay uses only through this file. */
 import type nodeDatachannel from 'node-datachannel';
 import type { PeerConnection, RtcConfig } from 'node-datachannel';
 import { HearsayError } from '../../base/errors.ts';
@@ -24,7 +24,7 @@ export const loadNative: () => Promise<Library> = lazily(async () => {
 
 const CONFIG = { disableAutoNegotiation: true, maxMessageSize: 65_536 };
 
-/** @param own the name and password of this end, random by default */
+/** Opens a native endpoint. @param own its ICE username fragment and password, random by default */
 export function openNative(
   { PeerConnection }: Library,
   { remoteHost, stun, onOpen, onLost }: EndpointOptions,
@@ -42,7 +42,7 @@ export function openNative(
         if (typeof message === 'string') channel.sendMessage(message);
         else channel.sendMessageBinary(message);
       } catch {
-        // It has just closed, and says so soon.
+        // The channel has just closed, and its close event follows.
       }
     },
     end: () => {

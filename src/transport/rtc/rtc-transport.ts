@@ -9,8 +9,8 @@ import type { Transport } from '../transport.ts';
 const loadRtc = /* @__PURE__ */ lazily(() => import('#rtc'));
 
 /**
- * Part of the default transports. You need it only if you give `transports` yourself. In Node it needs the package
- * `node-datachannel`.
+ * The WebRTC transport. It is one of the defaults, so you need this function only if you set `transports` yourself. In
+ * Node it needs the package `node-datachannel`.
  */
 export function rtcTransport(): Transport {
   let transport: Transport | undefined;
@@ -27,8 +27,8 @@ export function rtcTransport(): Transport {
 }
 
 /**
- * Tells others at this UDP port how we see them, so that friends behind routers find each other.
- * @returns ends that, if the port was free
+ * Runs a STUN server at this UDP port, so that peers behind NATs learn their public addresses for hole punching.
+ * @returns a function that stops the server, or `undefined` if the port cannot be opened
  */
 export async function answerStun(host: string, port: number): Promise<(() => void) | undefined> {
   return (await loadRtc()).answerStun(host, port);

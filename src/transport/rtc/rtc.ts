@@ -1,4 +1,7 @@
-/** WebRTC for Node, on the package `node-datachannel`. See rtc-transport.ts. */
+/**
+ * The WebRTC transport for Node, on the package `node-datachannel` (docs/protocol/links.md#webrtc). rtc-transport.ts
+ * loads it on demand.
+ */
 import { randomBytes } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -14,7 +17,7 @@ import { UdpPort } from './udp-port.ts';
 import type { InboundHandlers } from './udp-port.ts';
 import { UdpSockets } from './udp-sockets.ts';
 
-// Few nodes listen here, and the curve is large.
+// Loaded on demand: few nodes listen for WebRTC, and the code of P-256 is large.
 const loadCertificates = lazily(() => import('./certificate.ts'));
 
 export function rtc(): Transport {
@@ -37,7 +40,7 @@ export function rtc(): Transport {
   };
 }
 
-/** Tells others how we see them, at this address. @returns ends that; `undefined` if another program has the port */
+/** Runs a STUN server at this address. @returns a function that stops it, or `undefined` if the port is taken */
 export async function answerStun(host: string, port: number): Promise<(() => void) | undefined> {
   const sockets = await UdpSockets.open(host, port).catch(() => undefined);
   if (sockets === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Session descriptions (SDP), with which WebRTC libraries are told about the other end. We write them ourselves, from
- * values that we have checked: no text of a peer reaches a native parser. Pure.
+ * Writes and reads session descriptions (SDP). A peer's description is always generated here from validated values, so
+ * no text from a peer reaches a native parser. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import { parseIp } from '../address/ip.ts';
@@ -36,7 +36,7 @@ export function writeSdp({ name, password, fingerprint, part, candidates }: Endp
   ].join('\r\n');
 }
 
-/** Reads what our own library says about us. */
+/** Extracts this endpoint's description from the SDP of the local WebRTC library. */
 export function readOwnSdp(sdp: string, part: EndpointDescription['part']): EndpointDescription {
   const value = (name: string): string => new RegExp(`^a=${name}(\\S+)`, 'm').exec(sdp)?.[1] ?? '';
   const candidates = (kind: string, max: number): readonly Candidate[] =>

@@ -1,16 +1,16 @@
-/** Finds a friend who tells us how others see us. For Node. */
+/** Picks a responsive STUN server before hole punching. For Node. */
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Candidate } from './description.ts';
 import { ignore, reply } from './loopback-proxy.ts';
 import { readSuccess, TRANSACTION_BYTES, writeBindingRequest } from './stun.ts';
 
-/** Our choice: longer than a round trip around the world. */
+/** How long to wait for a STUN response (our choice: longer than a round trip around the world). */
 const TIMEOUT_MS = 500;
 
 /**
- * The first of these to answer, or all if none does. The library asks only one, which it picks by chance, and a router
- * may not forward the questions to it.
+ * The first of the servers to answer a binding request, or all if none does. The native library asks only one server,
+ * picked at random, and a router may not forward the request to that one.
  */
 export async function firstStunServer(servers: readonly Candidate[]): Promise<readonly Candidate[]> {
   if (servers.length < 2) return servers;

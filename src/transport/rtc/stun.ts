@@ -1,6 +1,6 @@
 /**
- * The part of STUN (RFC 8489) with which the ends of a WebRTC connection find out whether packets get through (ICE, RFC
- * 8445). For Node. Whoever sends a request proves that it knows the receiver's password.
+ * The subset of STUN (RFC 8489) for ICE connectivity checks (RFC 8445) and for a minimal STUN server. For Node. A
+ * connectivity check proves that its sender knows the receiver's ICE password.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -22,16 +22,16 @@ const FINGERPRINT = 0x8028;
 const FINGERPRINT_MASK = 0x5354554e;
 const CONTROLLED = 0x8029;
 
-/** Our choice: a friend asks once or twice for each connection that it tries. */
+/** The STUN server's rate limit (our choice: a peer asks once or twice for each connection attempt). */
 const MAX_ANSWERS_PER_SECOND = 100;
 
 export interface BindingRequest {
   readonly transaction: Buffer;
-  /** The receiver's name and the sender's, with a colon between them. */
+  /** The receiver's and the sender's ICE username fragments, joined by a colon. */
   readonly username: string;
 }
 
-/** @returns the request, if whoever sent it knows the password. Never throws. */
+/** Parses an ICE connectivity check. Never throws. @returns `undefined` unless it is authenticated by `password` */
 export function readRequest(packet: Buffer, password: string): BindingRequest | undefined {
   const attributes = attributesOf(packet, REQUEST);
   const username = attributes?.get(USERNAME)?.toString('latin1');
@@ -45,12 +45,12 @@ export function readSuccess(packet: Buffer): Buffer | undefined {
   return attributesOf(packet, SUCCESS) === undefined ? undefined : transactionOf(packet);
 }
 
-/** Asks somebody who runs {@link StunResponder} how it sees us. */
+/** Writes a plain binding request, which asks a {@link StunResponder} for this node's public address. */
 export function writeBindingRequest(transaction: Buffer): Buffer {
   return withLength(head(REQUEST, transaction), HEAD_BYTES);
 }
 
-/** @param password the receiver's */
+/** Writes an ICE connectivity check. @param password the receiver's ICE password */
 export function writeRequest({ transaction, username }: BindingRequest, password: string): Buffer {
   const attributes = [
     attribute(USERNAME, Buffer.from(username, 'latin1')),
@@ -64,16 +64,17 @@ export function writeRequest({ transaction, username }: BindingRequest, password
 }
 
 /**
- * Tells those who ask without a name how we see them, so that they can tell their friends where they are behind their
- * routers.
+ * A rate-limited STUN server. It answers binding requests that have no username with the sender's public address, which
+ * peers behind NATs need for hole punching.
  */
 export class StunResponder {
   #second = 0;
   #count = 0;
 
   /**
-   * @returns `undefined` if the packet asks nothing like that, or too many do: a sender may be forged, and gets more
-   *   bytes than were sent in its name
+   * The response to a packet.
+   * @returns `undefined` if the packet is no plain binding request, or above the rate limit: the source may be spoofed,
+   *   and a response is larger than its request
    */
   to(packet: Buffer, { host, port }: { readonly host: string; readonly port: number }): Buffer | undefined {
     const attributes = attributesOf(packet, REQUEST);
@@ -96,7 +97,7 @@ export class StunResponder {
   }
 }
 
-/** Masked, so that no router on the way takes it for an address to translate (RFC 8489, 14.2). */
+/** Encodes XOR-MAPPED-ADDRESS, which is masked so that no NAT on the path rewrites it (RFC 8489, 14.2). */
 function mappedAddress(ip: Ip, port: number, packet: Buffer): Buffer {
   const groups = ip[5] === 0xffff ? ip.slice(6) : ip; // IPv4 comes in its mapped form.
   const value = Buffer.alloc(4 + groups.length * 2);
@@ -106,7 +107,7 @@ function mappedAddress(ip: Ip, port: number, packet: Buffer): Buffer {
   return value;
 }
 
-/** @returns the values by type, of each the first; `undefined` if this is no STUN message of that type */
+/** The first value of each attribute type, or `undefined` if the packet is no STUN message of the given type. */
 function attributesOf(packet: Buffer, type: number): ReadonlyMap<number, Buffer> | undefined {
   if (
     packet.length < HEAD_BYTES ||
@@ -136,7 +137,7 @@ function isGenuine(packet: Buffer, integrity: Buffer | undefined, password: stri
   return timingSafeEqual(integrityOf(before, password), integrity);
 }
 
-/** Over everything before it, with a length that includes it (RFC 8489, 14.5). */
+/** MESSAGE-INTEGRITY: an HMAC of all preceding bytes, whose length field includes the attribute (RFC 8489, 14.5). */
 function integrityOf(before: Buffer, password: string): Buffer {
   return createHmac('sha1', password)
     .update(withLength(before, before.length + 4 + INTEGRITY_BYTES))

@@ -1,6 +1,6 @@
 /**
- * The UDP port of an `rtc://` address. All connections share it, as routers forward one port. Each has a native end of
- * its own, which listens on this computer only, and we pass the packets between it and its caller. Shell.
+ * Multiplexes all connections of an `rtc://` address over one UDP port, since routers forward single ports. Each caller
+ * gets a native WebRTC endpoint on loopback, and a proxy that forwards its packets. I/O adapter.
  */
 import type { Connection, Visitor } from '../transport.ts';
 import { AddressValidator, keyOf, makeRoom } from './address-validation.ts';
@@ -12,7 +12,7 @@ import { ignore, LOOPBACK, LoopbackProxy } from './loopback-proxy.ts';
 import { StunResponder } from './stun.ts';
 import type { UdpSockets } from './udp-sockets.ts';
 
-/** Takes those who call. */
+/** Handlers of inbound connections, and of dials of relay paths. */
 export interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
@@ -24,13 +24,13 @@ export class UdpPort {
   readonly #sockets: UdpSockets;
   readonly #validator: AddressValidator;
   readonly #stun = new StunResponder();
-  /** By the caller's address. */
+  /** The proxy of each caller, by source address. */
   readonly #proxies = new Map<string, LoopbackProxy>();
-  /** Undefined while nobody listens here. Connections stay. */
+  /** The current listener's handlers. Undefined after the listener has closed, while its connections stay open. */
   reception: InboundHandlers | undefined;
   readonly #onEmpty: () => void;
 
-  /** @param onEmpty called when nobody listens here any more, and the last connection is gone */
+  /** @param onEmpty called when the listener has closed and the last connection is gone */
   constructor(library: Library, certificate: Certificate, sockets: UdpSockets, onEmpty: () => void) {
     this.#library = library;
     this.certificate = certificate;
@@ -44,7 +44,7 @@ export class UdpPort {
     return this.#sockets.port;
   }
 
-  /** Frees the port, unless somebody listens or talks here. */
+  /** Frees the port, unless it has a listener or a connection. */
   closeIfEmpty(): void {
     if (this.reception !== undefined || this.#proxies.size > 0) return;
     this.#sockets.close();
@@ -59,7 +59,7 @@ export class UdpPort {
     const caller = this.reception === undefined ? undefined : this.#validator.received(packet, from);
     if (caller === undefined) return;
     const proxies = [...this.#proxies.values()];
-    // A caller with several addresses says the same from each. One is enough.
+    // A multihomed caller sends the same check from each of its addresses, and gets one proxy.
     if (
       proxies.some((other) => other.caller.called === caller.called) ||
       !makeRoom(
@@ -89,7 +89,7 @@ export class UdpPort {
     if (this.reception === undefined) return proxy.end();
     const { onConnection, onVisitor } = this.reception;
     if (door === '' || onVisitor === undefined) return void this.#connect(proxy, onConnection);
-    // A refused caller hears nothing, and gives up.
+    // A refused caller gets no response, and times out.
     onVisitor({
       path: door,
       remoteHost: host,
@@ -98,7 +98,7 @@ export class UdpPort {
     });
   }
 
-  /** Opens a native end for the caller. @returns `undefined` if the system has no room for one */
+  /** Opens a native endpoint for a caller. @returns `undefined` if the system lacks the resources */
   #connect(proxy: LoopbackProxy, onOpen: (connection: Connection) => void): Connection | undefined {
     const { certificate, key } = this.certificate;
     const { host, called, name, password } = proxy.caller;
@@ -112,7 +112,7 @@ export class UdpPort {
       proxy.opened();
       if (proxy.connection !== undefined) onOpen(proxy.connection);
     };
-    // The handshake inside tells who it is, so its certificate does not matter.
+    // The Noise handshake authenticates the caller, so its DTLS fingerprint is a placeholder.
     const offer = {
       name,
       password,
@@ -138,7 +138,7 @@ export class UdpPort {
   }
 }
 
-/** Part of the address, so nobody without the address gets an answer. */
+/** A listener's ICE password: its fingerprint. Only callers that know the whole address pass the connectivity check. */
 export function passwordOf({ fingerprint }: Pick<Certificate, 'fingerprint'>): string {
   return fingerprint.toString('hex');
 }

@@ -1,7 +1,7 @@
 /**
- * One UDP port, at one address or at all addresses of this computer. An answer has to come from the address that was
- * asked (RFC 8489, 6.3.1.2), or routers and browsers drop it. Node cannot choose that, so each address has a socket of
- * its own. Shell.
+ * One UDP port, at one address or at all addresses of this computer. A STUN response must come from the address that
+ * received the request (RFC 8489, 6.3.1.2), or routers and browsers drop it. Node cannot choose a packet's source
+ * address, so each address has a socket of its own. I/O adapter.
  */
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
@@ -11,15 +11,18 @@ import { onWake } from '../../base/platform/wake-detector.ts';
 import type { UdpSender } from './address-validation.ts';
 import { ignore, reply } from './loopback-proxy.ts';
 
-/** Our choice. The likeliest addresses come first, and most of the others belong to containers. */
+/**
+ * The most local addresses that get a socket of their own (our choice: the likeliest addresses come first, and most of
+ * the others belong to containers).
+ */
 const MAX_OWN = 16;
 
 export class UdpSockets {
-  /** Set this in the same turn. */
+  /** The packet handler. Set it in the event-loop turn in which `open` resolves, or packets are lost. */
   onPacket: (packet: Buffer, from: UdpSender) => void = ignore;
-  /** Takes what no other socket takes. */
+  /** The socket bound to the requested host. It receives all packets that no per-address socket takes. */
   readonly #main: Socket;
-  /** By address. */
+  /** The per-address sockets, by local address. */
   readonly #own = new Map<string, Socket>();
   readonly #stopWaking: () => void;
 
@@ -35,7 +38,7 @@ export class UdpSockets {
   static async open(host: string, port: number): Promise<UdpSockets> {
     const first = await bind(host, port);
     if (host !== '0.0.0.0' && host !== '::') return new UdpSockets(first, () => []);
-    // Now we know that no other program has the port. Sockets that share it would not notice.
+    // The exclusive bind proved that no other program has the port. A bind with `reuseAddr` would not have noticed.
     const { port: free } = first.address();
     await new Promise<void>((resolve) => first.close(resolve));
     const hosts = (): readonly string[] => localHosts().filter((own) => host === '::' || isIPv4(own));
@@ -46,7 +49,7 @@ export class UdpSockets {
     return this.#main.address().port;
   }
 
-  /** Sends from the address that the receiver asked. */
+  /** Sends a packet from the local address to which the receiver wrote. */
   send(packet: Buffer, to: UdpSender): void {
     const own = this.#own.get(to.asked ?? '');
     if (own !== undefined) return reply(own, packet, to);

@@ -6,12 +6,12 @@ import type { Connection, ConnectionListener, Transport } from '../transport.ts'
 import { MAX_WS_FRAME_BYTES, SUBPROTOCOL, wsAddress } from './options.ts';
 import type { WsTransportOptions } from './options.ts';
 
-/** RFC 6455, 7.4.1. */
+/** WebSocket close codes (RFC 6455, 7.4.1). */
 const NORMAL_CLOSURE = 1000;
 const ABNORMAL_CLOSURE = 1006;
 /**
- * Bytes that may come before somebody listens, since a browser cannot pause a WebSocket. A peer's side of the handshake
- * is far smaller.
+ * The most bytes buffered before the connection has a listener, since a browser cannot pause a WebSocket. A peer's side
+ * of the handshake is far smaller.
  */
 const MAX_EARLY_BYTES: number = 1024 * 1024;
 
@@ -44,7 +44,7 @@ function dial(url: string, signal: AbortSignal): Promise<Connection> {
       reject(unreachable(url, signal.reason));
       webSocket.close();
     };
-    // Browsers do not say why, or a page could explore the network that it is in.
+    // Browsers hide why a dial failed, so that a page cannot scan its network.
     webSocket.onclose = () => {
       signal.removeEventListener('abort', abort);
       reject(unreachable(url));
@@ -120,7 +120,7 @@ class BrowserConnection implements Connection {
     if (this.#earlyBytes > MAX_EARLY_BYTES) this.#end('too-early');
   }
 
-  /** A browser cannot cut a socket, and closing one waits for the other end. We do not. */
+  /** Reports the close without waiting for the other end. A browser can only close a WebSocket gracefully. */
   #end(reason: string): void {
     if (this.#endReason !== undefined) return;
     this.#endReason = reason;

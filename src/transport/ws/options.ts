@@ -7,8 +7,8 @@ import type { Address } from '../address/address.ts';
 export const SUBPROTOCOL = 'hearsay.v1';
 
 /**
- * Some proxies cut a connection at a longer WebSocket frame: at 32 KiB those of large clouds. Node cuts messages into
- * such frames. Browsers and Bun send each in one, so there they are short.
+ * The longest WebSocket frame to send. Some proxies cut a connection at long frames, those of large clouds at 32 KiB.
+ * Node fragments longer messages. Browsers and Bun cannot fragment, so their messages stay this short.
  */
 export const MAX_WS_FRAME_BYTES: number = 16 * 1024;
 
@@ -17,7 +17,7 @@ type Pem = string | Uint8Array | (string | Uint8Array)[];
 
 /** Options of `wsTransport`. A browser needs none of them: it only dials, and has its own certificate authorities. */
 export interface WsTransportOptions {
-  /** For `wss`. Listening needs `cert` and `key`. When dialling, `ca` replaces the usual certificate authorities. */
+  /** TLS settings for `wss`. Listening needs `cert` and `key`. For dials, `ca` replaces the usual authorities. */
   readonly tls?: { readonly cert?: Pem; readonly key?: Pem; readonly ca?: Pem };
   /**
    * The most sockets that one listening address holds at once.
@@ -31,18 +31,19 @@ export interface WsTransportOptions {
    */
   page?(request: WebRequest, response: WebResponse): void;
   /**
-   * Other web pages that may dial the node: `https://notes.example`, or `*` for all. Those of the browser's own computer
-   * always may, such as `http://localhost:5173`. Without this, whoever gets you to open a page could talk to your node.
+   * Other web pages that may dial the node: `https://notes.example`, or `*` for all. Pages from the browser's own
+   * computer always may, such as `http://localhost:5173`. Pages from other origins are refused, or any page that you
+   * open could talk to your node.
    */
   readonly origins?: readonly string[];
   /**
    * IP addresses of proxies in front of this node, such as `127.0.0.1`. They have to name the caller in
-   * `X-Forwarded-For`. Without this, all who come through a proxy share the limits of one address.
+   * `X-Forwarded-For`. Without this, all callers that come through a proxy share the limits of one address.
    */
   readonly proxies?: readonly string[];
   /**
-   * Called for each socket that we turn away before it becomes a connection. `host` is "" if the socket no longer knows
-   * it.
+   * Called for each socket that the transport refuses before it becomes a connection. `host` is "" if the socket no
+   * longer knows it.
    */
   readonly onRefused?: (reason: WsRefusal, host: string) => void;
 }
@@ -58,7 +59,7 @@ export interface WebResponse {
 }
 
 /**
- * Why we turned a socket away. `bad-http` includes requests that took too long. `foreign-page`: a web page that
+ * Why the transport refused a socket. `bad-http` includes requests that took too long. `foreign-page`: a web page that
  * {@link WsTransportOptions.origins} does not list.
  */
 export type WsRefusal =

@@ -1,4 +1,4 @@
-/** Keeps sockets that never become WebSockets from taking all places of a server. */
+/** Keeps sockets that never upgrade to WebSocket from exhausting a server's connection limit. */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -12,11 +12,11 @@ interface Waiting {
 }
 
 /**
- * Bounds the sockets that are no WebSockets yet. Past `max`, the oldest of the address range with the most ends.
- * @param ended gets the host of each one that ends
+ * Bounds the sockets that have not upgraded yet. Past `max`, destroys the oldest of the address range with the most.
+ * @param ended called with the host of each destroyed socket
  */
 export function limitPendingUpgrades(server: Server, max: number, ended: (host: string) => void): void {
-  /** The oldest first. */
+  /** Sockets that have not upgraded yet, by remote address and port, oldest first. */
   const waiting = new Map<string, Waiting>();
   server.on('connection', (socket) => {
     const name = nameOf(socket);
@@ -33,7 +33,9 @@ export function limitPendingUpgrades(server: Server, max: number, ended: (host: 
   server.on('upgrade', (_request, socket) => waiting.delete(nameOf(socket)));
 }
 
-/** With TLS, the socket of an upgrade is another object than that of the connection. */
+/**
+ * Identifies a socket by its remote end. With TLS, `upgrade` and `connection` give different objects for one socket.
+ */
 function nameOf(socket: Duplex): string {
   const { remoteAddress, remotePort } = socket as Socket;
   return `${remoteAddress} ${remotePort}`;

@@ -11,13 +11,17 @@ const LONG = 126;
 const MASK_BYTES = 4;
 const BUFFER_BYTES: number = 64 * 1024;
 
-/** Sockets may still need the bytes before `used`. The system mostly takes a frame at once, so its place is reused. */
+/**
+ * The shared frame buffer. Sockets may still need the bytes before `used`. The operating system mostly takes a frame at
+ * once, and then its space is reused.
+ */
 let buffer = Buffer.alloc(0);
 let used = 0;
 
 /**
- * @param socket has nothing queued: each frame that waits for a slow reader keeps a whole buffer in memory
- * @param message at most half of that buffer. It is copied
+ * Writes a message as one binary frame.
+ * @param socket must have nothing queued: each frame that waits for a slow reader keeps a whole buffer in memory
+ * @param message at most half of `BUFFER_BYTES`. It is copied
  */
 export function writeFrame(socket: Duplex, message: Uint8Array, isClient: boolean, onSent?: () => void): void {
   const { length } = message;

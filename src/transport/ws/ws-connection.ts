@@ -1,6 +1,6 @@
 /**
- * A connection over an open WebSocket. Reads nothing before `listen`, and ends at the first thing that is not a binary
- * message.
+ * A connection over an open WebSocket of the `ws` package. It reads nothing before `listen`, and terminates on anything
+ * but a binary message.
  */
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
@@ -11,15 +11,15 @@ import type { Connection, ConnectionListener } from '../transport.ts';
 import { MAX_WS_FRAME_BYTES } from './options.ts';
 import { writeFrame } from './write-frame.ts';
 
-/** RFC 6455, 7.4.1. */
+/** The close code of a graceful close (RFC 6455, 7.4.1). */
 const NORMAL_CLOSURE = 1000;
 /** The connection ended without a close frame (RFC 6455, 7.4.1). */
 const ABNORMAL_CLOSURE = 1006;
 
-/** Older versions of Bun make each frame a message. */
+/** Whether to send each message as one frame. Some versions of Bun treat each fragment as a message. */
 const SENDS_WHOLE = 'bun' in process.versions;
 
-/** All connections share it, since each message is sent before the next is built. */
+/** The buffer for outgoing messages. All connections share it, since each message is sent before the next is built. */
 const scratch = new Uint8Array(MAX_WS_FRAME_BYTES);
 
 export class WsConnection implements Connection {
@@ -36,7 +36,7 @@ export class WsConnection implements Connection {
   #closed = false;
   #onSent: (() => void) | undefined;
 
-  /** @param socket below the WebSocket. `null` for links that Bun dialled */
+  /** @param socket the socket under the WebSocket. `null` for connections that Bun dialled */
   constructor(webSocket: WebSocket, socket: Duplex | null, remoteHost: string, isClient: boolean) {
     this.#isClient = isClient;
     this.remoteHost = remoteHost;
@@ -76,18 +76,20 @@ export class WsConnection implements Connection {
   /** Sends through `ws`, which keeps the bytes until the system has taken them. */
   #queue(message: Uint8Array): void {
     if (message.length > MAX_WS_FRAME_BYTES) this.#hold();
-    // Up to four frames, and every node takes 16.
+    // A message makes at most four fragments, and every node accepts 16.
     let at = 0;
     for (; !SENDS_WHOLE && message.length - at > MAX_WS_FRAME_BYTES; at += MAX_WS_FRAME_BYTES)
       this.#webSocket.send(message.subarray(at, at + MAX_WS_FRAME_BYTES), { fin: false });
     this.#webSocket.send(message.subarray(at), (error) => {
-      // The system has taken all of it.
+      // The operating system has taken the whole message, so its buffer returns to the pool.
       if (!error) giveBack(message.buffer);
       this.#onSent?.();
     });
   }
 
-  /** Until the turn ends. Then all frames leave in one call, because each call wakes the other end. */
+  /**
+   * Corks the socket until the next tick, so that all frames leave in one system call: each call wakes the receiver.
+   */
   #hold(): void {
     if (this.#isHeld || this.#socket === null) return;
     this.#isHeld = true;

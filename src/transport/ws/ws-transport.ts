@@ -1,6 +1,6 @@
 /**
- * The WebSocket transport of this platform, for users. TypeScript projects with old settings do not find the types of a
- * name that starts with `#`.
+ * The public `wsTransport`, which validates its options and calls this platform's implementation. A plain re-export
+ * would not do: TypeScript projects with legacy module resolution do not find the types behind `#ws`.
  */
 import { wsTransport as ofPlatform } from '#ws';
 import { expectFunction, expectObject } from '../../base/argument-checks.ts';

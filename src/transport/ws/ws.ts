@@ -1,7 +1,7 @@
 /**
- * The WebSocket transport, for Node, on the `ws` package. Each message is one binary WebSocket message. Nobody is
- * authenticated yet at this layer, on either end. So it limits sizes, fragments, headers, sockets and waits, does not
- * compress (100 MiB of zeros deflate to 102 kB), and follows no redirects.
+ * The WebSocket transport (RFC 6455) for Node, on the `ws` package. Each message is one binary WebSocket message.
+ * Nobody is authenticated yet at this layer, on either end. So it limits sizes, fragments, headers, sockets and waits,
+ * does not compress (100 MiB of zeros deflate to 102 kB), and follows no redirects.
  */
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
@@ -27,16 +27,16 @@ import { WsConnection } from './ws-connection.ts';
 
 const DEFAULT_MAX_SOCKETS = 1024;
 /**
- * The share of them that may be no WebSockets yet (our choice: the default leaves room for three times
- * `limits.maxLinks`).
+ * The share of `maxSockets` that may be sockets which have not upgraded yet (our choice: the default leaves room for
+ * three times `limits.maxLinks`).
  */
 const PENDING_UPGRADE_SHARE = 1 / 4;
 
-/** For both ends of a connection. */
+/** Options of `ws` for both clients and servers. */
 const SOCKET_OPTIONS = {
   maxPayload: MAX_MESSAGE_BYTES,
   perMessageDeflate: false,
-  /** WebSocket frames in one message. Ours have one. */
+  /** The most WebSocket frames in one message. A hearsay node sends at most four. */
   maxFragments: 16,
   /**
    * Pieces in which a frame may arrive. The largest takes 123 of TCP's smallest segments (536 bytes), and we allow
@@ -58,14 +58,14 @@ const HTTP_OPTIONS = {
   maxHeaderSize: 16 * 1024,
 };
 
-/** The longest head of an answer to our dial. */
+/** The largest HTTP response header that a dial accepts. */
 const MAX_ANSWER_BYTES = 4_096;
 /** IP addresses of one name that we dial (our choice: a dial lasts 5 s, and each has a head start of 250 ms). */
 const MAX_IPS = 8;
-/** We give up a dial after this much silence, in ms. The signal limits the dial as a whole. */
+/** A dial fails after this much silence. The abort signal limits the dial as a whole. */
 const DIAL_SILENCE_MS = 5_000;
 
-/** With the first address, because it is a fifth of all code to load. */
+/** `ws` loads with the first address, because it is a fifth of all code to load. */
 const loadWs = lazily(() => import('ws'));
 
 /** See `wsTransport` in ws-transport.ts. */
@@ -83,11 +83,11 @@ export function wsTransport(options: WsTransportOptions = {}): Transport {
   };
 }
 
-/** Takes those who dial us. */
+/** Handlers of inbound connections, and of dials of relay paths. */
 interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
-  /** Where a page may come from, if we serve one. */
+  /** Announced hosts, from which the page that this node serves may be loaded. */
   readonly hosts: ReadonlySet<string>;
 }
 
@@ -199,13 +199,12 @@ function acceptUpgrades(
   });
 }
 
-/** Where only programs on the browser's own computer serve pages, such as `npm run dev`. They could dial us anyway. */
+/** Origins on the browser's own computer, such as `npm run dev`. Local programs could dial this node anyway. */
 const OWN_COMPUTER = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 /**
- * Whether a web page asks that may not. Browsers always name the page's origin, and nodes never do.
- * Anybody can point a domain name at this machine. So our own page is only trusted at an IP address, and at names that
- * our user announced.
+ * Whether a request comes from a web page that may not dial this node. Browsers always send the page's origin, and
+ * nodes never do. Against DNS rebinding, the node's own page is trusted only at an IP address and at announced names.
  */
 function isForeignPage(
   { headers: { origin, host = '' } }: IncomingMessage,
@@ -221,7 +220,7 @@ function isForeignPage(
   return !isOurs;
 }
 
-/** Who calls. Callers can write what they like into the header, so only the part of our own proxies counts. */
+/** The caller's IP address. Callers can forge `X-Forwarded-For`, so only entries from trusted proxies count. */
 function callerOf({ headers, socket }: IncomingMessage, { proxies = [] }: WsTransportOptions): string {
   const named = String(headers['x-forwarded-for'] ?? '').split(',');
   const way = [...named.map((host) => host.trim()), hostOf(socket)];
@@ -236,7 +235,7 @@ function visitor(
   upgrade: (done: (connection: Connection) => void) => void,
 ): Visitor {
   const ignore = (): void => undefined;
-  socket.on('error', ignore); // It may go while it waits.
+  socket.on('error', ignore); // The caller may disconnect before it is admitted.
   return {
     path,
     remoteHost,
@@ -262,8 +261,8 @@ function bind(server: Server, at: Address): Promise<void> {
 }
 
 /**
- * Dials the IP addresses of a name, several at a time. Node would give each but the last 250 ms, which no distant
- * computer can meet, and the last may be an IPv6 address where there is no IPv6.
+ * Dials the IP addresses of a host name with Happy Eyeballs. Node's own version gives up each address but the last
+ * after 250 ms, which no distant host can meet, and the last may be an IPv6 address on a network without IPv6.
  */
 async function dialName(
   ws: typeof Ws,
@@ -290,7 +289,7 @@ async function dialName(
   });
 }
 
-/** One of each kind in turn, because one kind may not work here at all. */
+/** Interleaves IPv4 and IPv6 addresses, because one family may not work here at all. */
 function alternating(found: readonly LookupAddress[]): readonly LookupAddress[] {
   const [first] = found;
   const [ones, others] = [true, false].map((isAlike) =>
@@ -334,8 +333,8 @@ function dial(
     webSocket.once('unexpected-response', (_request, response) => {
       const { statusCode = 0 } = response;
       const answered = new Error(`Answered with HTTP status ${statusCode}`);
-      // A proxy whose node is away answers with 5xx, or with 404 if it only knows the way while the node runs. Anything
-      // else that refuses a WebSocket is not hearsay.
+      // A proxy whose node is offline answers with 5xx, or with 404 if it has a route only while the node runs. Any
+      // other refusal of a WebSocket is not from hearsay.
       if (statusCode >= 500 || statusCode === 404) fail(answered);
       else notHearsay(answered);
       webSocket.terminate();
@@ -348,8 +347,8 @@ function dial(
 
 /**
  * Leaves the mask of outgoing frames (RFC 6455, 5.3) at zero, which saves the work of masking. Random masks keep a web
- * page from choosing the bytes that a browser sends, to fool a proxy (10.3). Nobody can choose ours: they are sealed,
- * and the hello is random.
+ * page from choosing the bytes that a browser sends, to fool a proxy (10.3). Nobody can choose this node's bytes: they
+ * are encrypted, and the hello is random.
  */
 function noMask(mask: Buffer): void {
   mask.fill(0);
@@ -364,7 +363,7 @@ function isForeignAnswer(cause: unknown): boolean {
   return code === undefined ? /^(Invalid|Server sent) /.test(message) : /^(HPE_|EPROTO$|ERR_SSL_)/.test(code);
 }
 
-/** Answers the question for a name that we have looked up already. Node expects the answer later, as from a server. */
+/** A `lookup` function that returns an already resolved address. Node expects its callback to be asynchronous. */
 function answerOf(ip: LookupAddress): LookupFunction {
   return (_name, { all }, done) =>
     process.nextTick(() => (all === true ? done(null, [ip]) : done(null, ip.address, ip.family)));
@@ -377,8 +376,8 @@ function notAdmitted(hostname: string): NodeJS.ErrnoException {
   );
 }
 
-/** @param socket `null` for links that Bun dialled */
+/** The remote IP address of a socket, or "". @param socket `null` for connections that Bun dialled */
 function hostOf(socket: Duplex | null): string {
-  // A server for both kinds sees IPv4 addresses in their IPv6 form.
+  // A dual-stack server sees IPv4 addresses in their IPv4-mapped form.
   return ((socket as Socket | null)?.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/i, '');
 }
