@@ -1,30 +1,33 @@
-/** Opens direct connections between pals. Their offers and answers go over the link that they have. Shell. */
+/**
+ * NAT hole punching between pals, by WebRTC ICE. Offers and answers are signalled over the existing relayed link
+ * (docs/protocol/links.md#direct-links). I/O adapter.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import { withoutMdnsCandidates } from '../../transport/rtc/description.ts';
 import type { EndpointDescription, Candidate } from '../../transport/rtc/description.ts';
 import type { Connection, Transport } from '../../transport/transport.ts';
 import type { SignallingPort, SignallingMessage } from './signalling-agent.ts';
 
-/** Peers that may meet us at once. Each meeting takes 30 s at most. */
+/** Concurrent attempts beyond which offers are refused. Each attempt takes 30 s at most. */
 const MAX_ATTEMPTS = 8;
 
 export interface HolePuncherPort {
   readonly meet: NonNullable<Transport['meet']>;
-  /** Whether to show our addresses to this peer. */
+  /** Whether to accept an offer from this peer, which reveals this node's IP addresses to it. */
   admits(peer: PeerId): boolean;
-  /** Peers that tell us how others see us. */
+  /** The STUN servers from which to learn this node's public address. */
   stun(): readonly Candidate[];
-  /** Whether this peer takes the names that browsers give their addresses. Version 1 refuses an end with one. */
+  /** Whether the peer accepts mDNS candidates. Link protocol v1 refuses a description that has one. */
   acceptsMdnsNames(peer: PeerId): boolean;
   signal(word: SignallingMessage): void;
-  /** There is a connection. `begins`: whether we begin the handshake. */
+  /** An attempt opened a direct connection. `begins`: whether this node initiates the handshake. */
   opened(peer: PeerId, connection: Connection, begins: boolean): void;
 }
 
 interface Attempt {
   readonly number: number;
   readonly abort: AbortController;
-  /** Takes the answer to our offer. */
+  /** Receives the peer's answer to this node's offer. */
   answered(end: EndpointDescription): void;
 }
 
@@ -37,7 +40,7 @@ export class HolePuncher implements SignallingPort {
     this.#port = port;
   }
 
-  /** Tries to open a connection to a peer. Resolves when that is over, whether it succeeded or not. */
+  /** Makes one hole-punching attempt. Resolves when the attempt is over, whether it succeeded or not. */
   async offer(peer: PeerId): Promise<void> {
     this.#lastNumber += 1;
     const number = this.#lastNumber;
@@ -86,7 +89,7 @@ export class HolePuncher implements SignallingPort {
       });
       this.#port.opened(peer, connection, offer === undefined);
     } catch {
-      // The link stays where it is.
+      // A failed attempt changes nothing: the link stays relayed.
     } finally {
       this.#attempts.delete(peer);
     }

@@ -1,6 +1,6 @@
 /**
- * The agent `direct`, by which two pals tell each other where they can be reached. Every node runs it, and other nodes
- * can only poke it.
+ * The agent `direct`, the signalling channel for hole punching: pals exchange WebRTC offers and answers as pokes. Every
+ * node runs it, and other nodes can only poke it.
  */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';
@@ -10,9 +10,9 @@ import { parseIp } from '../../transport/address/ip.ts';
 import { isMdnsName, MAX_CANDIDATES } from '../../transport/rtc/description.ts';
 import type { EndpointDescription } from '../../transport/rtc/description.ts';
 
-/** The name under which every node runs it. */
+/** The agent's name, the same on every node. */
 export const SIGNALLING_AGENT = 'direct';
-/** The node hands it each {@link SignallingMessage} on this wire. */
+/** The wire on which the node hands the agent each outgoing {@link SignallingMessage}. */
 export const SIGNAL_WIRE = '/word';
 
 const MARKS = { offer: 'direct-offer', answer: 'direct-answer' } as const;
@@ -33,7 +33,7 @@ const signalSchema = z.object({
   candidates: z.array(candidate).check(z.maxLength(MAX_CANDIDATES)),
 });
 
-/** What we tell that peer about our end of a connection. Its answer has the number of the offer. */
+/** An offer or an answer, to or from `peer`. An answer has the `number` of its offer. */
 export interface SignallingMessage {
   readonly peer: PeerId;
   readonly number: number;
@@ -41,9 +41,9 @@ export interface SignallingMessage {
 }
 
 export interface SignallingPort {
-  /** A peer tells us about its end. @returns why not, if we refuse it */
+  /** A peer sent an offer or an answer. @returns the reason, if this node refuses it */
   received(message: SignallingMessage): string | undefined;
-  /** That peer refused our word. */
+  /** The peer refused this node's offer or answer. */
   refused(peer: PeerId): void;
 }
 

@@ -1,13 +1,19 @@
-/** How nodes learn where others see them: they ask those whom they dialled, and answer those who dial them. Shell. */
+/**
+ * STUN without third parties: a node uses the peers that it dialled as STUN servers, and serves STUN at its own
+ * listening ports. I/O adapter.
+ */
 import { parseAddress } from '../../transport/address/address.ts';
 import { parseIp } from '../../transport/address/ip.ts';
 import type { Candidate } from '../../transport/rtc/description.ts';
 import { answerStun } from '../../transport/rtc/rtc-transport.ts';
 
-/** Those that we ask. The second is for when the first is silent. */
+/** STUN servers for one attempt. The second is a fallback. */
 const MAX_STUN_SERVERS = 2;
 
-/** @param dialled where we have links, the latest last. They may come from peers, so only plain names pass. */
+/**
+ * Picks STUN servers from the most recently dialled addresses.
+ * @param dialled addresses of current links, the latest last. They may come from peers, so only plain hosts pass
+ */
 export function stunServers(dialled: readonly string[]): readonly Candidate[] {
   const servers = dialled.map(parseAddress).flatMap(({ scheme, host, port }) => {
     const isPlain = parseIp(host) !== undefined || /^[a-z0-9.-]{1,253}$/i.test(host);
@@ -16,9 +22,9 @@ export function stunServers(dialled: readonly string[]): readonly Candidate[] {
   return servers.slice(-MAX_STUN_SERVERS);
 }
 
-/** Answers at the UDP port of the same number as each address on which we listen. @returns ends that */
+/** Serves STUN at the UDP port of the same number as each `ws://` listening address. @returns a function that stops */
 export function serveStunAt(listening: readonly string[]): () => void {
-  // Without it, pals find fewer direct ways. That is no reason to fail.
+  // Errors are ignored: without STUN, hole punching merely succeeds less often.
   const answering = listening
     .map(parseAddress)
     .map(({ scheme, host, port }) =>

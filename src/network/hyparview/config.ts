@@ -1,13 +1,13 @@
 /**
- * The settings of one topic's overlay. Pure.
- * "Paper" is HyParView (Leitão, Pereira, Rodrigues, DSN 2007), section 5.1.
+ * The parameters of one topic's HyParView overlay. "Paper" is HyParView (Leitão, Pereira, Rodrigues, DSN 2007), section
+ * 5.1. Sans-I/O.
  */
 
-/** Every peer of a topic should run the same values. */
+/** HyParView's parameters. Every peer of a topic should use the same values. */
 export interface OverlayConfig {
-  /** Neighbours; leaves come on top. At least 2. @defaultValue 5 peers (paper: fanout 4 + 1) */
+  /** Size of the active view, not counting leaves. At least 2. @defaultValue 5 peers (paper: fanout 4 + 1) */
   readonly activeViewSize: number;
-  /** Members known as replacements. @defaultValue 30 peers (paper) */
+  /** Size of the passive view, which holds replacements for neighbours. @defaultValue 30 peers (paper) */
   readonly passiveViewSize: number;
   /** ARWL: how far a ForwardJoin or a Shuffle walks, whatever it claims. @defaultValue 6 hops (paper) */
   readonly activeWalkHops: number;
@@ -23,8 +23,8 @@ export interface OverlayConfig {
   /** Time between two of our Shuffles, ± 10 %: the paper's cycle. @defaultValue 60,000 ms (iroh-gossip) */
   readonly shuffleIntervalMs: number;
   /**
-   * Old links that cannot be displaced. Fewer than `activeViewSize`.
-   * @defaultValue 4 links (measured: with one place left, floods of Joins no longer eclipse nodes)
+   * The most anchors: long-lived links that cannot be displaced. Fewer than `activeViewSize`.
+   * @defaultValue 4 links (measured: with one slot left, floods of Joins no longer eclipse nodes)
    */
   readonly maxAnchors: number;
   /**
@@ -33,19 +33,25 @@ export interface OverlayConfig {
    */
   readonly anchorAgeMs: number;
   /**
-   * How long a dismissed neighbour gets no place with us.
-   * @defaultValue 300,000 ms (our choice: half of the time for which newcomers get what they missed. So if we were
-   * wrong, nothing is lost)
+   * How long a dismissed neighbour is refused.
+   * @defaultValue 300,000 ms (our choice: half of the time for which newcomers get what they missed. So a wrong
+   *   dismissal loses nothing)
    */
   readonly dismissedMs: number;
-  /** Neighbours that are leaves. @defaultValue 10 peers (our choice: enough when two of three peers are leaves) */
+  /**
+   * The most neighbours that are leaves.
+   * @defaultValue 10 peers (our choice: enough when two of three peers are leaves)
+   */
   readonly maxLeaves: number;
   /**
    * How long a Join or a Neighbor may go unanswered, dial included.
    * @defaultValue 10,000 ms (our choice: twice the handshake timeout)
    */
   readonly requestTimeoutMs: number;
-  /** Our own Joins and Neighbors that await an answer. @defaultValue 16 (our choice: three full active views) */
+  /**
+   * The most Joins and Neighbors of this node that await an answer.
+   * @defaultValue 16 (our choice: three full active views)
+   */
   readonly maxRequests: number;
   /**
    * Joins a second that may displace a neighbour; further ones are redirected.
@@ -53,26 +59,33 @@ export interface OverlayConfig {
    */
   readonly joinsPerSecond: number;
   /**
-   * Refusals of our Join after which we no longer ask the contacts they name.
+   * Refused Joins after which this node stops following the contacts in the refusals.
    * @defaultValue 8 refusals (our choice: 5^8 peers)
    */
   readonly maxRedirects: number;
-  /** How long we remember where a Shuffle came from. @defaultValue 10,000 ms (our choice: 12 hops of 800 ms) */
+  /**
+   * How long the return route of a forwarded Shuffle is remembered.
+   * @defaultValue 10,000 ms (our choice: 12 hops of 800 ms)
+   */
   readonly walkMemoryMs: number;
   /**
-   * Shuffles remembered that way; the oldest goes first.
+   * The most return routes of Shuffles to remember; the oldest goes first.
    * @defaultValue 64 walks (our choice: nine times the 7 messages of a cycle)
    */
   readonly maxWalks: number;
-  /** Shuffles we pass on for one neighbour in half an interval. @defaultValue 8 walks (our choice: 0.6 are usual) */
+  /**
+   * The most Shuffles to forward for one neighbour in half a shuffle interval.
+   * @defaultValue 8 walks (our choice: 0.6 are usual)
+   */
   readonly maxWalksPerNeighbor: number;
   /**
-   * First wait before we ask known peers again; it doubles each time. Walks avoid links younger than this.
+   * The first back-off before known peers are asked again to fill the active view; it doubles each time. Walks avoid
+   * links younger than this.
    * @defaultValue 2,000 ms (our choice: longer than a ForwardJoin walks)
    */
   readonly repairFirstMs: number;
   /**
-   * The longest such wait, and how long a refused peer is offered to others.
+   * The cap of the back-off that starts at `repairFirstMs`, and how long a refused peer is offered to others.
    * @defaultValue 60,000 ms (our choice: a shuffle interval)
    */
   readonly repairMaxMs: number;
@@ -107,7 +120,7 @@ export const MAX_CONTACTS = 8;
 /** The settings that a user may choose. */
 export type OverlayChoice = Partial<Pick<OverlayConfig, 'activeViewSize' | 'shuffleIntervalMs'>>;
 
-/** Fills in the defaults. As there, all places of the active view but one can be anchors. */
+/** Completes a user's choice with the defaults. All slots of the active view but one can be anchors. */
 export function overlayConfig({
   activeViewSize = DEFAULT_OVERLAY_CONFIG.activeViewSize,
   shuffleIntervalMs = DEFAULT_OVERLAY_CONFIG.shuffleIntervalMs,

@@ -1,13 +1,15 @@
 /**
- * HyParView (Leitão, Pereira, Rodrigues, DSN 2007): one node's membership in one topic. Pure.
- * The active view holds a few neighbours, linked both ways. The passive view holds more members, as replacements.
- * The messages are handled in `protocol/`. Where we go beyond the paper, the code links to test/rules.md#overlay.
+ * HyParView (Leitão, Pereira, Rodrigues, DSN 2007): one node's membership in one topic. The active view holds a few
+ * neighbours, linked both ways. The passive view holds more members, as replacements. The messages are handled in
+ * `protocol/`. Where we go beyond the paper, the code links to test/rules.md#overlay.
  *
- * The shell must:
+ * The caller must:
  * - call `step` with one input at a time, and perform every effect, in order;
  * - answer each `SetTimer` with a `TimerFired`;
  * - check the address records in a message before the core sees it (see {@link OverlayContact});
  * - report `LinkLost` when a neighbour's link closes or falls silent, and `ConnectFailed` when a `Connect` fails.
+ *
+ * Sans-I/O.
  */
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -23,7 +25,7 @@ import { StepContext } from './step-context.ts';
 import { PartialViews } from './views/partial-views.ts';
 
 const SHUFFLE_JITTER_PERCENT = 10;
-/** The pause between two Shuffles grows this many times while they bring nothing (our choice: to 8 minutes). */
+/** The shuffle interval is multiplied by this while membership does not change (our choice: to 8 minutes). */
 const IDLE_SHUFFLE_FACTOR = 8;
 
 export class HyParView {
@@ -52,12 +54,12 @@ export class HyParView {
     return this.#views.active.members.map(({ contact }) => contact.peer);
   }
 
-  /** Oldest first. */
+  /** The neighbours that are leaves, oldest first. */
   get leaves(): readonly PeerId[] {
     return this.#views.active.leaves.map(({ contact }) => contact.peer);
   }
 
-  /** In no order. */
+  /** The members that can replace a neighbour, in no particular order. */
   get passiveView(): readonly OverlayContact[] {
     return this.#views.passive.contacts;
   }
@@ -67,7 +69,8 @@ export class HyParView {
   }
 
   /**
-   * Advances the machine by one input. The shell must perform every returned effect, in order. `nowMs` never goes back.
+   * Advances the machine by one input. The caller must perform every returned effect, in order. `nowMs` never goes
+   * back.
    */
   step(input: OverlayInput, nowMs: number): readonly OverlayEffect[] {
     this.#step.begin(nowMs);
@@ -136,7 +139,7 @@ export class HyParView {
     this.#state = 'running';
     this.#views.role = role;
     this.#views.me = { peer: this.#views.self, record };
-    // At a random moment, or nodes that start together would shuffle together.
+    // The first Shuffle comes at a random time, or nodes that start together would shuffle together.
     this.#setShuffleTimer(1 + this.#random.below(this.#config.shuffleIntervalMs));
     this.#search.setRepair();
   }
@@ -159,7 +162,7 @@ export class HyParView {
   }
 
   #onShuffleTimer(): void {
-    // Everybody in a small topic soon knows all others.
+    // Shuffle rarely without churn: in a small topic, every member soon knows all others.
     const calm = this.#views.takeChurn() ? 1 : IDLE_SHUFFLE_FACTOR;
     this.#setShuffleTimer(jittered(calm * this.#config.shuffleIntervalMs, SHUFFLE_JITTER_PERCENT, this.#random));
     this.#search.clearAvoided();
@@ -174,7 +177,10 @@ export class HyParView {
     this.#search.fill();
   }
 
-  /** A topic with free places needs nobody's. Nor does a leaf take one: it has nothing to pass on. */
+  /**
+   * Dismisses the oldest of the silent neighbours, but only from a full active view. Leaves are exempt, because they
+   * have nothing to forward.
+   */
   #onSilenceNoticed(peers: readonly PeerId[]): void {
     const { isFull, members } = this.#views.active;
     const silent = isFull ? members.find(({ contact }) => peers.includes(contact.peer)) : undefined;

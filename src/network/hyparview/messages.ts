@@ -1,12 +1,13 @@
 /**
- * The overlay's messages, and the inputs, effects and events of its core. Pure. The messages have the paper's names.
- * JoinReply is new (test/rules.md#h16); NeighborReply is the paper's unnamed answer to Neighbor.
+ * HyParView's messages, and the inputs, effects and events of its state machine. The messages have the names of the
+ * paper (cited in hyparview.ts). JoinReply is new (test/rules.md#h16); NeighborReply is the paper's unnamed answer to
+ * Neighbor. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 
 /**
- * A member of the topic and its signed address record. The core never looks inside the record:
- * the shell checks it first, and leaves out contacts whose record is invalid or says "not dialable".
+ * A member of the topic and its signed address record. The core never looks inside the record: the caller checks it
+ * first, and leaves out contacts whose record is invalid or says "not dialable".
  */
 export interface OverlayContact {
   readonly peer: PeerId;
@@ -14,8 +15,8 @@ export interface OverlayContact {
 }
 
 /**
- * `low` and `high` are the paper's; `high` comes from a peer without neighbours. `probe`: see
- * test/rules.md#address-book.
+ * The priority of a Neighbor request. `low` and `high` are HyParView's; `high` comes from a peer without neighbours.
+ * `probe` heals partitions (test/rules.md#address-book).
  */
 export type Priority = 'low' | 'high' | 'probe';
 
@@ -28,7 +29,7 @@ export type Join = {
   readonly leaf: boolean;
   readonly record: Uint8Array | undefined;
 };
-/** `contacts`: at most 8 other members. After a refusal, the peers to ask instead. */
+/** The answer to a Join. `contacts`: at most 8 other members; after a refusal, the peers to ask instead. */
 export type JoinReply = {
   readonly type: 'JoinReply';
   readonly generation: Generation;
@@ -43,14 +44,14 @@ export type Neighbor = {
   readonly leaf: boolean;
   readonly record: Uint8Array | undefined;
 };
-/** `offer`: another peer that is looking for a neighbour (test/rules.md#offers). */
+/** The answer to a Neighbor. `offer`: another peer that is looking for a neighbour (test/rules.md#offers). */
 export type NeighborReply = {
   readonly type: 'NeighborReply';
   readonly generation: Generation;
   readonly accepted: boolean;
   readonly offer: OverlayContact | null;
 };
-/** `alive`: the sender stays in the topic. `offer`: as in NeighborReply. */
+/** Ends a neighbour link. `alive`: the sender stays in the topic. `offer`: as in NeighborReply. */
 export type Disconnect = {
   readonly type: 'Disconnect';
   readonly generation: Generation;
@@ -58,8 +59,8 @@ export type Disconnect = {
   readonly offer: OverlayContact | null;
 };
 /**
- * `generation`: that of the link it comes over. `contacts`: at most 8. `nonce`: a u32 from 1, new for each Shuffle of
- * an origin.
+ * A random walk that exchanges passive-view entries. `generation`: that of the link over which it comes. `contacts`: at
+ * most 8. `nonce`: a u32 from 1, new for each Shuffle of an origin.
  */
 export type Shuffle = {
   readonly type: 'Shuffle';
@@ -70,8 +71,8 @@ export type Shuffle = {
   readonly contacts: readonly OverlayContact[];
 };
 /**
- * Returns along the walk of its Shuffle. With nonce 0 it answers none, but comes before a Disconnect
- * (test/rules.md#h7). `contacts`: at most 8.
+ * The answer to a Shuffle, which returns along the Shuffle's path. With nonce 0 it answers no Shuffle, but precedes a
+ * Disconnect (test/rules.md#h7). `contacts`: at most 8.
  */
 export type ShuffleReply = {
   readonly type: 'ShuffleReply';
@@ -87,28 +88,29 @@ export type OverlayMessage =
 export const PARTING_NONCE = 0;
 
 /**
- * `requests`: a request may have expired. `repair`: look for neighbours again. At most one of each is set at a time.
+ * The core's timers. `requests`: a request may have expired. `repair`: look for neighbours again. At most one of each
+ * is set at a time.
  */
 export type OverlayTimer = 'shuffle' | 'requests' | 'repair';
 
-/** Leaves cannot be dialled, or only hear or only tell (test/rules.md#leaves). */
+/** A node's role in an overlay. A leaf cannot be dialled, or only hears or only tells (test/rules.md#leaves). */
 export type OverlayRole = 'member' | 'leaf';
 
-/** Something that happened. */
+/** An input of the HyParView core. */
 export type OverlayInput =
-  /** The first input, with our own record. */
+  /** The first input, with this node's address record. */
   | { readonly type: 'Started'; readonly role: OverlayRole; readonly record: Uint8Array | undefined }
-  /** Our own record is new. With `isDialable`, a leaf becomes a member. */
+  /** This node has a new address record. With `isDialable`, a leaf becomes a member. */
   | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined; readonly isDialable?: boolean }
   /** Join through one of these peers. The core asks the first 8, one after another. */
   | { readonly type: 'JoinRequested'; readonly contacts: readonly OverlayContact[] }
   /** Make this peer from the address book a neighbour, in case it is in another part of the topic. */
   | { readonly type: 'ProbeRequested'; readonly contact: OverlayContact }
-  /** Most of what a neighbour sends is of no use, so another one is to get its place. */
+  /** Most of what a neighbour sends is useless, so it is to be replaced. */
   | { readonly type: 'Dismissed'; readonly peer: PeerId }
-  /** These neighbours pass nothing on, the oldest first. Another peer is to get the place of one, if it needs one. */
+  /** These neighbours, oldest first, forward nothing. If the active view is full, one of them is replaced. */
   | { readonly type: 'SilenceNoticed'; readonly peers: readonly PeerId[] }
-  /** The link has authenticated `from`. */
+  /** A message arrived. The link has authenticated `from`. */
   | { readonly type: 'MessageReceived'; readonly from: PeerId; readonly message: OverlayMessage }
   | { readonly type: 'TimerFired'; readonly timer: OverlayTimer }
   /** The link closed or its heartbeat failed. */
@@ -117,7 +119,7 @@ export type OverlayInput =
   /** Leave the topic. The core ignores all later inputs. */
   | { readonly type: 'LeaveRequested' };
 
-/** Something the shell must now do. */
+/** An effect that the HyParView core asks its caller to perform. */
 export type OverlayEffect =
   /** Send over the open link. If it is gone, do nothing: `LinkLost` has come or will. */
   | { readonly type: 'Send'; readonly to: PeerId; readonly message: OverlayMessage }
@@ -129,9 +131,9 @@ export type OverlayEffect =
   | { readonly type: 'Emit'; readonly event: OverlayEvent };
 
 /**
- * Why we lost a neighbour. `displaced`: we gave its place to another peer. `evicted`: it gave ours away. `left`: it
- * left the topic.
- * `lost`: the link failed. `leaving`: we left the topic. `dismissed`: most of what it sent was of no use.
+ * Why this node lost a neighbour. `displaced`: this node gave the neighbour's slot to another peer. `evicted`: the
+ * neighbour gave this node's slot away. `left`: the neighbour left the topic. `lost`: the link failed. `leaving`: this
+ * node left the topic. `dismissed`: most of what the neighbour sent was useless.
  */
 export type DownReason = 'displaced' | 'evicted' | 'left' | 'lost' | 'leaving' | 'dismissed';
 
@@ -143,13 +145,13 @@ export type OverlayEvent =
   | { readonly type: 'NeighborUp'; readonly peer: PeerId }
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: DownReason }
   /**
-   * No neighbours, and no peers left to ask. The shell answers with a `JoinRequested` from its address book. Repeats,
+   * No neighbours, and no peers left to ask. The caller answers with a `JoinRequested` from its address book. Repeats,
    * less and less often.
    */
   | { readonly type: 'Isolated' }
   /**
-   * Contacts for the address book. Not those in Shuffles that we only pass on: they are our neighbours' neighbours, and
-   * links among them make cliques.
+   * Contacts for the address book. Contacts in forwarded Shuffles are excluded: they are neighbours' neighbours, and
+   * links to them would form cliques.
    */
   | { readonly type: 'Learned'; readonly contacts: readonly OverlayContact[] }
   | {

@@ -1,4 +1,4 @@
-/** Random choices. Pure. */
+/** Uniform choice, sampling and jitter, from a given RNG. Sans-I/O. */
 import type { Random } from '../../base/random.ts';
 
 /** One item, all equally likely; `undefined` if there are none. */

@@ -1,4 +1,4 @@
-/** The time and the effects of the current `step`, shared by all parts of the core. Pure. */
+/** The time and the collected effects of the current `HyParView.step`, shared by all parts of the core. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { IgnoredReason, OverlayEffect, OverlayEvent, OverlayMessage } from './messages.ts';
 

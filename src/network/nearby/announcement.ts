@@ -1,29 +1,29 @@
 /**
- * What a node announces in its network: a random name, a port, and perhaps a disguise for pals and a name for people.
- * docs/protocol/friends.md has the format. Pure.
+ * The DNS-SD service record that a node announces on its LAN: a random instance name, a port, and optionally a blinded
+ * id for pals, topic tags and a display name. The format is in docs/protocol/friends.md#nearby. Sans-I/O.
  */
 import { isPersonName } from '../../marks/names.ts';
 
-/** Topics that one announcement names (our choice: they fit into one text of it). */
+/** Topic tags in one announcement (our choice: they fit into one TXT string). */
 export const MAX_TAGS = 16;
 /** The service type of DNS-SD. */
 export const SERVICE = '_hearsay._tcp.local';
 
 export interface Announcement {
-  /** 16 random hex digits. */
+  /** The instance name: 16 random hex digits. */
   readonly id: string;
   readonly port: number;
-  /** 16 hex digits of salt and 16 of a hash. Peers who know our id recognise it, and for others it is noise. */
+  /** The blinded peer id: 16 hex digits of salt and 16 of a hash. Only peers that know the id can recognise it. */
   readonly disguise?: string | undefined;
-  /** 16 tags of 8 hex digits. Members of a topic or a group recognise theirs, and the others are noise. */
+  /** 16 topic tags of 8 hex digits. Members of a topic or group recognise its tag; to others all look random. */
   readonly members?: readonly string[] | undefined;
-  /** The name that our user wants to be called, while looking for people. */
+  /** The user's display name, present only during a search for people. */
   readonly name?: string | undefined;
 }
 
-/** A service as DNS-SD has it. */
+/** A DNS-SD service instance: its name, SRV port and TXT strings. */
 export interface Service {
-  /** Its whole name: `<id>._hearsay._tcp.local`. */
+  /** The full instance name: `<id>._hearsay._tcp.local`. */
   readonly name: string;
   readonly port: number;
   readonly text: readonly string[];
@@ -41,7 +41,7 @@ export function serviceOf({ id, port, disguise, members, name }: Announcement): 
   };
 }
 
-/** @returns `undefined` if the service is not in our format */
+/** Parses a service instance. @returns `undefined` if it is not a hearsay announcement */
 export function readService({ name, port, text }: Service): Announcement | undefined {
   const [, id] = /^([0-9a-f]{16})\._hearsay\._tcp\.local$/.exec(name) ?? [];
   if (id === undefined || !Number.isInteger(port) || port < 1 || port > 65_535) return undefined;

@@ -1,4 +1,7 @@
-/** The hashes by which people nearby recognise each other. */
+/**
+ * Salted hashes for LAN discovery: blinded peer ids that only pals recognise, topic tags that only members recognise,
+ * and the hashes of pairing.
+ */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { PairingHashes } from './pairing.ts';
@@ -7,13 +10,13 @@ const SALT_DIGITS = 16;
 const CODE_DIGITS = 6;
 
 export interface BlindedId {
-  /** What we announce: 16 hex digits of salt, 16 of a hash. */
+  /** The announced value: 16 hex digits of salt, then 16 of a hash. */
   readonly shown: string;
-  /** 32 hex digits, which let a peer in at our gate. */
+  /** The access key of the LAN listener, 32 hex digits. Only peers that know the id can compute it. */
   readonly key: string;
 }
 
-/** @param salt 16 hex digits. More are ignored, so a disguise can stand for its salt. */
+/** Blinds a peer id. @param salt 16 hex digits. More are ignored, so an announced value can serve as its own salt */
 export function blindedIdOf(peer: PeerId, salt: string): BlindedId {
   const own = salt.slice(0, SALT_DIGITS);
   const hash = hashOf('hearsay/1 nearby', own, peer);
@@ -21,17 +24,17 @@ export function blindedIdOf(peer: PeerId, salt: string): BlindedId {
 }
 
 export interface TopicTag {
-  /** What we announce: 8 hex digits. */
+  /** The announced value: 8 hex digits. */
   readonly tag: string;
-  /** 32 hex digits, which let a member in at our gate. */
+  /** The access key of the LAN listener, 32 hex digits. Only members of the topic can compute it. */
   readonly key: string;
 }
 
 /**
- * How members of a topic recognise each other.
- * @param topic its name on the wire, which only they know
- * @param id that of the announcement. It changes after 15 minutes, and the tag with it
- * @param host where it comes from, so that nobody else can repeat it and find out who calls
+ * The tag by which members of a topic recognise each other.
+ * @param topic the topic's name on the wire, which only members know
+ * @param id the announcement's id. It changes every 15 minutes, and the tag with it
+ * @param host the announcement's source address, so that another host cannot replay the tag to see who dials
  */
 export function topicTag(topic: string, id: string, host: string): TopicTag {
   const hash = hashOf('hearsay/1 nearby member', id, host, topic);

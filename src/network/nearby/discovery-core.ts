@@ -1,9 +1,11 @@
 /**
- * Decides when to announce this node in its network and when to ask who else is there, and recognises pals. Pure.
+ * The state machine of LAN discovery: decides when to announce and query by mDNS, and recognises pals and topic
+ * members.
  *
- *   - Everything that we announce is random, and lasts 15 minutes.
- *   - Anybody in the network can send us what they like. So each host may bring a few new announcements a minute, and
- *     everything that we remember is bounded.
+ *   - Announced identifiers are random, and rotate every 15 minutes.
+ *   - Any host on the LAN can send anything. So new announcements are rate-limited per host, and all state is bounded.
+ *
+ * Sans-I/O.
  */
 import { ofLargestOwner } from '../../base/util/largest-owner.ts';
 import { assertNever } from '../../base/errors.ts';
@@ -11,25 +13,28 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { Announcement } from './announcement.ts';
 
-/** How long we use a name, a port and a salt. */
+/** How long an instance name, port and salt are used before they rotate. */
 export const ROTATE_MS: number = 15 * 60_000;
-/** Said twice, because Wi-Fi loses packets. */
+/** How often each new announcement or query is sent, because Wi-Fi loses packets. */
 const SEND_COUNT = 2;
 const RESEND_MS = 1_000;
-/** Answers to any number of questions (our choice: with two of these and a dial, pals still meet within a second). */
+/**
+ * The least time between two announcements, however many queries arrive (our choice: with two of these and a dial, pals
+ * still connect within a second).
+ */
 const ANNOUNCE_INTERVAL_MS = 250;
 /**
- * Questions for missing pals, at most this often (our choice). Pals that come announce themselves, so we only ask when
- * we miss another one.
+ * The least time between two queries (our choice). Pals announce themselves when they arrive, so a query is needed only
+ * when another pal goes missing.
  */
 const QUERY_INTERVAL_MS = 1_000;
-/** How often we ask for people while our user looks for them, and after how long without an answer they are gone. */
+/** The query interval during a search for people. A person who has not answered for `GONE_MS` leaves the list. */
 const LOOK_INTERVAL_MS = 10_000;
 const GONE_MS = 35_000;
 
 /**
- * New announcements a minute from one host, and in all. Each costs a hash for every missing pal, up to `MAX_SOUGHT`:
- * half a second of CPU a minute at most.
+ * The window of the rate limits on new announcements, per host and in all. Each new announcement costs a hash for every
+ * missing pal, up to `MAX_SOUGHT`: half a second of CPU a minute at most.
  */
 const WINDOW_MS = 60_000;
 const MAX_NEW_PER_HOST = 16;
@@ -37,10 +42,10 @@ const MAX_NEW = 256;
 const MAX_SOUGHT = 1_000;
 const MAX_KNOWN = 1_000;
 const MAX_PEOPLE = 64;
-/** Two dials of one pal. */
+/** The least time between two dials of one announced pal. */
 const DIAL_INTERVAL_MS = 5_000;
 
-/** Somebody who looks for people, too. */
+/** A person on the LAN who is also searching for people. */
 export interface DiscoveredPerson {
   readonly id: string;
   readonly name: string;
@@ -49,33 +54,33 @@ export interface DiscoveredPerson {
 }
 
 export type NearbyInput =
-  /** We have a new name and a new port. */
+  /** This node has a new instance name and port. */
   | { readonly type: 'Rotated'; readonly id: string }
-  /** Somebody asks who is there. */
+  /** A host sent an mDNS query for hearsay nodes. */
   | { readonly type: 'QueryReceived' }
-  /** A host announces a node. `isGone`: it takes that back. */
+  /** A host announced a node. `isGone`: it withdrew the announcement. */
   | {
       readonly type: 'AnnouncementReceived';
       readonly host: string;
       readonly announcement: Announcement;
       readonly isGone: boolean;
     }
-  /** A pal is missing, a topic has no neighbour, or we are in another network. */
+  /** A pal has no link, a topic has no neighbour, or this node changed networks. */
   | { readonly type: 'Missed' }
   | { readonly type: 'TopicOpened' }
-  /** Our user begins or stops to look for people. */
+  /** The user started or stopped a search for people. */
   | { readonly type: 'LookChanged'; readonly isLooking: boolean }
   | { readonly type: 'TimerFired' };
 
 export type NearbyEffect =
   | { readonly type: 'Query' }
   | { readonly type: 'Announce' }
-  /** Take a new name, port and salt. */
+  /** Choose a new instance name, port and salt. */
   | { readonly type: 'Rotate' }
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
-  /** Somebody there seems to be in a topic in which we have no neighbour. */
+  /** Dial a host whose tags match a topic in which this node has no neighbour. */
   | { readonly type: 'Visit'; readonly topic: string; readonly host: string; readonly announcement: Announcement }
-  /** Show these to our user. */
+  /** Show this list of people to the user. */
   | { readonly type: 'Show'; readonly people: readonly DiscoveredPerson[] }
   /** Set the only timer, replacing an earlier one. */
   | { readonly type: 'SetTimer'; readonly delayMs: number };
@@ -83,7 +88,7 @@ export type NearbyEffect =
 export interface DiscoveryPort {
   /** Pals without a link. */
   missing(): readonly PeerId[];
-  /** Whether a peer announces itself like this. */
+  /** Whether an announced blinded id belongs to the peer. */
   isDisguise(disguise: string, peer: PeerId): boolean;
   /** The topics in which we have no neighbour. */
   lonely(): readonly string[];
@@ -108,14 +113,14 @@ export class DiscoveryCore {
   #queriesLeft = 0;
   #queriedMs = -Infinity;
   #isLooking = false;
-  /** By disguise. */
+  /** Blinded ids seen so far, each with the pal that it matched, if any. */
   readonly #known = new Map<string, SeenBlindedId>();
-  /** Tags among which we have looked for our topics. */
+  /** Tag lists that have been matched against this node's topics. */
   readonly #seenTags = new Set<string>();
-  /** New announcements of this minute, by host. */
+  /** The number of new announcements in the current window, by host. */
   readonly #new = new Map<string, number>();
   #windowMs = -Infinity;
-  /** By id. */
+  /** The people found by the current search, by instance name. */
   readonly #people = new Map<string, DiscoveredPerson & { seenMs: number }>();
 
   constructor(port: DiscoveryPort) {
@@ -142,7 +147,7 @@ export class DiscoveryCore {
       case 'Missed':
         return this.#onMissed();
       case 'TopicOpened':
-        // Others often open at the same time, and one new announcement is enough.
+        // Rotation is delayed, because several topics often open at once and one new announcement covers all.
         this.#rotateAtMs = Math.min(this.#rotateAtMs, this.#nowMs + RESEND_MS);
         return this.#onMissed();
       case 'LookChanged':
@@ -160,7 +165,7 @@ export class DiscoveryCore {
     this.#announce(SEND_COUNT);
   }
 
-  /** Announcements that we did not recognise may be those of pals who were not missing then. */
+  /** Forgets unrecognised announcements and queries again: they may belong to pals that were not missing before. */
   #onMissed(): void {
     for (const [disguise, { peer }] of this.#known) if (peer === undefined) this.#known.delete(disguise);
     this.#seenTags.clear();
@@ -170,7 +175,7 @@ export class DiscoveryCore {
   #onLookChanged(isLooking: boolean): void {
     this.#isLooking = isLooking;
     this.#people.clear();
-    // So that the name, which anybody can read, does not tell what we announce before and after.
+    // Rotate, so that the public display name cannot be linked to earlier or later announcements.
     this.#effects.push({ type: 'Rotate' });
     if (isLooking) this.#query(SEND_COUNT);
   }
@@ -203,7 +208,7 @@ export class DiscoveryCore {
     return added;
   }
 
-  /** Whether we have yet to look for our topics there. A node has other tags at each of its addresses. */
+  /** Whether an announcement has tags that were not matched yet. A node has different tags at each of its addresses. */
   #hasNewTags(host: string, { members }: Announcement, isAllowed: boolean): boolean {
     const tags = members?.join('');
     if (tags === undefined || this.#seenTags.has(tags) || !(isAllowed || this.#allowsNew(host))) return false;
@@ -227,7 +232,7 @@ export class DiscoveryCore {
   #notePerson(host: string, { id, port, name }: Announcement, isGone: boolean): void {
     const before = this.#people.get(id);
     if (isGone || name === undefined) {
-      // Others cannot take back what a host announced.
+      // Only the host that announced a person can withdraw the announcement.
       if (before?.host === host && this.#people.delete(id)) this.#show();
     } else if (before === undefined) {
       this.#people.set(id, { id, name, host, port, seenMs: this.#nowMs });
@@ -257,7 +262,7 @@ export class DiscoveryCore {
     this.#queryAtMs = Math.min(this.#queryAtMs, Math.max(this.#nowMs, this.#queriedMs + QUERY_INTERVAL_MS));
   }
 
-  /** Does what is due, and sets the timer for the rest. */
+  /** Emits the rotation, announcement and query that are due, and sets the timer for the next one. */
   #due(): void {
     if (this.#rotateAtMs <= this.#nowMs) {
       this.#rotateAtMs = Infinity;

@@ -1,6 +1,6 @@
 /**
- * Announces services in the local network, and hears those of others: mDNS, by the optional package `multicast-dns`.
- * Shell.
+ * Announces and discovers DNS-SD services over multicast DNS (RFC 6762, RFC 6763), with the optional package
+ * `multicast-dns`. I/O adapter.
  */
 import type multicastDns from 'multicast-dns';
 import { HearsayError } from '../../base/errors.ts';
@@ -8,13 +8,13 @@ import { lazily } from '../../base/util/lazy-import.ts';
 import { SERVICE } from './announcement.ts';
 import type { Service } from './announcement.ts';
 
-/** How long others may remember an announcement, in seconds. We say it again before that. */
+/** The TTL of announced records, in seconds. */
 const TTL_S = 120;
 
 export interface MdnsListener {
-  /** Somebody asks who is there. */
+  /** A host sent a query for hearsay's service type. */
   onQuery(): void;
-  /** A host announces a service, or takes that back. */
+  /** A host announced a service. `isGone`: it withdrew the service, with a TTL of 0. */
   onAnnouncement(host: string, service: Service, isGone: boolean): void;
   onError(error: Error): void;
 }
@@ -38,10 +38,10 @@ export const loadMulticast: () => Promise<MakeSocket> = lazily(async () => {
 });
 
 export class Mdns {
-  /** By our own address in each network. */
+  /** One socket for each network, by this node's address in it. */
   readonly #sockets: ReadonlyMap<string, multicastDns.MulticastDNS>;
 
-  /** @param hosts our own address in each network */
+  /** @param hosts this node's address in each network */
   constructor(makeSocket: MakeSocket, hosts: readonly string[], listener: MdnsListener) {
     const open = (host: string): multicastDns.MulticastDNS => {
       const socket = makeSocket({ interface: host, bind: '0.0.0.0' });
@@ -70,12 +70,12 @@ export class Mdns {
     for (const socket of this.#sockets.values()) socket.query(SERVICE, 'PTR');
   }
 
-  /** @param serviceAt what to announce from each of our addresses */
+  /** Announces a service in every network. @param serviceAt the service to announce from a given local address */
   announce(serviceAt: (host: string) => Service): void {
     for (const [host, socket] of this.#sockets) socket.respond(recordsOf(serviceAt(host), TTL_S));
   }
 
-  /** Takes an announcement back. Resolves when that is sent. */
+  /** Withdraws an announcement with a TTL of 0. Resolves when the packets are sent. */
   async withdraw(service: Service): Promise<void> {
     await Promise.all(
       Array.from(

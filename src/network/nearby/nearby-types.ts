@@ -1,4 +1,4 @@
-/** What finding people nearby gives to the app, and what it needs from the node. */
+/** The types of LAN discovery: its public API, and the interface that it needs from the node. */
 import type { Observable } from 'rxjs';
 import type { Agent } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -7,24 +7,24 @@ import type { PeerId } from '../../base/ids.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 import type { Listening } from '../../transport/transport.ts';
 
-/** Somebody in your network who looks for people, too. */
+/** A person on your local network who is also searching for people. */
 export interface NearbyPerson {
-  /** Random. Tells apart people of one name. */
+  /** A random id, which tells apart people with the same name. */
   readonly id: string;
-  /** What they want to be called. Nobody checks it. */
+  /** The display name that the person chose. It is not verified. */
   readonly name: string;
   /**
-   * Greets them. Resolves once they have greeted you, too.
+   * Starts pairing with the person. Resolves once they have greeted you, too.
    * @throws HearsayError `HEARSAY_UNREACHABLE`; `HEARSAY_REFUSED` if they stopped looking, or after three greetings
    *   that you did not accept; `HEARSAY_TIMEOUT` when the search ends
    */
   greet(): Promise<Greeted>;
 }
 
-/** Two people who greeted each other. */
+/** The result of a mutual greeting, which both people must confirm. */
 export interface Greeted {
   readonly peer: PeerId;
-  /** Six digits. If both screens show the same, nobody is between you. */
+  /** Six digits. If both screens show the same, there is no man in the middle. */
   readonly code: string;
   /**
    * Adds them as a pal. Resolves once they have added you, too.
@@ -36,25 +36,25 @@ export interface Greeted {
 export interface NearbyPort {
   readonly id: PeerId;
   readonly clock: Clock;
-  /** What our user wants to be called. */
+  /** The user's display name. */
   readonly name: string;
-  /** Whether pals may find us at any time, and not only while our user looks for people. */
+  /** Whether pals may discover this node at any time, and not only during a search for people. */
   readonly showsPals: boolean;
   /** Where to listen: `0.0.0.0` for all networks, or `127.0.0.1`. */
   readonly host: string;
-  /** As soon as the node has started. */
+  /** The friend graph. Available once the node has started. */
   readonly pals: () => Pick<PalsHandle, 'changes$' | 'meet' | 'part' | 'targets'>;
   /** Pals without a link. */
   missing(): readonly PeerId[];
-  /** Our topics and groups, by their names on the wire, and whether we are alone there. */
+  /** This node's topics and groups, by their names on the wire. `isAlone`: the overlay has no neighbour. */
   topics(): readonly { readonly topic: string; readonly isAlone: boolean }[];
-  /** Dials a member of a topic, and joins it there. */
+  /** Dials a member of a topic, and joins the overlay through it. */
   visit(topic: string, address: string): void;
-  /** Listens for peers that bring a key which it admits. */
+  /** Opens a LAN listener that accepts only connections with an admitted access key. */
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening>;
   meet(peer: PeerId, address: string): void;
   /**
-   * Dials somebody whom our user chose, and keeps the link until `release`.
+   * Dials a person whom the user chose, and keeps the link until `release`.
    * @throws HearsayError `HEARSAY_UNREACHABLE`
    */
   greet(address: string): Promise<{ readonly peer: PeerId; release(): void }>;
@@ -62,17 +62,17 @@ export interface NearbyPort {
     name: string,
     agent: Agent,
   ): Promise<{ poke(mark: string, data: unknown): Promise<void>; close(): Promise<void> }>;
-  /** Others cannot find us now. */
+  /** Reports that LAN discovery has failed, so others cannot find this node. */
   failed(error: HearsayError): void;
 }
 
-/** Finds pals and people in the same network. */
+/** Discovers pals, topic members and new people on the local network. */
 export interface Nearby {
   /** See `HearsayNode.nearby$`. */
   readonly people$: Observable<readonly NearbyPerson[]>;
-  /** Lets pals find us, if our user wants that. @throws HearsayError `HEARSAY_NOT_SUPPORTED` */
+  /** Starts announcing to pals, if `showsPals` is set. @throws HearsayError `HEARSAY_NOT_SUPPORTED` */
   start(): Promise<void>;
-  /** A pal is missing, or a topic has lost a neighbour. */
+  /** Queries the network again, because a pal has no link or a topic has lost a neighbour. */
   missed(): void;
   topicOpened(): void;
   close(): Promise<void>;

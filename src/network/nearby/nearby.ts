@@ -1,6 +1,6 @@
 /**
- * Finds pals and people in the same network. Shell: the neighbourhood decides. In browsers, no-nearby.ts takes its
- * place.
+ * LAN discovery of pals, topic members and new people, by mDNS (docs/protocol/friends.md#nearby). Performs the effects
+ * of discovery-core.ts. Browsers load no-nearby.ts instead. I/O adapter.
  */
 import { isIPv4 } from 'node:net';
 import { localHosts, onWake } from '#platform';
@@ -25,10 +25,10 @@ import { PeopleSearch } from './people-search.ts';
 const SEARCH_MS: number = 10 * 60_000;
 const LOOPBACK = '127.0.0.1';
 
-/** A name, a port and a salt, which we use for 15 minutes. */
+/** This node's current announcement and its LAN listener (`gate`). Both are replaced every 15 minutes. */
 interface OwnAnnouncement {
   readonly announcement: Announcement;
-  /** Tags for members of our topics, by our address in each network. */
+  /** The announced topic tags, by this node's address in each network. */
   readonly members: ReadonlyMap<string, readonly string[]>;
   readonly gate: Listening;
 }
@@ -45,7 +45,7 @@ class MdnsNearby implements Nearby {
   #own: OwnAnnouncement | undefined;
   #search: { readonly search: PeopleSearch; readonly subscriber: Subscriber<readonly NearbyPerson[]> } | undefined;
   #cancelTimer: () => void = () => undefined;
-  /** Whatever opens or closes something waits for the last that did. */
+  /** The tail of the queue that serialises all opening and closing of sockets. */
   #last: Promise<void> = Promise.resolve();
   readonly #stopWaking: () => void;
   readonly #isClosed = new BehaviorSubject(false);
@@ -86,7 +86,7 @@ class MdnsNearby implements Nearby {
     await this.#serialize(() => this.#stop());
   }
 
-  // People.
+  // The search for people.
 
   #searchPeople(subscriber: Subscriber<readonly NearbyPerson[]>): () => void {
     const search = new PeopleSearch(this.#port);
@@ -111,7 +111,7 @@ class MdnsNearby implements Nearby {
     };
   }
 
-  // The network.
+  // Sockets and announcements.
 
   #serialize(work: () => Promise<void> | void): Promise<void> {
     const done = this.#last.then(work);
@@ -136,7 +136,7 @@ class MdnsNearby implements Nearby {
     });
   }
 
-  /** We may be in another network. */
+  /** Reopens the sockets and announces anew after a wake-up, because the network may have changed. */
   async #reopen(): Promise<void> {
     if (this.#mdns === undefined || this.#isClosed.value) return;
     await this.#stop();
@@ -185,9 +185,9 @@ class MdnsNearby implements Nearby {
     this.#step({ type: 'Rotated', id: announcement.id });
   }
 
-  /** How members of our topics recognise us at each of our addresses. */
+  /** The tags of this node's topics, for each of its local addresses. */
   #topicTags(id: string): ReadonlyMap<string, readonly TopicTag[]> {
-    // With more topics, chance chooses: the hashes are new each time.
+    // With more than `MAX_TAGS` topics, a random subset is announced: the hashes differ for each announcement.
     const topics = this.#port
       .topics()
       .map(({ topic }) => ({ topic, rank: topicTag(topic, id, '').key }))
@@ -257,7 +257,7 @@ class MdnsNearby implements Nearby {
   }
 }
 
-/** Always as many tags, sorted, so that nobody can count our topics. */
+/** Pads tags to `MAX_TAGS` with random ones and sorts them, so that observers cannot count this node's topics. */
 function withDecoys(tags: readonly string[]): readonly string[] {
   const noise = Array.from({ length: MAX_TAGS - tags.length }, () => randomDigits().slice(0, 8));
   return [...tags, ...noise].sort();

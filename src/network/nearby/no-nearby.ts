@@ -1,4 +1,4 @@
-/** A browser cannot look around in its network. */
+/** The browser's stand-in for LAN discovery. Browsers have no mDNS, so it fails with `HEARSAY_NOT_SUPPORTED`. */
 import { throwError } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { Nearby, NearbyPort } from './nearby-types.ts';

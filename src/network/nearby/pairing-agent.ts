@@ -1,4 +1,4 @@
-/** The agent `nearby`, by which two nodes greet each other. It runs only while our user looks for people. */
+/** The agent `nearby`, which exchanges the messages of pairing.ts as pokes. It runs only during a search for people. */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';
 import type { Agent, Effect } from '../../base/agent.ts';
@@ -7,7 +7,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { PairingEffect, PairingInput, Pairing } from './pairing.ts';
 
 export const NEARBY = 'nearby';
-/** A {@link PairingInput} from our own process. */
+/** The mark of local pokes, whose data is a {@link PairingInput}. */
 export const COMMAND = 'nearby-command';
 const COMMITMENT = 'nearby-commitment';
 const NONCE = 'nearby-nonce';
@@ -16,7 +16,7 @@ const commitment = z.object({ commitment: z.string().check(z.regex(/^[0-9a-f]{64
 const nonce = z.object({ nonce: z.string().check(z.regex(/^[0-9a-f]{32}$/)) });
 
 export interface PairingPort {
-  /** Both sides have the same digits, unless somebody is between them. */
+  /** Shows the pairing code. Both sides get the same code unless there is a man in the middle. */
   compare(peer: PeerId, code: string): void;
   failed(peer: PeerId, reason: string): void;
 }

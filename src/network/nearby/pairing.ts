@@ -1,47 +1,47 @@
 /**
- * Lets two people check that nobody is between their nodes: both screens show the same six digits. Pure.
+ * Pairing by a short authentication string: two people rule out a man in the middle by comparing six digits.
  *
  *   1. Each side sends a commitment to a random nonce.
- *   2. A side that has the other's commitment, and whose user greeted, sends its nonce.
- *   3. The digits follow from both ids and both nonces.
+ *   2. A side that has the other's commitment, and whose user greeted, reveals its nonce.
+ *   3. The digits derive from both ids and both nonces.
  *
- * Somebody in the middle has to choose nonces before knowing those of the two, so one guess in a million is right. A
- * user has three.
+ * An attacker must choose its nonces before it knows those of the two, so it succeeds once in a million attempts. A
+ * user gets three attempts. Sans-I/O.
  */
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** Greetings that our user may begin without accepting anybody. */
+/** Pairing attempts that the user may start without accepting anybody. */
 const MAX_TRIES = 3;
-/** Peers that greeted us, and whom our user has not greeted. */
+/** The most peers to remember that sent a commitment, and that the user has not greeted. */
 const MAX_CALLERS = 32;
 
 export type PairingInput =
-  /** Our user chose this peer. `nonce`: 32 random hex digits, new each time. */
+  /** The user chose this peer. `nonce`: 32 random hex digits, new each time. */
   | { readonly type: 'Greeted'; readonly peer: PeerId; readonly nonce: string }
   | { readonly type: 'CommitmentReceived'; readonly from: PeerId; readonly commitment: string }
   | { readonly type: 'NonceReceived'; readonly from: PeerId; readonly nonce: string }
-  /** Our user saw the same digits on both screens. */
+  /** The user saw the same digits on both screens. */
   | { readonly type: 'Accepted'; readonly peer: PeerId };
 
 export type PairingEffect =
   | { readonly type: 'SendCommitment'; readonly to: PeerId; readonly commitment: string }
   | { readonly type: 'SendNonce'; readonly to: PeerId; readonly nonce: string }
-  /** Show these digits to our user. */
+  /** Show these digits to the user. */
   | { readonly type: 'Compare'; readonly peer: PeerId; readonly code: string }
-  /** The peer broke the rules, so this greeting is over. */
+  /** The peer violated the protocol, so this attempt has failed. */
   | { readonly type: 'Fail'; readonly peer: PeerId }
   /** Refuse the input. */
   | { readonly type: 'Refuse'; readonly reason: 'too-many-tries' | 'unexpected' };
 
 export interface PairingHashes {
   commitment(of: PeerId, nonce: string): string;
-  /** The same on both sides: the order of the two does not matter. */
+  /** The six-digit code for two pairs of id and nonce. Symmetric, so both sides get the same. */
   code(one: readonly [PeerId, string], other: readonly [PeerId, string]): string;
 }
 
 interface PairingAttempt {
-  /** Our nonce, if our user greeted. */
+  /** This node's nonce, once the user has greeted the peer. */
   nonce: string | undefined;
   isNonceSent: boolean;
   /** The peer's commitment. */
@@ -51,9 +51,9 @@ interface PairingAttempt {
 export class Pairing {
   readonly #self: PeerId;
   readonly #hashes: PairingHashes;
-  /** The oldest first. */
+  /** Attempts in progress, by peer, oldest first. */
   readonly #attempts = new Map<PeerId, PairingAttempt>();
-  /** Peers whose digits our user saw, and has not accepted. */
+  /** Peers whose digits the user saw, and has not accepted. */
   readonly #compared = new Set<PeerId>();
   #tries = 0;
 
@@ -82,7 +82,7 @@ export class Pairing {
     if (this.#tries >= MAX_TRIES) return [{ type: 'Refuse', reason: 'too-many-tries' }];
     this.#tries += 1;
     const before = this.#attempts.get(peer);
-    // A peer that has seen a nonce of ours must commit itself anew.
+    // A peer that has seen a nonce of this node must commit again.
     const attempt: PairingAttempt = {
       nonce,
       isNonceSent: false,
@@ -98,7 +98,7 @@ export class Pairing {
   #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
     const attempt = this.#attempts.get(from);
     if (attempt === undefined || attempt.isNonceSent) {
-      // The peer begins anew. Our user has to greet it again, with another nonce.
+      // The peer starts a new attempt. The user has to greet it again, with a fresh nonce.
       this.#attempts.delete(from);
       this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
       this.#trim();

@@ -1,5 +1,6 @@
 /**
- * A search for people, from the user's press of a button until its end: greets, compares digits, and makes pals. Shell.
+ * One search for people on the LAN, from start to end: dials the people whom the user greets, runs the pairing, and
+ * adds accepted people as pals. I/O adapter.
  */
 import { filter, firstValueFrom, ReplaySubject, Subscription, takeUntil } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
@@ -14,7 +15,7 @@ import type { PairingInput } from './pairing.ts';
 import type { DiscoveredPerson } from './discovery-core.ts';
 import type { Greeted, NearbyPerson, NearbyPort } from './nearby-types.ts';
 
-/** The gate of somebody who looks for people is open to all. */
+/** A placeholder access key: during a search for people, the LAN listener admits every key. */
 const ANY_KEY = '0'.repeat(32);
 const NOT_GREETED = 'They have not greeted you. Look for people again.';
 
@@ -28,7 +29,7 @@ export class PeopleSearch {
   readonly #pairing: Pairing;
   readonly #ended = new ReplaySubject<void>(1);
   readonly #waiting = new Map<PeerId, Waiting>();
-  /** Links to those whom our user greeted. */
+  /** Releases the links to greeted people when the search ends. */
   readonly #links = new Subscription();
   #app: Awaited<ReturnType<NearbyPort['run']>> | undefined;
 
@@ -61,7 +62,7 @@ export class PeopleSearch {
 
   async #greet({ host, port }: DiscoveredPerson): Promise<Greeted> {
     const { peer, release } = await this.#port.greet(nearbyAddress(`ws://${host}:${port}`, ANY_KEY));
-    // Releases it at once if the search has ended meanwhile.
+    // If the search has ended meanwhile, `add` releases the link at once.
     this.#links.add(release);
     if (this.#links.closed) throw timedOut(NOT_GREETED);
     this.#waiting.get(peer)?.reject(refused('You greeted this person again.', 'again'));

@@ -1,4 +1,4 @@
-/** The events of a node as a whole. */
+/** The events of `node.events$`, with counters and rate limiting for those that peers can cause at will. */
 import { Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { HearsayError } from '../../base/errors.ts';
@@ -6,23 +6,23 @@ import type { PeerId } from '../../base/ids.ts';
 import type { DownReason } from '../hyparview/messages.ts';
 import { shouldReport, Tally } from '../../base/util/tally.ts';
 
-/** Reasons are stable words. No event holds a payload or a key. */
+/** An event of the node as a whole. Reasons are stable strings. No event holds a payload or a key. */
 export type NodeEvent =
-  /** `via`: whether a friend carries the link. It moves to a direct connection as soon as there is one. */
+  /** A link came up. `via` is `carried` if it is relayed; it becomes direct as soon as a direct connection opens. */
   | { readonly type: 'link-up'; readonly peer: PeerId; readonly dialled: boolean; readonly via: 'direct' | 'carried' }
-  /** The link goes on over another connection. No message was lost. */
+  /** The link migrated to another connection. No message was lost. */
   | { readonly type: 'link-moved'; readonly peer: PeerId; readonly via: 'direct' | 'carried' }
   | { readonly type: 'link-down'; readonly peer: PeerId; readonly reason: string }
   /**
-   * Others can now dial us at these addresses. They have changed: we are in another network, or a friend began or
-   * stopped to carry links for us.
+   * This node's addresses have changed: it is in another network, or it gained or lost a relay reservation. Others can
+   * now dial it at `addresses`.
    */
   | { readonly type: 'addresses'; readonly addresses: readonly string[] }
   /** The peer is at a bootstrap address. Follows its `link-up`. */
   | { readonly type: 'bootstrapped'; readonly peer: PeerId; readonly address: string }
   /** We ignore this part of an address that our user named, such as the `/p2p/…` of a multiaddr. */
   | { readonly type: 'address-part-ignored'; readonly address: string; readonly part: string }
-  /** Others in our network cannot find us now, or we cannot find them. */
+  /** LAN discovery failed: others on the local network cannot find this node, or this node cannot find them. */
   | { readonly type: 'nearby-failed'; readonly error: HearsayError }
   /** We refused a connection. */
   | { readonly type: 'refused'; readonly reason: string; readonly host: string; readonly count: number }
@@ -37,25 +37,25 @@ export type NodeEvent =
   /** The peer added us, dropped us, or came back without its data. */
   | { readonly type: 'pal-added' | 'pal-dropped' | 'pal-reset'; readonly peer: PeerId }
   /**
-   * A topic's neighbour came, or went: `displaced` or `evicted` for another, `left`, `lost` with its link, because we
-   * are `leaving`, or `dismissed` because most of what it sent was of no use.
+   * A topic gained or lost a neighbour. A lost one was `displaced` or `evicted` for another, `left`, was `lost` with
+   * its link, went because this node is `leaving`, or was `dismissed` because most of what it sent was useless.
    */
   | { readonly type: 'neighbor-up'; readonly topic: string; readonly peer: PeerId }
   | { readonly type: 'neighbor-down'; readonly topic: string; readonly peer: PeerId; readonly reason: DownReason }
   /**
-   * A message changed nothing. Most of these are overlay messages that crossed. `unknown-type`: it is of a later
+   * A message was ignored. Most of these are overlay messages that crossed. `unknown-type`: the message is from a newer
    * version.
    */
   | { readonly type: 'ignored'; readonly peer: PeerId; readonly reason: string; readonly count: number }
-  /** The peer is a pal, and rumors that it missed are gone. */
+  /** Rumors that a pal missed while offline were dropped before it got them. */
   | { readonly type: 'dropped'; readonly peer: PeerId; readonly reason: string; readonly count: number }
   /** The `hearsay` command cannot reach this node. */
   | { readonly type: 'no-commands'; readonly error: HearsayError }
-  /** An agent could not go on after a failure of the disk, and runs no more. `node.run` starts it again. */
+  /** An agent stopped after a disk failure. `node.run` starts it again. */
   | { readonly type: 'stopped'; readonly agent: string; readonly error: HearsayError }
   /**
-   * Something on disk was unreadable, and we continue without it. Or the database takes nothing now, and new data wait
-   * beside it: then the error is `HEARSAY_STORE_FAILED`.
+   * Data on disk was unreadable, and the node continues without it. Or the database refuses writes for now, and new
+   * data waits outside it: then the error is `HEARSAY_STORE_FAILED`.
    */
   | { readonly type: 'damaged'; readonly error: HearsayError };
 
@@ -73,7 +73,7 @@ export class NodeEvents {
     this.#events.next(event);
   }
 
-  /** How many there were, also of those that were not emitted. */
+  /** The number of events of a type so far, including those that rate limiting suppressed. */
   total(type: NodeEvent['type']): number {
     return this.#totals.get(type) ?? 0;
   }
@@ -83,9 +83,9 @@ export class NodeEvents {
   }
 
   /**
-   * Emits an event with the number of times that this peer or host has caused it, for this reason. Of those that it can
-   * cause by the thousand only the 1st, 2nd, 4th, 8th … Lost rumors are always reported, with their number over all
-   * peers.
+   * Emits an event with the number of times that its peer or host has caused it for this reason. Since peers can cause
+   * these by the thousand, only the 1st, 2nd, 4th, 8th … is emitted. Dropped rumors are always reported, with their
+   * total over all peers.
    */
   count(
     event:

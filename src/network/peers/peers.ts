@@ -1,4 +1,7 @@
-/** Everything between this node and the others: links, messages, addresses and overlays. Shell. */
+/**
+ * The network layer's entry point. Wires together links, the connection manager, message routing, addresses, overlays,
+ * relays and hole punching. The protocols are in docs/protocol/links.md and topics.md. I/O adapter.
+ */
 import { isCodeLocal } from '#platform';
 import { wsTransport } from '#ws';
 import { RESERVATION_AGENT, RESERVE_WIRE } from '../relay/reservation-agent.ts';
@@ -52,21 +55,21 @@ import { TopicNames } from './wire/topic-names.ts';
 
 const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-server.ts'));
 
-/** Peers at addresses that others told us, at most (our choice: those of a hundred groups). */
+/** The most peers with address hints from {@link Peers.told} (our choice: the members of a hundred groups). */
 const MAX_HINTED_PEERS = 1_000;
 
-/** How this node meets others. */
+/** The node's network options, already validated. */
 export interface PeersConfig extends DirectAddressesConfig {
   readonly carry: Carry;
-  /** Whether pals to whom the link is carried may see our addresses. */
+  /** Whether to hole-punch, which reveals this node's IP addresses to pals with a relayed link. */
   readonly direct: boolean;
   readonly bootstrap: readonly string[];
   readonly discover: boolean;
   readonly overlay?: OverlayChoice;
   readonly limits: NodeLimits;
-  /** The network's id. */
+  /** The network's id. Nodes of other networks are refused. */
   readonly network: string;
-  /** Of the network's password. */
+  /** The pre-shared key, derived from the network's password. */
   readonly networkKey: Uint8Array | undefined;
 }
 
@@ -80,13 +83,13 @@ export interface PeersOptions {
   readonly random: Random;
   readonly host: Host;
   readonly events: NodeEvents;
-  /** We joined a topic. */
+  /** Called when this node joins a topic. */
   readonly opened?: () => void;
-  /** Replaces the links. @defaultValue real ones */
+  /** Replaces the link layer, for simulations. @defaultValue real links */
   readonly makeLinks?: ((options: LinksOptions) => AnyLinks) | undefined;
 }
 
-/** Peers that `discover('all')` keeps links to (our choice: far below `limits.maxLinks`). */
+/** The most peers that `discover('all')` keeps links to (our choice: far below `limits.maxLinks`). */
 export const MAX_MEMBERS = 64;
 
 export class Peers {
@@ -96,19 +99,21 @@ export class Peers {
   readonly #linkChanges = new LinkChangeSource(() => this.peers);
   readonly #options: PeersOptions;
   readonly #connections: ConnectionManager;
-  /** Does what the table of people decides. */
+  /** Performs the effects of the connection manager. */
   readonly #driver: ConnectionDriver;
   readonly #guard: DialGuard;
   readonly #addresses: AddressManager;
   readonly #links: AnyLinks;
   readonly #names: TopicNames;
-  /** The relay service. A page loads it only if it listens. */
+  /** The circuit relay server. A page loads it only if it listens. */
   #relayServer: RelayServer | undefined;
   readonly #holePuncher: HolePuncher;
-  /** Undefined if our user chose transports that cannot do that, perhaps to hide where we are. */
+  /**
+   * Opens a hole-punched connection. Undefined if the user chose no transport that can, perhaps to hide the address.
+   */
   readonly #meet: Transport['meet'];
   readonly #directAddresses: DirectAddresses;
-  /** See {@link told}. */
+  /** Unsigned addresses that others gave for a peer. See {@link told}. */
   readonly #addressHints = new Map<PeerId, readonly string[]>();
   #discovers: boolean | 'all';
   /** Releases each link that only `discover('all')` needs. The member that was named longest ago comes first. */
@@ -201,8 +206,8 @@ export class Peers {
   }
 
   /**
-   * The addresses, but first waits for a pal who is about to carry links for us, or who may do so when there is no
-   * other address. Bounded.
+   * Resolves with this node's addresses. First waits up to 10 s for a relay reservation that is opening, or that a pal
+   * or bootstrap node may grant when there is no other address.
    */
   async reachableAt(): Promise<readonly string[]> {
     const hasFriends = (): boolean =>
@@ -213,7 +218,7 @@ export class Peers {
     return this.addresses;
   }
 
-  /** What agents of this node can watch besides each other. */
+  /** The local sources that agents of this node can watch, besides each other. */
   get sources(): ReadonlyMap<string, LocalSource> {
     return new Map<string, LocalSource>([
       [LINKS, this.#linkChanges],
@@ -221,7 +226,7 @@ export class Peers {
     ]);
   }
 
-  /** Behind the agent by which nodes ask each other for a door. */
+  /** The callbacks of the reservation agent, by which nodes request relay reservations. */
   get reservationPort(): ReservationPort {
     return {
       reserve: (peer, call) =>
@@ -232,7 +237,7 @@ export class Peers {
     };
   }
 
-  /** Behind the agent by which pals tell each other where they are. */
+  /** The callbacks of the signalling agent, by which pals exchange hole-punching offers and answers. */
   get signallingPort(): SignallingPort {
     return this.#holePuncher;
   }
@@ -242,13 +247,13 @@ export class Peers {
     return this.#links.peers();
   }
 
-  /** Our pals and the peers with a link, and whether each has one. */
+  /** Whether there is a link, for each peer that has one, that the user added, or that added the user. */
   get known(): ReadonlyMap<PeerId, boolean> {
     const known = [...this.#connections.all].filter(({ peer, link }) => link !== undefined || this.isNear(peer));
     return new Map(known.map(({ peer, link }) => [peer, link !== undefined]));
   }
 
-  /** What we do next to have a link to each pal, or a better one. */
+  /** The link state and next planned connection attempt of each pal. */
   get outlook(): readonly PalLinkStatus[] {
     return [...this.#connections.all]
       .filter(({ isPal }) => isPal)
@@ -268,7 +273,7 @@ export class Peers {
     const { config, events } = this.#options;
     await this.#addresses.load((error) => events.emit({ type: 'damaged', error }));
     if (isCodeLocal) await this.overlays.load();
-    // Before we listen, because pals may dial at once and ask for a door.
+    // Load the relay server before listening, because pals may dial at once and request a reservation.
     if (isCodeLocal || config.listen.length > 0) await this.#openRelayServer();
   }
 
@@ -278,7 +283,7 @@ export class Peers {
   }
 
   /**
-   * Lets others in, tells them where we are, and dials.
+   * Opens the listeners, announces this node's addresses, and dials the bootstrap nodes.
    * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
    */
   async start(): Promise<void> {
@@ -290,7 +295,7 @@ export class Peers {
     // A page can listen by default only with a transport of its app.
     if (this.#relayServer === undefined && this.#directAddresses.listening.length > 0) await this.#openRelayServer();
     if (this.#meet !== undefined && carry !== false) this.#stopStun = serveStunAt(this.#directAddresses.listening);
-    // A carrier whom we know may have opened a door by now.
+    // A reservation at a known relay may have opened by now.
     this.#addresses.announce([...this.#directAddresses.direct, ...this.#connections.relayAddresses]);
     this.#directAddresses.settle();
     for (const address of bootstrap) this.need(address, 'bootstrap');
@@ -332,13 +337,13 @@ export class Peers {
     return this.#links.openGate(address, admits);
   }
 
-  /** Dials a pal that seems to be at this address. If nobody answers, an event says so. */
+  /** Dials a pal at an address from LAN discovery. A failure is reported only as an event. */
   tryAt(peer: PeerId, address: string): void {
     this.#links.connect(formatAddress(address, peer), { vet: true }).catch(() => undefined);
   }
 
   /**
-   * Dials somebody whom our user chose, and keeps the link until the result's `release` is called.
+   * Dials an address that the user chose, and keeps the link until the result's `release` is called.
    * @throws HearsayError as {@link Links.connect}
    */
   async greet(address: string): Promise<{ readonly peer: PeerId; release(): void }> {
@@ -347,8 +352,8 @@ export class Peers {
   }
 
   /**
-   * Others say that a peer is at these addresses. If something needs it, we dial them as those of a stranger, and talk
-   * only to the peer with that id.
+   * Records unsigned address hints for a peer. If a link is needed, they are vetted like a stranger's addresses, and
+   * only the peer with that id is accepted there.
    */
   told(peer: PeerId, addresses: readonly string[]): void {
     this.#addressHints.delete(peer);
@@ -357,10 +362,12 @@ export class Peers {
     this.#driver.dispatch({ type: 'AddressesChanged', peer });
   }
 
-  /** Joins a topic at a member that seems to be at this address. If nobody answers, an event says so. */
+  /**
+   * Joins a topic through a member that LAN discovery found at this address. A failure is reported only as an event.
+   */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
-      // The overlay keeps the link while it asks.
+      // The overlay holds the link while its request is pending, so it can be released here.
       this.overlays.memberAt(topic, peer);
       release();
     };
@@ -426,7 +433,7 @@ export class Peers {
     this.#driver.dispatch({ type: 'PalChanged', change });
   }
 
-  /** Keeps a link to a peer, or to the node at an address. @returns ends that */
+  /** Keeps a link to a peer, or to the node at an address. @returns a function that releases the link */
   need(target: string, why: LinkReason): () => void {
     const peer = isPeerId(target) ? target : parseAddress(target).peer;
     this.#driver.dispatch({ type: 'Needed', target, peer, why });
@@ -461,7 +468,7 @@ export class Peers {
     const meet = this.#options.config.direct ? this.#meet : undefined;
     return new HolePuncher({
       meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
-      // Whoever offers knows that we added each other. We may not know yet that it added us.
+      // An offer comes only from a mutual pal, but this node may not know yet that the peer added it.
       admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
       stun: () => stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
       acceptsMdnsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
@@ -502,7 +509,7 @@ export class Peers {
     events.emit({ type: 'addresses', addresses: this.addresses.map((url) => formatAddress(url, identity.id)) });
   }
 
-  /** Everything that happens in the life of a link, in order. */
+  /** The handlers of all link events. */
   #linkEvents(): LinkEvents {
     const { events } = this.#options;
     return {
@@ -511,7 +518,7 @@ export class Peers {
       onUp: (peer, { dialled, host, isCarried }) => {
         if (dialled === undefined && !isCarried) this.#directAddresses.inboundFrom(host);
         const at = dialled === undefined ? undefined : parseAddress(dialled).url;
-        // A gate is soon somewhere else.
+        // The address of a LAN listener rotates, so it is not remembered.
         const address = at === undefined || isNearbyAddress(at) ? undefined : at;
         if (address !== undefined) this.#addresses.worked(peer, address);
         if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
@@ -520,8 +527,8 @@ export class Peers {
         this.#driver.dispatch({ type: 'Linked', peer, address, isCarried });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
-          // Pals has sent its hello by now, and our watches must come after it. If the link was replaced, the next call
-          // does this.
+          // The pals agent has sent its hello by now, and watches must come after it. If the link was replaced
+          // meanwhile, the `onUp` of the new link does this.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);
@@ -550,7 +557,7 @@ export class Peers {
     };
   }
 
-  /** Calls `done` once pals has dealt with the change. */
+  /** Publishes a link change to local agents. Calls `done` once the pals agent has processed it. */
   #deliverLink(change: LinkChange, done: () => void = () => undefined): void {
     this.#linkChanges.publish(change);
     this.#options.host.after('pals', done);
@@ -575,7 +582,7 @@ export class Peers {
       misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
       watched: (topic, subscriber, answer) => {
         subscriber.onEnd(() => this.#driver.dispatch({ type: 'Unused', peer: subscriber.peer }));
-        // After the gestures that came before it on the link, because they may make the peer a mutual.
+        // Wait for the pals agent: an earlier gesture on the link may make the peer a mutual pal.
         host.after('pals', () => host.watched(topic(), subscriber, answer));
       },
       poked: (topic, src, mark, payload, answer) => host.poked(topic, src, mark, payload, answer),
@@ -602,7 +609,7 @@ export class Peers {
     else if (learnt.changed) this.#driver.dispatch({ type: 'AddressesChanged', peer: learnt.id });
   }
 
-  /** A peer asks where another one is. We answer only if both are pals of ours that added us. */
+  /** Answers a Find with the sought peer's address record, but only if both peers are mutual pals of this node. */
   #onFind(peer: PeerId, sought: PeerId): void {
     const isFriend = this.#connections.isMutual(peer) && this.#connections.isMutual(sought);
     const { record } = this.#addresses.contact(sought);

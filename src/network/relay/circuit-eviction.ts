@@ -1,12 +1,12 @@
-/** Chooses the call that makes room when all places are taken. Pure. */
+/** The relay's eviction policy for circuits, which applies when all slots are taken. Sans-I/O. */
 import { maxBy } from '../../base/util/largest-owner.ts';
 
 /**
- * The call that ends for one more from this address range: the newest of the range that has the most, if that is more
- * than the newcomer's would have. So one range cannot keep the others out.
- * @param calls the oldest first
- * @param endedSoon how many calls of a range ended soon, lately. They count too, or eight ranges that hang up and call
- *   again would take all places
+ * Chooses the circuit to evict for a caller from `hostPrefix`: the newest of the address range with the most circuits,
+ * if that range has more than the caller's would have. So one range cannot lock out the others.
+ * @param calls oldest first
+ * @param shortCalls a range's recent short-lived calls. They count too, or eight ranges that hang up and call again
+ *   would take all slots
  */
 export function circuitToEvict<Call extends { readonly hostPrefix: string }>(
   calls: readonly Call[],

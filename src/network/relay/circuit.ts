@@ -1,5 +1,6 @@
 /**
- * One call that we carry: passes each message from one end to the other, within a budget. It cannot read them. Shell.
+ * One relayed circuit: splices a caller's connection to a callee's, with a rate limit and backpressure in each
+ * direction. The messages are end-to-end encrypted, so the relay cannot read them. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
@@ -7,11 +8,11 @@ import type { Connection } from '../../transport/transport.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 
 /**
- * The cost of a message besides its bytes (our choice: about the heads of a small packet). Otherwise empty messages
+ * The overhead charged for each message (our choice: about the headers of a small packet). Otherwise empty messages
  * would be free.
  */
 const MESSAGE_COST_BYTES = 64;
-/** The shortest pause, so that a slow call does not keep us busy. */
+/** The shortest throttling pause, so that a rate-limited circuit does not keep the relay busy. */
 const MIN_PAUSE_MS = 20;
 
 export type CircuitLimits = Pick<
@@ -23,7 +24,7 @@ export class Circuit {
   readonly #ends: readonly [Connection, Connection];
   readonly #onEnd: () => void;
   #openEnds = 2;
-  /** Whether something passed since the last look at it. */
+  /** Whether a message was forwarded since the last call of {@link wasUsed}. */
   #wasUsed = true;
 
   /** @param onEnd called when both ends are closed */
@@ -35,7 +36,7 @@ export class Circuit {
     this.#splice(callee, caller, back, out);
   }
 
-  /** Whether anything passed since the last call of this. */
+  /** Whether a message was forwarded since the previous call. */
   wasUsed(): boolean {
     const passed = this.#wasUsed;
     this.#wasUsed = false;
@@ -66,7 +67,8 @@ export class Circuit {
 }
 
 /**
- * One direction. Past its budget, or while the other end does not read, we stop reading, so that the sender feels it.
+ * One direction of a circuit. It stops reading while it is above its rate limit or the receiver's buffer is full, which
+ * applies backpressure to the sender.
  */
 class Pipe {
   readonly #from: Connection;
@@ -75,7 +77,7 @@ class Pipe {
   readonly #maxBufferedBytes: number;
   readonly #bucket: TokenBucket;
   #paused = false;
-  /** Ends the pause that the budget asks for. */
+  /** Cancels the timer of a rate-limit pause. Defined only during such a pause. */
   #cancelPause: (() => void) | undefined;
 
   constructor(
@@ -98,7 +100,7 @@ class Pipe {
     if (waitMs > 0 || this.#to.bufferedBytes > this.#maxBufferedBytes) this.#pause();
   }
 
-  /** The other end may have read something. */
+  /** Resumes reading if the rate limit allows it and the receiver's buffer has drained to half. */
   resumeIfReady(): void {
     if (!this.#paused || this.#cancelPause !== undefined || this.#to.bufferedBytes > this.#maxBufferedBytes / 2) return;
     this.#paused = false;

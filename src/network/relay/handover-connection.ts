@@ -1,11 +1,14 @@
-/** A connection whose first messages go to one listener, and the rest to another. Neither misses a message. */
+/**
+ * Wraps a connection so that it can pass from one listener to another without losing a message: from the relay protocol
+ * to the secure channel or the circuit.
+ */
 import { assert } from '../../base/errors.ts';
 import type { Connection, ConnectionListener } from '../../transport/transport.ts';
 
-/** The callee's answer to a tag: it takes the call. */
+/** The byte with which a callee accepts a call, in answer to the caller's tag. */
 export const READY = 1;
 
-/** The hosts that the next listener sees. */
+/** The remote host and relay host that the connection reports after the handover. */
 export interface HandoverInfo {
   readonly remoteHost: string;
   readonly carrier?: string | undefined;
@@ -15,7 +18,7 @@ export class HandoverConnection implements Connection {
   readonly #inner: Connection;
   #info: HandoverInfo;
   #listener: ConnectionListener | undefined;
-  /** Messages that came while nobody listened. We do not read on then, so they are few. */
+  /** Messages that arrived between the two listeners. They are few, because the connection is paused then. */
   #early: Uint8Array[] = [];
   #closeReason: string | undefined;
   #terminated = false;
@@ -49,7 +52,7 @@ export class HandoverConnection implements Connection {
     return this.#inner.safeMessageBytes;
   }
 
-  /** Ends the first listener's part. Call `listen` for the next one. */
+  /** Detaches the first listener and pauses the connection. Call `listen` to attach the next one. */
   handOver(info: HandoverInfo = this.#info): void {
     this.#info = info;
     this.#listener = undefined;
@@ -58,7 +61,7 @@ export class HandoverConnection implements Connection {
 
   listen(listener: ConnectionListener): void {
     assert(this.#listener === undefined, 'a connection has one listener');
-    // Never from within this call. Until then, messages still count as early, to keep their order.
+    // Deferred, so that the listener is never called from within `listen`. Until then, messages queue in `#early`.
     queueMicrotask(() => {
       for (let message = this.#early.shift(); message !== undefined && !this.#terminated; message = this.#early.shift())
         listener.onMessage(message);

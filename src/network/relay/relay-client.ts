@@ -1,4 +1,7 @@
-/** Lets a transport listen at a carrier's door, and take the connections of those who call there. Shell. */
+/**
+ * The client side of the circuit relay: lets a transport listen through a reservation. The client holds standby
+ * connections open at the relay, and each one becomes an inbound connection when a caller arrives. I/O adapter.
+ */
 import { Buffer, onWake } from '#platform';
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -9,24 +12,25 @@ import type { Connection, Listening, Transport } from '../../transport/transport
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
 import { HandoverConnection, READY } from './handover-connection.ts';
 
-/** Connections that we keep waiting, so that a second caller need not wait for a new one. */
+/** Standby connections to hold open, so that a second caller need not wait for a new one. */
 const STANDBY_CONNECTIONS = 2;
-/** A carrier that says nothing for this long is gone. */
+/** A standby connection is dead after this long without a keepalive. */
 const SILENCE_MS = 3 * KEEPALIVE_MS;
-/** Connections that may end without a call, before the door counts as lost. */
+/** Standby connections that may fail in a row before the reservation counts as lost. */
 const MAX_FAILURES = 3;
 const SCHEME = 'door+';
 
 /**
- * The address to listen on, at a carrier that promised us a door and listens at `at`. It holds our secret, so keep it
- * to yourself.
+ * The address to listen on for a reservation at the relay `at`. It contains the reservation secret, so never announce
+ * it.
  */
 export function relayListenAddress(at: string, secret: Uint8Array): string {
   return `${SCHEME}${at}/${readHex(secret, 0, secret.length)}`;
 }
 
 /**
- * The same transport, which can also listen on a {@link relayListenAddress}. Others dial the address that `listen` returns.
+ * Wraps a transport so that it can also listen on a {@link relayListenAddress}. Others dial the relay address that
+ * `listen` returns.
  */
 export function withRelayClient(inner: Transport, clock: Clock = systemClock): Transport {
   const inUse = new Set<string>();
@@ -55,10 +59,10 @@ export function withRelayClient(inner: Transport, clock: Clock = systemClock): T
 }
 
 interface ReservationInfo {
-  /** Where the carrier listens. */
+  /** The relay's own address. */
   readonly at: string;
   readonly secret: Uint8Array;
-  /** The address for others to dial. */
+  /** The relay address at which others dial this node. */
   readonly dialAddress: string;
 }
 
@@ -93,7 +97,7 @@ class RelayListener implements Listening {
     this.#onConnection = onConnection;
     this.#onEnd = onEnd;
     this.lost = new Promise((resolve) => (this.#lose = resolve));
-    // The connections may be dead without a sound. New ones take their places.
+    // After sleep or a network change, standby connections may have died silently, so they are replaced.
     this.#stopWaking = onWake(() => {
       for (const connection of this.#waiting) connection.terminate();
     });
@@ -123,7 +127,7 @@ class RelayListener implements Listening {
     return Promise.resolve();
   }
 
-  /** Keeps enough connections waiting. */
+  /** Opens standby connections until there are `STANDBY_CONNECTIONS`. */
   #refill(): void {
     if (this.#abort.signal.aborted || this.#dialling + this.#waiting.size >= STANDBY_CONNECTIONS) return;
     this.#wait().then(
@@ -132,7 +136,7 @@ class RelayListener implements Listening {
     );
   }
 
-  /** One connection less. The others may still do; the last one takes the door with it. */
+  /** Handles a failed standby connection. After `MAX_FAILURES`, the reservation is lost once no connection is left. */
   #failed(): void {
     this.#failures += 1;
     if (this.#abort.signal.aborted) return;
@@ -142,7 +146,7 @@ class RelayListener implements Listening {
     this.#lose();
   }
 
-  /** Opens a connection to wait on. Resolves when the carrier greets us. */
+  /** Opens a standby connection and presents the secret. Resolves with the relay's first keepalive. */
   async #wait(): Promise<void> {
     this.#dialling += 1;
     const connection = await this.#inner
@@ -151,7 +155,7 @@ class RelayListener implements Listening {
     this.#waiting.add(connection);
     connection.send(this.#secret);
     const accepted = new Promise<void>((resolve, reject) => this.#listenTo(connection, resolve, reject));
-    // Closed while the transport was connecting us.
+    // The listener may have closed during the dial.
     if (this.#abort.signal.aborted) connection.terminate();
     await accepted;
   }
@@ -178,7 +182,7 @@ class RelayListener implements Listening {
     });
   }
 
-  /** Somebody calls. From here on the connection is the caller's. */
+  /** Accepts a call: the standby connection becomes an inbound connection from the caller. */
   #called(connection: Connection, handed: HandoverConnection, tag: Uint8Array): void {
     this.#waiting.delete(connection);
     this.#failures = 0;

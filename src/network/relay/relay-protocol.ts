@@ -1,20 +1,23 @@
-/** The wire format between a relay and its callee: the reservation secret, the call, tags and greetings. */
+/**
+ * Constants and derivations that relay server and client share: the reservation's secret and id, caller tags, and
+ * keepalives.
+ */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Identity } from '../../transport/identity.ts';
 
 export const SECRET_BYTES = 16;
-/** Length of the tag by which the callee tells callers apart. It does not show where they are. */
+/** Length of the tag by which a callee tells callers' address ranges apart. The tag does not reveal the address. */
 export const TAG_BYTES = 8;
-/** How often callees who wait hear from us. Home routers forget a silent connection after 30 s or more. */
+/** The interval of keepalives on standby connections. Home NATs drop a silent connection after 30 s or more. */
 export const KEEPALIVE_MS = 20_000;
 const RESERVATION_ID_DIGITS = 32;
 
 const encoder = new TextEncoder();
 
 /**
- * Our secret for one carrier. It follows from our identity, so that our address there stays the same after a restart.
- * Each carrier gets another one, because one that knew all of them could wait in our place elsewhere.
+ * This node's reservation secret for one relay. It derives from the identity, so that the relay address survives a
+ * restart. Each relay gets a different one, or a relay could take this node's calls at other relays.
  */
 export function secretFor(relay: PeerId, identity: Identity): Uint8Array {
   return primitives()
@@ -22,7 +25,7 @@ export function secretFor(relay: PeerId, identity: Identity): Uint8Array {
     .subarray(0, SECRET_BYTES);
 }
 
-/** @returns 32 hex digits */
+/** The public reservation id in a relay address: a hash of the secret, as 32 hex digits. */
 export function reservationIdOf(secret: Uint8Array): string {
   return primitives().sha256HexOf(encoder.encode('hearsay/1 call'), secret).slice(0, RESERVATION_ID_DIGITS);
 }

@@ -1,6 +1,7 @@
 /**
- * Lets peers that nobody can dial be dialled at our listening address. One that we promised a door waits there,
- * and we join whoever calls it. Both ends then shake hands as on any connection, so we only see sealed messages. Shell.
+ * The circuit relay server, for peers that nobody can dial (docs/protocol/links.md). A peer with a reservation, the
+ * callee, holds standby connections open, and the relay splices each caller onto one. Caller and callee then run the
+ * Noise handshake end to end, so the relay sees only ciphertext. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -15,34 +16,36 @@ import { Circuit } from './circuit.ts';
 import { circuitToEvict } from './circuit-eviction.ts';
 import { StandbyConnection } from './standby-connection.ts';
 
-/** For whom we carry links: for our user's pals, for anybody who asks, or for nobody. */
+/** The peers for which this node acts as a circuit relay: the user's pals, anybody who asks, or nobody. */
 export type Carry = 'pals' | 'anybody' | false;
 
-/** A door where nobody waits ends after this many greetings: a minute. */
+/** Keepalive rounds after which a reservation without standby connections or calls expires: one minute. */
 const IDLE_ROUNDS = 3;
-/** The same for an idle call: three minutes. Peers ping each other after 15 s, and in hidden tabs every two minutes. */
+/**
+ * Keepalive rounds after which an idle call ends: three minutes. Peers ping each other after 15 s, and in hidden tabs
+ * every two minutes.
+ */
 const IDLE_CALL_ROUNDS = 9;
-/** Connections that one callee may keep waiting (our choice: twice as many as it does). */
+/** The most standby connections of one callee (our choice: twice as many as the client opens). */
 const MAX_WAITING = 4;
-/** Connections whose callee has not shown its secret yet, and how long it may take. */
+/** The most standby connections that have not presented a secret yet. Each has `SECRET_TIMEOUT_MS` to do so. */
 const MAX_UNIDENTIFIED = 16;
 const SECRET_TIMEOUT_MS = 5_000;
 /**
- * How long a caller waits for a free connection to the callee, and then for its answer. Diallers give up after
- * 5 s.
+ * How long a caller waits for a standby connection of the callee, and then for its answer. Diallers give up after 5 s.
  */
 const ANSWER_TIMEOUT_MS = 2_000;
-/** A call that ends within this time may never have been one: twice as long as a handshake may take. */
+/** A call that ends within this time may never have been genuine. Twice the handshake timeout. */
 const SHORT_CALL_MS = 10_000;
 
 interface Callee {
   readonly peer: PeerId;
   readonly isPal: boolean;
-  /** The longest waiting first. */
+  /** The callee's standby connections, oldest first. */
   readonly waiting: StandbyConnection[];
-  /** Callers that wait for a connection to it. */
+  /** Callers that wait for the callee's next standby connection. */
   readonly callers: Caller[];
-  /** It closed its last waiting connection itself, and has not come back. */
+  /** Whether the callee's last standby connection closed without a call, and no new one has come. */
   isAway: boolean;
   idleRounds: number;
 }
@@ -56,7 +59,7 @@ interface Call {
   readonly callee: Callee;
   readonly hostPrefix: string;
   readonly sinceMs: number;
-  /** The connection on which the callee is asked, or answered. */
+  /** The standby connection on which the callee is being rung, or has answered. */
   standby: StandbyConnection | undefined;
   joined: Circuit | undefined;
   idleRounds: number;
@@ -71,12 +74,12 @@ export class RelayServer {
   readonly #carry: Carry;
   readonly #clock: Clock;
   readonly #limits: NodeLimits;
-  /** By the call in the address of their door, `…/to/<call>`. */
+  /** The reservations, by the reservation id in their relay address, `…/to/<id>`. */
   readonly #callees = new Map<string, Callee>();
-  /** Connections of callers, the oldest first. Also those that wait for an answer. */
+  /** All calls, oldest first, including those that the callee has not answered yet. */
   readonly #calls = new Set<Call>();
   readonly #unidentified = new Set<Unidentified>();
-  /** By address range, since the last round but one: calls that ended soon, or found no place. */
+  /** Short-lived and refused calls by address range, for the current keepalive round and the one before. */
   #shortCalls = [new Tally(), new Tally()] as const;
   readonly #salt = primitives().randomBytes(16);
   #cancelRound: (() => void) | undefined;
@@ -89,8 +92,8 @@ export class RelayServer {
   }
 
   /**
-   * A peer asks to be dialled here. Each has one door.
-   * @returns why not, if it is refused
+   * Grants a reservation with the id `call`. A peer has one reservation, so a new id replaces its earlier one.
+   * @returns the reason, if the request is refused
    */
   reserve(peer: PeerId, call: string, isPal: boolean): 'forbidden' | 'full' | undefined {
     if (this.#closed || this.#carry === false || (this.#carry === 'pals' && !isPal)) return 'forbidden';
@@ -103,7 +106,7 @@ export class RelayServer {
     return undefined;
   }
 
-  /** Takes a peer's door away, and ends its calls. */
+  /** Cancels a peer's reservation, and ends its calls. */
   forget(peer: PeerId): void {
     for (const [name, callee] of this.#callees) {
       if (callee.peer !== peer) continue;
@@ -114,7 +117,7 @@ export class RelayServer {
     }
   }
 
-  /** Takes whoever dials a door here. */
+  /** Handles a dial of a relay path: a callee's standby connection, or a caller. */
   visited(visitor: Visitor): void {
     const name = reservationIdIn(visitor.path);
     if (this.#closed) visitor.refuse();
@@ -122,7 +125,7 @@ export class RelayServer {
     else void this.#call(name, visitor);
   }
 
-  /** Ends all calls, and turns everybody away from now on. */
+  /** Ends all calls, and refuses all reservations and dials from now on. */
   close(): void {
     this.#closed = true;
     this.#cancelRound?.();
@@ -130,7 +133,7 @@ export class RelayServer {
     for (const { standby } of this.#unidentified) standby.connection.terminate();
   }
 
-  /** Pals come first: one of them takes the place of a stranger. */
+  /** Whether there is room for another reservation. A pal's reservation evicts a stranger's. */
   #hasRoom(isPal: boolean): boolean {
     const { maxCarried, maxCarriedStrangers } = this.#limits;
     const callees = [...this.#callees.values()];
@@ -140,7 +143,7 @@ export class RelayServer {
     return stranger !== undefined;
   }
 
-  // Callees who wait.
+  // Standby connections of callees.
 
   #admitCallee(visitor: Visitor): void {
     const prefix = hostPrefix(visitor.remoteHost);
@@ -177,7 +180,7 @@ export class RelayServer {
   #addStandby(callee: Callee, standby: StandbyConnection): void {
     standby.sendKeepalive();
     callee.isAway = false;
-    // The range that called least comes first.
+    // Of the waiting callers, the one whose address range made the fewest short calls goes first.
     const [caller] = [...callee.callers].sort(
       (a, b) => this.#countShortCalls(a.hostPrefix) - this.#countShortCalls(b.hostPrefix),
     );
@@ -203,11 +206,12 @@ export class RelayServer {
       idleRounds: 0,
     };
     this.#calls.add(call);
-    // A callee who sleeps must not hold up the page's way to others here. If nobody answers, the call just ends.
+    // A page is admitted early, because its browser opens no other connection to this host while the dial is pending.
+    // If the callee does not answer, the connection just closes.
     const mayAnswer = callee.waiting.length > 0 || !callee.isAway;
     const early = visitor.isPage === true && mayAnswer ? visitor.admit() : undefined;
     const standby = await this.#ringCallee(call);
-    // Meanwhile the call may have made room for another one, and the caller may have gone.
+    // Meanwhile the call may have been evicted, and the caller may have gone.
     const caller = standby !== undefined && this.#calls.has(call) ? (early ?? visitor.admit()) : undefined;
     if (standby !== undefined && caller !== undefined) {
       call.joined = new Circuit(caller, standby.connection, this.#clock, this.#limits, () => this.#ended(call));
@@ -246,15 +250,12 @@ export class RelayServer {
     return this.#shortCalls.reduce((sum, tally) => sum + tally.add(hostPrefix, 0), 0);
   }
 
-  /**
-   * Finds a connection on which the callee answers. The first may be dead without our knowing, so there is a second
-   * try.
-   */
+  /** Finds a standby connection on which the callee answers. Tries twice, because the first may have died unnoticed. */
   async #ringCallee(call: Call): Promise<StandbyConnection | undefined> {
     const { callee, hostPrefix } = call;
     const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
     for (let tries = 0; tries < 2; tries += 1) {
-      // Callers of a callee who is away would all reach it when it comes back, and find that it has called them.
+      // Callers do not wait for an absent callee: all would reach it on its return, when it has already dialled them.
       const standby = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
       if (standby === undefined || !this.#calls.has(call)) return standby;
       call.standby = standby;
@@ -288,7 +289,7 @@ export class RelayServer {
     });
   }
 
-  /** Greets those who wait, and ends idle calls and doors. */
+  /** One keepalive round: sends keepalives on standby connections, and ends idle calls and reservations. */
   #round(): void {
     this.#shortCalls = [new Tally(), this.#shortCalls[0]];
     for (const call of this.#calls) {
@@ -305,7 +306,7 @@ export class RelayServer {
   }
 }
 
-/** @returns whether there is room for one more from this address range, also by ending another */
+/** Whether there is room for one more item from this address range, evicting another item if the policy allows. */
 function makeRoom<Item extends { readonly hostPrefix: string }>(
   items: readonly Item[],
   max: number,

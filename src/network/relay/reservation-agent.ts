@@ -1,29 +1,30 @@
 /**
- * The agent `carrier`, by which nodes ask each other for a door. Every node runs it, and other nodes can only poke it.
+ * The agent `carrier`, by which nodes request relay reservations from each other. Every node runs it, and other nodes
+ * can only poke it.
  */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';
 import type { Agent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** The name under which every node runs it. */
+/** The agent's name, the same on every node. */
 export const RESERVATION_AGENT = 'carrier';
-/** The node hands it each {@link ReservationRequest} on this wire. */
+/** The wire on which the node hands the agent each outgoing {@link ReservationRequest}. */
 export const RESERVE_WIRE = '/wish';
 
 const ASK = 'carry-ask';
 const ask = z.object({ call: z.string().check(z.regex(/^[0-9a-f]{32}$/)) });
 
-/** We want that peer to let others dial us there, by this call. */
+/** A request for a reservation at the relay `peer`. `call` is the reservation id. */
 export interface ReservationRequest {
   readonly peer: PeerId;
   readonly call: string;
 }
 
 export interface ReservationPort {
-  /** A peer asks to be dialled here by this call. @returns why not, if it is refused */
+  /** A peer requests a reservation with the id `call`. @returns the reason, if this node refuses */
   reserve(peer: PeerId, call: string): string | undefined;
-  /** The answer to one of our wishes. `refused`: why not, if it is refused. */
+  /** A relay answered this node's request. `refused`: the reason, if it refused. */
   answered(peer: PeerId, refused: string | undefined): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A connection on which a callee waits for a call, as the carrier sees it: first its secret, then its answer to a
- * caller, then the call. Shell.
+ * The relay's side of a standby connection, on which a callee waits for a call. The callee first presents its
+ * reservation secret, then answers a ring, and then the connection becomes one end of a circuit. I/O adapter.
  */
 import type { Connection } from '../../transport/transport.ts';
 import { HandoverConnection, READY } from './handover-connection.ts';
@@ -8,9 +8,9 @@ import { HandoverConnection, READY } from './handover-connection.ts';
 const KEEPALIVE = new Uint8Array(0);
 
 export interface StandbyPort {
-  /** It showed its secret. @returns whether it may wait */
+  /** The callee presented its secret. @returns whether the connection may stay */
   identified(secret: Uint8Array): boolean;
-  /** It went before it took a call. */
+  /** The connection closed before it took a call. */
   gone(): void;
 }
 
@@ -31,12 +31,12 @@ export class StandbyConnection {
     });
   }
 
-  /** Shows that we are there. It also keeps routers on the way from forgetting the connection. */
+  /** Sends an empty message, which shows that the relay is alive and keeps NAT mappings on the path open. */
   sendKeepalive(): void {
     this.connection.send(KEEPALIVE);
   }
 
-  /** Somebody calls. If the callee answers `true`, the connection is the caller's. */
+  /** Announces a caller by its tag. If `onAnswer` gets `true`, the connection is ready for the circuit. */
   ring(tag: Uint8Array, onAnswer: (isReady: boolean) => void): void {
     this.#onAnswer = onAnswer;
     this.connection.send(tag);
@@ -47,7 +47,7 @@ export class StandbyConnection {
       this.#isIdentified = this.#port.identified(message);
       if (this.#isIdentified) return;
     } else if (this.#onAnswer !== undefined && message.length === 1 && message[0] === READY) {
-      // At once, because the first message of the call may be right behind.
+      // Hand over at once, because the first message of the circuit may be right behind.
       this.connection.handOver();
       return this.#onAnswer(true);
     }

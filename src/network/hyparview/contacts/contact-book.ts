@@ -1,7 +1,7 @@
 /**
- * A topic's address book (test/rules.md#address-book): members outside its views, kept even when a dial fails. Pure.
- * In a full book, only a peer that we had a link to gets in, and it replaces one that we merely heard of.
- * So others cannot push out the peers we know, and the other half of a split topic stays in the book.
+ * A topic's address book (test/rules.md#address-book): known members beyond the views, retained even when a dial fails.
+ * A full book admits only a former neighbour, which replaces an entry known only from other peers. So attackers cannot
+ * push out proven peers, and the other half of a partitioned topic stays in the book. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -11,7 +11,7 @@ const MAX_ENTRIES = 64;
 
 export class ContactBook {
   readonly #max: number;
-  /** First the peers that we had a link to, then the others. */
+  /** Former neighbours first, then peers known only from others. */
   readonly #entries: OverlayContact[] = [];
   #worked = 0;
 
@@ -23,26 +23,26 @@ export class ContactBook {
     return this.#entries;
   }
 
-  /** How many entries, counted from the first, we had a link to. */
+  /** How many entries, counted from the first, are former neighbours. */
   get workedCount(): number {
     return this.#worked;
   }
 
-  /** Another peer named this one. @returns whether the book changed */
+  /** Adds a contact that another peer named, if there is room. @returns whether the book changed */
   heardOf(contact: OverlayContact): boolean {
     if (this.#entries.length >= this.#max || this.#indexOf(contact.peer) >= 0) return false;
     this.#entries.push(contact);
     return true;
   }
 
-  /** We had a link to this peer. @returns whether the book changed */
+  /** Records that the peer was a neighbour. @returns whether the book changed */
   worked(contact: OverlayContact, random: Random): boolean {
     let at = this.#indexOf(contact.peer);
     if (at >= 0 && at < this.#worked) return false;
     if (at < 0 && this.#entries.length < this.#max) at = this.#entries.push(contact) - 1;
     else if (at < 0 && this.#worked < this.#max) at = this.#worked + random.below(this.#max - this.#worked);
     if (at < 0) return false;
-    // It becomes the last of those that we had a link to. The entry there moves to the free place.
+    // The contact becomes the last of the former neighbours. The entry in that position moves to the freed slot.
     this.#entries[at] = this.#entries[this.#worked] as OverlayContact;
     this.#entries[this.#worked] = contact;
     this.#worked += 1;

@@ -1,38 +1,39 @@
 /**
- * Introduces peers to each other that look for members of their topics. Pure. They do not say which topics, so they
- * have to try each other. Each hears of those who came before it, and one that cannot be dialled also of later ones.
+ * The introducer's side of rendezvous: decides which seekers of topic members learn of each other. Seekers do not
+ * reveal their topics, so they have to probe each other. Each learns of the seekers before it, and one that cannot be
+ * dialled also learns of those after it. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_CONTACTS } from '../config.ts';
 
-/** Between two introductions of one peer, up to 8 others each (our choice). */
+/** The interval between two introductions to one peer, each of up to 8 others (our choice). */
 export const INTRODUCE_MS = 2_000;
-/** Between two strangers that a peer tries: as fast as one node introduces them. */
+/** The interval between two probes of introduced strangers, which matches the rate of one introducer. */
 export const PROBE_STRANGER_MS = 250;
 
 interface Seeker {
-  /** Rises with everybody who seeks, or seeks again. */
+  /** The seeker's sequence number. Each new or repeated Seek gets the next one. */
   readonly number: number;
   readonly isDialable: boolean;
-  /** Pals only hear of pals, so that strangers do not learn who our friends are. */
+  /** Pals are introduced only to pals, so that strangers do not learn this node's pals. */
   readonly isPal: boolean;
-  /** It has heard of all up to this number. */
+  /** The highest sequence number that has been considered for introductions to this seeker. */
   toldTo: number;
 }
 
 export interface Introduction {
   readonly to: PeerId;
-  /** At most 8. */
+  /** The peers to introduce, at most 8. */
   readonly about: readonly PeerId[];
 }
 
-/** Only peers with a link may seek, which bounds their number. */
+/** The current seekers. Only linked peers may seek, which bounds their number. */
 export class Introductions {
-  /** In the order of their numbers. */
+  /** Seekers, in the order of their sequence numbers. */
   readonly #seekers = new Map<PeerId, Seeker>();
   #last = 0;
 
-  /** Again, when it has a new topic or a new address: then the others try it anew. */
+  /** Registers a seeker. A peer seeks again when it has a new topic or address, and is then introduced anew. */
   seeks(peer: PeerId, isDialable: boolean, isPal: boolean): void {
     this.#last += 1;
     this.#seekers.delete(peer);
@@ -43,7 +44,7 @@ export class Introductions {
     this.#seekers.delete(peer);
   }
 
-  /** @returns the next introductions for everybody. None: nobody has to hear of anybody */
+  /** The next batch of introductions for all seekers. Empty when none are pending. */
   next(): readonly Introduction[] {
     const all = [...this.#seekers];
     return all.flatMap(([to, seeker]) => {

@@ -1,7 +1,7 @@
 /**
- * When to use a topic's address book, and which entries (test/rules.md#address-book). Pure. With the paper's views
- * alone, a split topic stays split. Measured: after 20 shuffle intervals apart no halves met again; with probes, all
- * did.
+ * Chooses when to probe a topic's address book, and which entries, to heal partitions (test/rules.md#address-book).
+ * With HyParView's views alone, a partitioned topic stays partitioned. Measured: after 20 shuffle intervals apart no
+ * halves met again; with probes, all did. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -12,9 +12,9 @@ import { ENOUGH_NEIGHBORS } from '../protocol/neighbor-search.ts';
 
 const PROBE_INTERVAL_MS = 60_000;
 const PROBE_SPREAD_PERCENT = 50;
-/** One in eight (our choice). */
+/** Probes that are rarely useful happen one time in this many (our choice). */
 export const RARE_PROBE_ODDS = 8;
-/** A book with more entries is probed with a probability of 10 / entries. */
+/** A book with more entries than this is probed with a probability of 10 / entries. */
 const ALWAYS_PROBE_ENTRIES = 10;
 
 /** Time until the next {@link pickProbe}: 30,000 to 90,000 ms. */
@@ -36,10 +36,9 @@ export function pickProbe(
 }
 
 /**
- * Whether to probe somebody who need not be in the topic. With enough neighbours only now and then, in case the topic
- * is in pieces. Also those whom we know as members: they take places from neighbours that pass nothing on. With fewer
- * we try everybody, also once we have found a member: so whoever named these strangers cannot find out which of them it
- * was.
+ * Whether to probe an introduced peer, which need not be in the topic. With enough neighbours only occasionally, in
+ * case the topic is partitioned; this includes known members, which can replace neighbours that forward nothing. With
+ * too few neighbours always, even after a member was found, so that the introducer cannot tell which stranger it was.
  */
 export function shouldProbeStranger(neighbors: number, random: Random): boolean {
   return neighbors < ENOUGH_NEIGHBORS || random.below(RARE_PROBE_ODDS) === 0;

@@ -1,6 +1,6 @@
 /**
- * The paper's joins: a newcomer sends a Join to one member, and ForwardJoins walk through the topic to find it more
- * neighbours. Pure.
+ * HyParView's join mechanism: a newcomer sends a Join to one member, and ForwardJoin random walks find it more
+ * neighbours. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_CONTACTS } from '../config.ts';
@@ -38,14 +38,15 @@ export class JoinProtocol {
   }
 
   /**
-   * The paper's Join: the newcomer always gets a place, and a ForwardJoin leaves for each of our other neighbours. New
-   * are the answer and the limit on joins (test/rules.md#h16), and that a neighbour may join again (test/rules.md#h12).
+   * Handles a Join as in HyParView: the newcomer gets a slot, and one ForwardJoin starts for each other neighbour. Our
+   * additions are the reply and the rate limit (test/rules.md#h16), and that a neighbour may join again
+   * (test/rules.md#h12).
    */
   onJoin(from: PeerId, { generation, leaf, record }: Join): void {
     const { active } = this.#views;
     const contact = { peer: from, record };
-    // Both asked, so both agree (test/rules.md#h17), and both take the larger generation. If we sent a Join, its
-    // JoinReply still brings contacts.
+    // Requests that cross count as accepted (test/rules.md#h17), and both sides take the larger generation. If we sent
+    // a Join, its JoinReply still brings contacts.
     const crossing = this.#search.requests.get(from);
     const accepted = this.#views.mayAdmit(from, leaf) && (leaf || crossing !== undefined || this.#hasRoom(from));
     if (accepted) {
@@ -58,7 +59,8 @@ export class JoinProtocol {
       accepted,
       contacts: accepted ? this.#views.replyFor(from, MAX_CONTACTS) : this.#views.hostsFor(from),
     });
-    // A leaf must not be dialled, and in a small topic our reply names enough members. So the newcomer asks for itself.
+    // No ForwardJoins for a leaf, which must not be dialled, or in a small topic, where the reply names enough members.
+    // There the newcomer finds neighbours itself.
     if (!accepted || leaf || this.#views.isSmall) return;
     // As many walks as in the paper, but through old links (test/rules.md#anchors).
     for (const { contact: neighbor } of active.members) {
@@ -73,7 +75,7 @@ export class JoinProtocol {
   }
 
   /**
-   * Not in the paper: the answer to our Join, with other members of the topic (test/rules.md#h3, test/rules.md#h16).
+   * Handles a JoinReply, which names other members. HyParView has no such reply (test/rules.md#h3, test/rules.md#h16).
    */
   onJoinReply(from: PeerId, { generation, accepted, contacts }: JoinReply): void {
     const request = this.#search.requests.get(from);
@@ -85,15 +87,15 @@ export class JoinProtocol {
       this.#views.release(from);
       return this.#search.redirected(from, candidates);
     }
-    // If its own request crossed our Join, we are neighbours already.
+    // If the peer's own request crossed the Join, the peer is a neighbour already.
     if (!this.#views.isNeighbor(from)) this.#search.link(request.contact, false, generation);
     return this.#search.joined();
   }
 
   /**
-   * The paper's ForwardJoin: a random walk. With PRWL hops left, the newcomer enters our passive view; where the walk
-   * ends, it gets a neighbour. The paper adds that neighbour at once; we ask the newcomer first (test/rules.md#h3). For
-   * the end of the walk see test/rules.md#h1 and test/rules.md#h2.
+   * Handles HyParView's ForwardJoin, a random walk. With PRWL hops left, the newcomer enters our passive view; where
+   * the walk ends, it gets a neighbour. The paper adds that neighbour at once; we ask the newcomer first
+   * (test/rules.md#h3). For the end of the walk see test/rules.md#h1 and test/rules.md#h2.
    */
   onForwardJoin(from: PeerId, { joiner, ttlHops }: ForwardJoin): void {
     const { active } = this.#views;
@@ -112,8 +114,8 @@ export class JoinProtocol {
   }
 
   /**
-   * Whether a newcomer gets a place. Without the limit, many joins through one contact would split the topic into
-   * islands (test/rules.md#h16).
+   * Whether a newcomer gets a slot, by the rate limit on displacing joins. Without the limit, many joins through one
+   * contact would split the topic into islands (test/rules.md#h16).
    */
   #hasRoom(peer: PeerId): boolean {
     if (!this.#views.active.isFull || this.#views.isNeighbor(peer)) return true;

@@ -1,4 +1,7 @@
-/** The paper's active view management: links between members begin with a Neighbor and end with a Disconnect. Pure. */
+/**
+ * HyParView's active view management: a neighbour link begins with a Neighbor request and ends with a Disconnect.
+ * Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import type { OverlayConfig } from '../config.ts';
 import type { OverlayContact, Disconnect, Generation, Neighbor, NeighborReply, OverlayMessage } from '../messages.ts';
@@ -12,7 +15,7 @@ export class NeighborProtocol {
   readonly #step: StepContext;
   readonly #views: PartialViews;
   readonly #search: NeighborSearch;
-  /** The peer we refused last, to be introduced to the next one. */
+  /** The most recently refused peer, which is offered to the next one that is refused. */
   #lastRefused: { readonly contact: OverlayContact; readonly atMs: number } | undefined;
 
   constructor(config: OverlayConfig, step: StepContext, views: PartialViews, search: NeighborSearch) {
@@ -23,8 +26,8 @@ export class NeighborProtocol {
   }
 
   /**
-   * The paper's Neighbor: with `high` priority the peer always gets a place, with `low` only a free one. New are the
-   * `probe` priority (test/rules.md#address-book), requests that cross (test/rules.md#h17) and offers
+   * Handles a Neighbor request as in HyParView: `high` priority always gets a slot, `low` only a free one. Our
+   * additions are the `probe` priority (test/rules.md#address-book), requests that cross (test/rules.md#h17) and offers
    * (test/rules.md#offers).
    */
   onNeighbor(from: PeerId, { generation, priority, leaf, record }: Neighbor): void {
@@ -32,8 +35,8 @@ export class NeighborProtocol {
     const contact = { peer: from, record };
     const crossing = this.#search.requests.get(from);
     if (crossing !== undefined) {
-      // Both asked, so both agree without a reply, and both take the larger generation. If we sent a Join, its
-      // JoinReply still brings contacts.
+      // Requests that cross count as accepted without a reply, and both sides take the larger generation. If we sent a
+      // Join, its JoinReply still brings contacts.
       if (crossing.purpose !== 'join') this.#search.requests.take(from);
       return this.#onGranted(crossing, Math.max(crossing.generation, generation), null);
     }
@@ -56,7 +59,7 @@ export class NeighborProtocol {
     });
   }
 
-  /** The paper's answer to a Neighbor. After a refusal we ask the next candidate (test/rules.md#h4). */
+  /** Handles the answer to a Neighbor request. After a refusal the next candidate is asked (test/rules.md#h4). */
   onNeighborReply(from: PeerId, { generation, accepted, offer }: NeighborReply): void {
     const request = this.#search.requests.get(from);
     if (request === undefined || request.generation !== generation)
@@ -64,14 +67,14 @@ export class NeighborProtocol {
     this.#search.requests.take(from);
     if (accepted) return this.#onGranted(request, generation, offer);
     this.#views.release(from);
-    // As in the paper, it stays in the passive view: it may have room later.
+    // As in HyParView, a peer that refused stays in the passive view: it may have room later.
     this.#search.avoid(from);
     this.#search.refused(offer);
   }
 
   /**
-   * An answer to a request that we gave up, or never made (test/rules.md#h13).
-   * After a yes, we take over the generation of a neighbour, and tell any other peer that there is no link.
+   * Handles an answer to a request that timed out or was never made (test/rules.md#h13). An acceptance from a neighbour
+   * updates the link's generation; from any other peer it is answered with a Disconnect.
    */
   onLateReply(from: PeerId, generation: Generation, accepted: boolean, type: OverlayMessage['type']): void {
     const link = this.#views.active.get(from);
@@ -86,8 +89,8 @@ export class NeighborProtocol {
   }
 
   /**
-   * The paper's Disconnect: the neighbour moves to the passive view, unless it left the topic (test/rules.md#h6), and
-   * we ask another peer (test/rules.md#h5). New is the generation (test/rules.md#h13).
+   * Handles HyParView's Disconnect: the neighbour moves to the passive view, unless it left the topic
+   * (test/rules.md#h6), and we ask another peer (test/rules.md#h5). Our addition is the generation (test/rules.md#h13).
    */
   onDisconnect(from: PeerId, { generation, alive, offer }: Disconnect): void {
     const link = this.#views.active.get(from);
@@ -100,14 +103,14 @@ export class NeighborProtocol {
     this.#search.fillWith(offer);
   }
 
-  /** A peer agreed to our request. */
+  /** A peer accepted this node's request. */
   #onGranted(
     { contact, purpose, priority }: PendingRequest,
     generation: Generation,
     offer: OverlayContact | null,
   ): void {
     if (priority === 'low' && this.#views.active.isFull && !this.#views.isNeighbor(contact.peer)) {
-      // The place was filled meanwhile. Displacing a neighbour would only move the gap to that one.
+      // The slot was filled meanwhile. Displacing a neighbour would only move the gap to that neighbour.
       this.#views.denyLink(contact.peer, generation);
       this.#views.release(contact.peer);
       this.#views.integrate([contact]);
@@ -116,7 +119,7 @@ export class NeighborProtocol {
     this.#search.link(contact, false, generation, purpose === 'probe', offer);
   }
 
-  /** Returns the peer that we refused before this one, if any (test/rules.md#offers). */
+  /** Pairs up refused peers: returns the one refused before `contact`, if recent (test/rules.md#offers). */
   #pairUp(contact: OverlayContact): OverlayContact | null {
     const before = this.#lastRefused;
     if (

@@ -1,7 +1,7 @@
 /**
- * The search for neighbours: sends our own Joins and Neighbors, and asks the next candidate while places are free.
- * Pure. A request ends with a yes, a no, a failed dial, a closed link or silence. Each of them frees its place
- * (test/rules.md#h4).
+ * Fills and repairs the active view: sends this node's Joins and Neighbor requests, and asks the next candidate while
+ * slots are free. A request ends with an acceptance, a refusal, a failed dial, a closed link or a timeout, each of
+ * which frees its slot (test/rules.md#h4). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { backoff } from '../../../base/util/backoff.ts';
@@ -18,7 +18,7 @@ import type { PendingRequest } from './pending-requests.ts';
 
 const U32 = 2 ** 32;
 const REPAIR_JITTER_PERCENT = 50;
-/** Our choice: with three neighbours each, a random topic is in one piece. */
+/** Neighbours that suffice for connectivity (our choice: with three each, a random overlay is connected). */
 export const ENOUGH_NEIGHBORS = 3;
 
 export class NeighborSearch {
@@ -45,7 +45,7 @@ export class NeighborSearch {
     this.#step = step;
     this.#views = members;
     this.requests = new PendingRequests(config.maxRequests);
-    // Not from 0: a Disconnect from before our restart must not match a link from after it.
+    // Generations start at random: a Disconnect from before a restart must not match a link from after it.
     this.#generation = random.below(U32);
     this.#repairDelayMs = config.repairFirstMs;
   }
@@ -60,7 +60,7 @@ export class NeighborSearch {
     );
   }
 
-  /** The caller has checked {@link mayAsk}. */
+  /** Sends a Join or a Neighbor request. The caller has checked {@link mayAsk}. */
   ask(contact: OverlayContact, purpose: PendingRequest['purpose'], priority: Priority): void {
     const { role, me } = this.#views;
     this.#generation = (this.#generation + 1) % U32;
@@ -75,7 +75,7 @@ export class NeighborSearch {
     this.#setRequestsTimer();
   }
 
-  /** See {@link PartialViews.link}. */
+  /** Adds a neighbour as {@link PartialViews.link} does, and resets the repair back-off. */
   link(
     contact: OverlayContact,
     leaf: boolean,
@@ -106,12 +106,14 @@ export class NeighborSearch {
   /** A peer accepted our Join. */
   joined(): void {
     this.#joinQueue = [];
-    // Only in a large topic do walks find neighbours for us, unless we are a leaf.
+    // ForwardJoins find neighbours only in a large topic, and never for a leaf.
     if (this.#views.role === 'leaf' || this.#views.isSmall) this.fill();
     else this.setRepair();
   }
 
-  /** Asks one candidate for each free place. @param few with fewer neighbours, one request is urgent */
+  /**
+   * Asks one candidate for each free slot. @param few with fewer neighbours than this, one request has high priority
+   */
   fill(few = 1): void {
     for (let open = this.#freeSlots(); open > 0; open -= 1) {
       const contact = this.#nextCandidate();
@@ -130,7 +132,10 @@ export class NeighborSearch {
     this.fill();
   }
 
-  /** A peer had no room. In a small topic nearly all are full, so with enough neighbours the next one can wait. */
+  /**
+   * A peer refused a Neighbor request. In a small topic nearly all active views are full, so a node with enough
+   * neighbours waits before it asks the next peer.
+   */
   refused(offer: OverlayContact | null): void {
     if (offer === null && this.#hasEnoughNeighbors) this.setRepair();
     else this.fillWith(offer);
@@ -149,7 +154,7 @@ export class NeighborSearch {
   setRepair(): void {
     if (this.#repairSet) return;
     this.#repairSet = true;
-    // Three neighbours are enough, unless they pass nothing on. So the search goes on, but slowly.
+    // Three neighbours are enough, unless they forward nothing. So the search continues, but slowly.
     const delayMs = this.#hasEnoughNeighbors ? this.#config.repairMaxMs : this.#repairDelayMs;
     this.#setTimer('repair', jittered(delayMs, REPAIR_JITTER_PERCENT, this.#random));
     this.#repairDelayMs = backoff(this.#repairDelayMs, 1, this.#config.repairMaxMs);
@@ -163,7 +168,7 @@ export class NeighborSearch {
     if (!this.#views.active.isFull) this.setRepair();
   }
 
-  /** Nearly all members of a small topic are full. Who gets a free place asks us. */
+  /** Whether the search can slow down. In a small topic nearly all views are full, and a peer with a free slot asks. */
   get #hasEnoughNeighbors(): boolean {
     const { isSmall, active } = this.#views;
     return isSmall && active.members.length >= ENOUGH_NEIGHBORS;
@@ -178,7 +183,7 @@ export class NeighborSearch {
     this.#setRequestsTimer();
   }
 
-  /** A request got no answer, so we ask the next peer. `mayLive`: keeps this one in the passive view. */
+  /** A request got no answer, so the next peer is asked. `mayLive`: the silent peer stays in the passive view. */
   failed({ contact, purpose }: PendingRequest, mayLive: boolean): void {
     if (mayLive) this.avoid(contact.peer);
     else this.#views.passive.remove(contact.peer);
@@ -200,14 +205,14 @@ export class NeighborSearch {
     this.fill();
   }
 
-  /** Free places for which no request is under way. */
+  /** Free slots of the active view for which no request is pending. */
   #freeSlots(): number {
     return this.#config.activeViewSize - this.#views.active.members.length - this.requests.filling().length;
   }
 
   /**
-   * `high` without any neighbour, as in the paper. One such request at a time is enough, since live members do not
-   * refuse it.
+   * The priority of a request that fills a slot: `high` with fewer than `few` neighbours, as HyParView has it for an
+   * empty view. One such request at a time is enough, since live members do not refuse it.
    */
   #fillPriority(few: number): Priority {
     return this.#views.active.members.length < few &&

@@ -1,4 +1,4 @@
-/** Our own Joins and Neighbors that await an answer. Pure. */
+/** This node's Joins and Neighbor requests that await an answer. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { OverlayContact, Generation, Priority } from '../messages.ts';
 
@@ -6,8 +6,8 @@ export interface PendingRequest {
   readonly contact: OverlayContact;
   readonly generation: Generation;
   /**
-   * `join`: a Join. The others are Neighbors: `fill` for a free place, `welcome` at the end of a ForwardJoin, `probe`
-   * for the address book.
+   * Why the request was sent. `join` is a Join. The others are Neighbor requests: `fill` for a free slot, `welcome` at
+   * the end of a ForwardJoin, `probe` for an entry of the address book.
    */
   readonly purpose: 'join' | 'fill' | 'welcome' | 'probe';
   readonly priority: Priority;
@@ -15,7 +15,7 @@ export interface PendingRequest {
 }
 
 export class PendingRequests {
-  /** One per peer, oldest first. */
+  /** Pending requests, one per peer, oldest first. */
   readonly #open = new Map<PeerId, PendingRequest>();
   readonly #max: number;
 
@@ -50,7 +50,7 @@ export class PendingRequests {
     return request;
   }
 
-  /** Requests that may fill a free place. */
+  /** The pending requests that may fill a free slot of the active view. */
   filling(): PendingRequest[] {
     return [...this.#open.values()].filter(({ purpose }) => purpose === 'fill' || purpose === 'join');
   }

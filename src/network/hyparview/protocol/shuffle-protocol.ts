@@ -1,6 +1,6 @@
 /**
- * The paper's passive view management: nodes exchange contacts with a Shuffle, which walks like a ForwardJoin, and its
- * ShuffleReply. Pure.
+ * HyParView's passive view management: nodes exchange contacts with a Shuffle, which is a random walk, and its
+ * ShuffleReply. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -23,7 +23,7 @@ export class ShuffleProtocol {
   readonly #views: PartialViews;
   readonly #walks: ShuffleRoutes;
   #nonce = PARTING_NONCE;
-  /** Our latest Shuffle, until its reply comes. */
+  /** This node's latest Shuffle, until its reply arrives. */
   #ours: { readonly nonce: number; readonly to: PeerId; readonly sent: readonly OverlayContact[] } | undefined;
 
   constructor(config: OverlayConfig, random: Random, step: StepContext, members: PartialViews) {
@@ -35,7 +35,7 @@ export class ShuffleProtocol {
   }
 
   /**
-   * Sends the paper's exchange list to a random neighbour: ourselves (test/rules.md#h8), ka neighbours, and kp members
+   * Sends HyParView's exchange list to a random neighbour: this node (test/rules.md#h8), ka neighbours, and kp members
    * of the passive view.
    */
   start(): void {
@@ -51,7 +51,7 @@ export class ShuffleProtocol {
     const to = link.contact.peer;
     this.#nonce = this.#nonce === MAX_NONCE ? PARTING_NONCE + 1 : this.#nonce + 1;
     this.#ours = { nonce: this.#nonce, to, sent };
-    // Others must not learn about a leaf.
+    // A leaf leaves itself out, because others must not try to dial it.
     const contacts = role === 'leaf' ? sent : [me, ...sent];
     this.#step.send(to, {
       type: 'Shuffle',
@@ -64,8 +64,9 @@ export class ShuffleProtocol {
   }
 
   /**
-   * The paper's Shuffle: takes a hop off, then passes it on or, at the end of its walk, answers it. We cut its hops to
-   * our own maximum (test/rules.md#h2). New are the generation (test/rules.md#h13) and the limits per neighbour.
+   * Handles a Shuffle: decrements its TTL, then forwards it or, at the end of its walk, answers it. The TTL is capped
+   * at this node's maximum (test/rules.md#h2). Our additions to HyParView are the generation (test/rules.md#h13) and
+   * the limits per neighbour.
    */
   onShuffle(from: PeerId, shuffle: Shuffle): void {
     const link = this.#views.active.get(from);
@@ -92,8 +93,8 @@ export class ShuffleProtocol {
   }
 
   /**
-   * The paper's ShuffleReply, but returned along the walk (test/rules.md#h15). Returns whether it answered our own
-   * Shuffle.
+   * Handles a ShuffleReply, which unlike in HyParView returns along the walk (test/rules.md#h15).
+   * @returns whether it answered this node's own Shuffle
    */
   onShuffleReply(from: PeerId, reply: ShuffleReply): boolean {
     const { origin, nonce, contacts } = reply;
@@ -115,8 +116,8 @@ export class ShuffleProtocol {
   }
 
   /**
-   * Answers a Shuffle. Only one per neighbour and half interval: with more, it could fill our passive view with peers
-   * of its choice.
+   * Answers a Shuffle, at most one per neighbour and half interval. With more, a neighbour could fill the passive view
+   * with peers of its choice.
    */
   #answer(link: NeighborLink, { origin, nonce, contacts }: Shuffle): void {
     const { peer } = link.contact;

@@ -1,6 +1,6 @@
 /**
- * Where the Shuffles that we passed on came from, so that their replies find the way back. Pure.
- * The paper replies over a temporary connection to the origin, but not every node can be dialled (test/rules.md#h15).
+ * Return routes of forwarded Shuffles, along which their replies travel back. HyParView replies over a temporary
+ * connection to the origin, but not every node can be dialled (test/rules.md#h15). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 
@@ -8,7 +8,7 @@ interface Walk {
   readonly origin: PeerId;
   readonly nonce: number;
   readonly previous: PeerId;
-  /** We accept the reply from this peer only. */
+  /** The peer to which the Shuffle was forwarded. Only its reply is accepted. */
   next: PeerId;
   readonly sinceMs: number;
 }
@@ -16,7 +16,7 @@ interface Walk {
 export class ShuffleRoutes {
   readonly #max: number;
   readonly #memoryMs: number;
-  /** Oldest first. An array, because it is short and usually empty. */
+  /** The routes, oldest first. An array, because it is short and usually empty. */
   readonly #walks: Walk[] = [];
 
   constructor(max: number, memoryMs: number) {
@@ -24,7 +24,7 @@ export class ShuffleRoutes {
     this.#memoryMs = memoryMs;
   }
 
-  /** A walk that passes us twice keeps its first way back, which is shorter. */
+  /** Records a route. A walk that passes this node twice keeps its first return route, which is shorter. */
   remember(origin: PeerId, nonce: number, previous: PeerId, next: PeerId, nowMs: number): void {
     this.#expire(nowMs);
     for (const walk of this.#walks) {

@@ -1,6 +1,6 @@
 /**
- * The paper's active view: our neighbours. Leaves are kept apart and do not count as part of the view. Pure.
- * The oldest links are anchors, which cannot be displaced (test/rules.md#anchors). The other members are guests.
+ * HyParView's active view: this node's neighbours. Leaves are held separately and do not count towards its size. The
+ * oldest links are anchors, which cannot be displaced (test/rules.md#anchors). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -8,29 +8,29 @@ import type { OverlayConfig } from '../config.ts';
 import { pick } from '../random-choice.ts';
 import type { OverlayContact, Generation } from '../messages.ts';
 
-/** A neighbour. */
+/** The state of the link to one neighbour. */
 export interface NeighborLink {
   readonly contact: OverlayContact;
   readonly leaf: boolean;
   readonly sinceMs: number;
   generation: Generation;
-  /** When we last answered a Shuffle that it sent us; `-Infinity`: never. */
+  /** When this node last answered a Shuffle from the neighbour; `-Infinity` if never. */
   shuffledMs: number;
-  /** Shuffles that we passed on for it since `walksSinceMs`. */
+  /** Shuffles forwarded for the neighbour since `walksSinceMs`. */
   walks: number;
   walksSinceMs: number;
-  /** Whether it sent the contacts that come before a Disconnect. */
+  /** Whether the neighbour has sent the contacts that precede a Disconnect. */
   sentParting: boolean;
 }
 
 export class ActiveView {
   readonly #config: OverlayConfig;
   readonly #random: Random;
-  /** Oldest first. At most `activeViewSize`. */
+  /** Neighbours that are not leaves, oldest first. At most `activeViewSize`. */
   readonly #members: NeighborLink[] = [];
   /** The ids of `#members`, in the same order, for a quick search. */
   readonly #peers: PeerId[] = [];
-  /** Oldest first. At most `maxLeaves`. */
+  /** Neighbours that are leaves, oldest first. At most `maxLeaves`. */
   readonly #leaves: NeighborLink[] = [];
 
   constructor(config: OverlayConfig, random: Random) {
@@ -61,7 +61,7 @@ export class ActiveView {
     return undefined;
   }
 
-  /** The caller has made room for it. */
+  /** Adds a neighbour. The caller has made room for it. */
   add(contact: OverlayContact, leaf: boolean, generation: Generation, nowMs: number): void {
     const link: NeighborLink = {
       contact,
@@ -86,10 +86,10 @@ export class ActiveView {
   }
 
   /**
-   * Where a walk goes next: a random neighbour other than the two given, through an old link if possible. The paper
-   * takes any link. But walks would end at newcomers, which have no other links yet, and tie those together that joined
-   * in the same place. In a flood of Joins the attacker holds the young links, and would catch honest newcomers
-   * (measured: 91 to 98 % of them got in; with old links, all).
+   * The next hop of a random walk: a random neighbour other than the two given, through an old link if possible.
+   * HyParView takes any link. But walks would end at newcomers, which have no other links yet, and cluster those that
+   * joined through the same contact. In a flood of Joins the attacker holds the young links, and would catch honest
+   * newcomers (measured: 91 to 98 % of them got in; with old links, all).
    */
   nextHop(except: PeerId, orExcept: PeerId, nowMs: number): NeighborLink | undefined {
     const others = this.#members.filter(({ contact: { peer } }) => peer !== except && peer !== orExcept);
@@ -101,7 +101,8 @@ export class ActiveView {
   }
 
   /**
-   * The guest that makes room for another peer: a random one (in the paper, any member), or for a probe the youngest.
+   * The neighbour to displace, never an anchor: a random one (in HyParView, any neighbour), or for a probe the
+   * youngest.
    */
   evictionCandidate(which: 'any' | 'youngest', nowMs: number): NeighborLink | undefined {
     const guests = this.#members.slice(this.#anchors(nowMs));

@@ -1,6 +1,6 @@
 /**
- * Adds and removes members in both views, and chooses the contacts we send to others. Pure.
- * The views stay bounded and disjoint, and never contain ourselves.
+ * HyParView's two partial views together: moves members between them, and chooses the contacts to send to others. The
+ * views stay bounded and disjoint, and never contain this node. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
@@ -20,12 +20,12 @@ export class PartialViews {
   readonly passive: PassiveView;
   readonly self: PeerId;
   role: OverlayRole = 'member';
-  /** Our own id and address record. */
+  /** This node's id and address record. */
   me: OverlayContact;
   readonly #config: OverlayConfig;
   readonly #random: Random;
   readonly #step: StepContext;
-  /** Until when peers get no place here. The latest, as many as the passive view may hold. */
+  /** Until when each dismissed peer is refused. Holds the latest `passiveViewSize` peers. */
   readonly #dismissed = new Map<PeerId, number>();
   #hasChurn = true;
 
@@ -39,17 +39,17 @@ export class PartialViews {
     this.passive = new PassiveView(config.passiveViewSize, random);
   }
 
-  /** Whether we may know all members. */
+  /** Whether the passive view has room, in which case this node may know all members. */
   get isSmall(): boolean {
     return this.passive.contacts.length < this.#config.passiveViewSize;
   }
 
-  /** In a small topic, each neighbour knows about as much as anybody. */
+  /** The TTL of this node's Shuffles. One hop suffices in a small topic, where each neighbour knows nearly everyone. */
   get shuffleHops(): number {
     return this.isSmall ? 1 : this.#config.activeWalkHops;
   }
 
-  /** Whether members came or went since the last call. Moving between the views is no news. */
+  /** Whether members came or went since the last call. Moves between the views do not count. */
   takeChurn(): boolean {
     const hadNews = this.#hasChurn;
     this.#hasChurn = false;
@@ -70,7 +70,7 @@ export class PartialViews {
 
   /**
    * Makes a peer our neighbour. Returns the neighbour that it displaced.
-   * @param isProbed after a `probe`, the youngest guest makes room, and not any
+   * @param isProbed after a `probe`, the youngest neighbour is displaced, and not a random one
    * @param offer the peer displaced at the other end, to introduce to the one displaced here
    */
   link(
@@ -98,7 +98,7 @@ export class PartialViews {
     return displaced?.contact ?? null;
   }
 
-  /** Drops a neighbour. It first gets other members to turn to (test/rules.md#h7), then the Disconnect. */
+  /** Drops a neighbour: sends it other members to turn to (test/rules.md#h7), then the Disconnect. */
   disconnect(link: NeighborLink, reason: DownReason, offer: OverlayContact | null): void {
     const { peer } = link.contact;
     this.#step.send(peer, {
@@ -118,7 +118,7 @@ export class PartialViews {
     this.demote(link);
   }
 
-  /** Another peer is to get the place of this neighbour. */
+  /** Drops a useless neighbour, and refuses it for `dismissedMs`. */
   dismiss(link: NeighborLink): void {
     const { peer } = link.contact;
     this.disconnect(link, 'dismissed', null);
@@ -170,8 +170,8 @@ export class PartialViews {
   }
 
   /**
-   * Contacts to send to a peer: from the passive view and, if that is too small, our neighbours.
-   * Links between neighbours make triangles, in which floods do not get as far.
+   * Contacts to send to a peer: from the passive view and, if that is too small, our neighbours. Neighbours come last,
+   * because links between them form triangles, which shorten the reach of a flood.
    */
   replyFor(peer: PeerId, count: number): OverlayContact[] {
     const known = this.#strangersFor(peer, count);

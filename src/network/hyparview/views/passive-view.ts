@@ -1,4 +1,4 @@
-/** The paper's passive view: members that can replace a neighbour. Pure. */
+/** HyParView's passive view: members that can replace a neighbour. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
 import type { OverlayContact } from '../messages.ts';
@@ -7,9 +7,7 @@ export class PassiveView {
   readonly #size: number;
   readonly #random: Random;
   readonly #contacts: OverlayContact[] = [];
-  /**
-   * By peer, its index in `#contacts`. Searching the list took a quarter of the time of a simulation of 100,000 nodes.
-   */
+  /** Each peer's index in `#contacts`. A linear search took a quarter of the time of a simulation of 100,000 nodes. */
   readonly #indexes = new Map<PeerId, number>();
 
   constructor(size: number, random: Random) {
@@ -26,8 +24,8 @@ export class PassiveView {
   }
 
   /**
-   * The caller has checked that the contact is neither ourselves nor a neighbour.
-   * @param dropFirst contacts that make room first when the view is full
+   * Adds a contact. The caller has checked that it is neither this node nor a neighbour.
+   * @param dropFirst contacts to evict first when the view is full
    */
   add(contact: OverlayContact, dropFirst: readonly OverlayContact[] = []): void {
     if (this.#indexes.has(contact.peer)) return;

@@ -1,6 +1,6 @@
 /**
- * The address book: for each peer its newest signed record and the addresses that worked, and for each topic the
- * members we know. In RAM only; addresses.ts keeps its bytes on disk.
+ * The address book: for each peer its newest signed record and the addresses that worked, and for each topic its known
+ * members. It lives in memory; address-manager.ts persists it.
  */
 import * as z from 'zod/mini';
 import { ofLargestOwner } from '../../../base/util/largest-owner.ts';
@@ -16,23 +16,25 @@ import { MAX_RECORD_LIFE_MS } from './address-record.ts';
 import type { AddressRecord, ReadRecord, RecordReason } from './address-record.ts';
 import { AddressRecordCache } from './record-cache.ts';
 
-/** Addresses remembered of one peer because they worked (our choice). */
+/** The most addresses that worked to remember for one peer (our choice). */
 export const MAX_WORKED = 8;
-/** Topics remembered. We forget the one joined longest ago first (our choice: more than the 200 in our benchmarks). */
+/** The most topics to remember; the least recently joined goes first (our choice: our benchmarks use 200). */
 const MAX_TOPICS = 256;
 
-/** `changed`: the record is newer than the one we had. */
+/** The result of `AddressBook.learn`. `changed`: the record replaced the one in the book. */
 export type LearnResult =
   | { readonly ok: true; readonly id: PeerId; readonly changed: boolean }
   | { readonly ok: false; readonly reason: RecordReason | 'ourselves' | 'full' };
 
 export interface AddressBookOptions {
   readonly self: PeerId;
-  /** Peers that are not pals, see `limits.maxAddressRecords`. Pals come on top, bounded by `limits.maxPals`. */
+  /**
+   * The most peers that are not pals (`limits.maxAddressRecords`). Pals are bounded separately, by `limits.maxPals`.
+   */
   readonly maxRecords: number;
-  /** Peers of one topic, see `limits.maxTopicRecords`. */
+  /** The most known members of one topic (`limits.maxTopicRecords`). */
   readonly maxTopicRecords: number;
-  /** Whether our user added this peer. Anybody can add us, so that does not count. */
+  /** Whether the user added this peer. A peer that merely added the user does not count, since anybody can. */
   isPal(peer: PeerId): boolean;
   /** Whether we dial this address if a stranger tells us about it. */
   allows(address: string): boolean;
@@ -40,21 +42,21 @@ export interface AddressBookOptions {
 
 interface KnownRecord {
   readonly bytes: Uint8Array;
-  /** The record has expired by then. For a saved one this is an upper bound, which needs no verification. */
+  /** The time by which the record has expired. For a saved record this is an upper bound that needs no verification. */
   readonly untilMs: number;
-  /** `undefined` if the saved bytes turn out to be invalid or expired. */
+  /** The verified record, or `undefined` if the saved bytes turn out to be invalid or expired. */
   readonly read: AddressRecord | undefined;
 }
 
 interface KnownPeer {
-  /** Most recent first. */
+  /** Addresses at which the peer was reached, most recent first. */
   readonly worked: readonly string[];
-  /** When one last worked, ms since 1970, or 0. */
+  /** When the peer was last reached, in ms since 1970, or 0 if never. */
   readonly workedMs: number;
   /** When the entry was last written, ms since 1970. */
   readonly writtenMs: number;
   readonly record: KnownRecord | undefined;
-  /** The peer that told us of it. "" if that was long ago, or in an overlay. */
+  /** The peer that sent the record. "" if the record was loaded from disk, or came through an overlay. */
   readonly from: PeerId | '';
 }
 
@@ -71,7 +73,7 @@ const saved = z.object({
       record: z.nullable(z.custom<Uint8Array>(isBytes)),
     }),
   ),
-  /** The first `worked` of the peers are those that we have reached. */
+  /** In each topic, the first `worked` entries of `peers` are former neighbours. */
   topics: z
     .array(
       z.object({ topic: z.string(), peers: z.array(z.custom<PeerId>(isPeerId)), worked: z.int().check(z.minimum(0)) }),
@@ -83,14 +85,13 @@ export class AddressBook {
   readonly #options: AddressBookOptions;
   readonly #reader = new AddressRecordCache();
   readonly #entries = new Map<PeerId, KnownPeer>();
-  /** Least recently used first. They hold ids only; the addresses are in the entries. */
+  /** Each topic's known members, least recently used topic first. They hold ids only; `#entries` has the addresses. */
   readonly #topics = new Map<string, ContactBook>();
 
   constructor(options: AddressBookOptions) {
     this.#options = options;
   }
 
-  /** Peers in the book. */
   get size(): number {
     return this.#entries.size;
   }
@@ -107,13 +108,13 @@ export class AddressBook {
     return [...new Set([...entry.worked, ...told.filter((address) => trusted || this.#options.allows(address))])];
   }
 
-  /** The newest record of a peer, as it signed it, to pass on to others. */
+  /** A peer's newest unexpired record, as signed, for forwarding to others. */
   recordOf(peer: PeerId, nowMs: number): Uint8Array | undefined {
     const entry = this.#entries.get(peer);
     return entry === undefined ? undefined : liveRecord(entry, nowMs)?.bytes;
   }
 
-  /** Notes that we reached the peer at the address. @returns whether that is new, as far as we remember */
+  /** Records that the peer was reached at the address. @returns whether the book did not have that address yet */
   worked(peer: PeerId, address: string, nowMs: number): boolean {
     if (peer === this.#options.self) return false;
     const { url } = parseAddress(address);
@@ -134,15 +135,15 @@ export class AddressBook {
     return this.#entries.get(peer)?.workedMs ?? 0;
   }
 
-  /** Reads a record without keeping it. Never throws. */
+  /** Parses and verifies a record without storing it. Never throws. */
   read(bytes: Uint8Array, nowMs: number): ReadRecord {
     return this.#reader.read(bytes, nowMs);
   }
 
   /**
-   * Keeps a record if it is newer. It may come from any peer, because it is signed. If a peer sends its own, that one
-   * counts in any case: its clock may have been ahead when it made the last one. Never throws.
-   * @param from the peer that sent it
+   * Stores a record if it is newer. It may come from any peer, because it is signed. A record from its own signer also
+   * replaces a newer one: the signer's clock may have been ahead when it made that one. Never throws.
+   * @param from the peer that sent the record
    */
   learn(bytes: Uint8Array, nowMs: number, from: PeerId | '' = ''): LearnResult {
     const result = this.read(bytes, nowMs);
@@ -151,7 +152,7 @@ export class AddressBook {
     const { id } = record;
     if (id === this.#options.self) return { ok: false, reason: 'ourselves' };
     const before = this.#entries.get(id) ?? BLANK;
-    // Also if ours has expired: an older record that lasts longer must not replace it.
+    // The stored sequence number counts even after expiry: an older record that lasts longer must not replace it.
     const known = before.record?.read?.seq ?? -1;
     if (from === id ? known === record.seq : known >= record.seq) return { ok: true, id, changed: false };
     const kept = { bytes: bytes.slice(), untilMs: record.expiresMs, read: record };
@@ -160,7 +161,7 @@ export class AddressBook {
     return this.#entries.has(id) ? { ok: true, id, changed: true } : { ok: false, reason: 'full' };
   }
 
-  /** The members that we know of a topic. @param topic its name on the wire */
+  /** The known members of a topic. @param topic its name on the wire */
   topic(topic: string): ContactBook {
     const book = this.#topics.get(topic) ?? new ContactBook(this.#options.maxTopicRecords);
     this.#topics.delete(topic);
@@ -202,7 +203,7 @@ export class AddressBook {
       const untilMs = Math.min(writtenMs, nowMs) + MAX_RECORD_LIFE_MS;
       book.#entries.set(peer, {
         ...entry,
-        // Times from a clock that was ahead would keep these entries for as long.
+        // Clamp times from a clock that was ahead, which would shield these entries from eviction.
         workedMs: Math.min(workedMs, nowMs),
         writtenMs: Math.min(writtenMs, nowMs),
         from: '',
@@ -232,9 +233,9 @@ export class AddressBook {
   }
 
   /**
-   * Drops strangers beyond the bound: first those with nothing left to dial, then those we never reached, then those
-   * reached longest ago. Of those we never reached, the peer that told us of the most loses the oldest, so that it
-   * cannot push out what others told us.
+   * Evicts strangers beyond the bound: first those with nothing left to dial, then those never reached, then those
+   * reached longest ago. Among those never reached, the oldest record from the sender of the most records goes first,
+   * so that one sender cannot push out the records of others.
    */
   #trim(nowMs: number): void {
     const strangers = [...this.#entries].filter(([peer]) => !this.#options.isPal(peer));

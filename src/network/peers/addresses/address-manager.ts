@@ -1,4 +1,4 @@
-/** Where the peers are and where we are: the address book on disk, and our own signed record. */
+/** Persists the address book, and signs and renews this node's own address record. */
 import { Buffer } from '#platform';
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -15,17 +15,17 @@ import { MAX_RECORD_ADDRESSES, MAX_RECORD_BYTES, RECORD_LIFE_MS, makeAddressReco
 import type { AddressRecord, RecordReason } from './address-record.ts';
 
 export const BOOK_KEY = 'address-book';
-/** The number of our latest record. */
+/** The store key of the sequence number of this node's latest record. */
 const SEQ_KEY = 'address-seq';
-/** Changes of the book are written together after this long (our choice: we learn the addresses again on connect). */
+/** The delay that batches writes of the address book (our choice: lost changes are learned again on connect). */
 const WRITE_DELAY_MS = 1_000;
 /**
- * The same for the members of topics, which change often at first (our choice; with 200 topics, writing each second
- * costs a third of the idle CPU).
+ * The delay that batches writes of topics' members, which change often at first (our choice: with 200 topics, writing
+ * each second costs a third of the idle CPU).
  */
 const TOPICS_WRITE_DELAY_MS = 10_000;
 
-/** The space for addresses in a record. The rest is for 64 bytes of signature, the key and the heads of the fields. */
+/** The space for addresses in a record. The rest is for 64 bytes of signature, the key and field headers. */
 const MAX_ADDRESSES_BYTES = MAX_RECORD_BYTES - 192;
 
 export type CheckedContact =
@@ -41,7 +41,7 @@ export interface AddressManagerOptions {
   isPal(peer: PeerId): boolean;
   /** Whether we dial this address if a stranger tells us about it. */
   allows(address: string): boolean;
-  /** We have signed a new record, for all peers with a link. */
+  /** This node has signed a new record, which all linked peers must get. */
   renewed(record: Uint8Array): void;
 }
 
@@ -69,7 +69,7 @@ export class AddressManager {
    */
   async load(damaged: (error: HearsayError) => void): Promise<void> {
     const { store, identity, clock } = this.#options;
-    // The highest number counts, and our clock may have been ahead when we gave the last one.
+    // The highest sequence number wins, and the clock may have been ahead when the last one was issued.
     this.#lastSeq = Math.max(this.#lastSeq, Number(new TextDecoder().decode(await store.readMeta(SEQ_KEY))) || 0);
     const bytes = await store.readMeta(BOOK_KEY);
     try {
@@ -92,8 +92,8 @@ export class AddressManager {
   }
 
   /**
-   * Sets where others can dial us and signs a new record. Leaves out addresses that cannot be dialled, and the last
-   * ones if there are too many. Doors stay: they work from everywhere.
+   * Sets this node's addresses and signs a new record. Leaves out addresses that cannot be dialled, and the last ones
+   * if there are too many. Relay addresses have priority, because they work from everywhere.
    */
   announce(addresses: readonly string[]): void {
     const dialable = [...new Set(addresses)].filter((address) => isDialable(parseAddress(address)));
@@ -105,7 +105,7 @@ export class AddressManager {
     this.#renew();
   }
 
-  /** The computer was asleep, or its clock was set. Others may take our record for an expired one. */
+  /** Renews the record after sleep or a clock change, if peers might take it for expired or too far ahead. */
   woke(): void {
     const leftMs = this.#expiresMs - this.#options.clock.now();
     if (leftMs < RECORD_LIFE_MS / 2 || leftMs > RECORD_LIFE_MS) this.#renew();
@@ -140,7 +140,7 @@ export class AddressManager {
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
     const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };
-    // All topics share it.
+    // All topics share one contact object for each record.
     const contact = this.#contacts.get(read.record) ?? { peer: id, record: record.slice() };
     this.#contacts.set(read.record, contact);
     return { ok: true, contact };
@@ -151,14 +151,14 @@ export class AddressManager {
     return this.#book.topic(topic);
   }
 
-  /** Call this after changing a topic's book. */
+  /** Schedules a write of the address book. Call this after changing a topic's contact book. */
   topicChanged(): void {
     this.#cancelTopicsWrite ??= this.#options.clock.after(TOPICS_WRITE_DELAY_MS, () => this.#write());
   }
 
   /**
-   * We reached the peer at the address. A new one goes to disk at once: it may be from an invite, and all that we know
-   * of the peer.
+   * Records that the peer was reached at the address. A new address is written at once: it may come from an invite, and
+   * be the only one known for the peer.
    */
   worked(peer: PeerId, address: string): void {
     if (this.#book.worked(peer, address, this.#options.clock.now())) this.#write();
@@ -176,7 +176,7 @@ export class AddressManager {
     return atMs === 0 ? undefined : this.#options.clock.now() - atMs;
   }
 
-  /** @param from the peer that sent it */
+  /** Stores a record, as `AddressBook.learn` does, and schedules a write. @param from the peer that sent it */
   learn(record: Uint8Array, from?: PeerId): LearnResult {
     const isFirst = from !== undefined && this.#options.isPal(from) && this.of(from).length === 0;
     const learnt = this.#book.learn(record, this.#options.clock.now(), from);
@@ -185,7 +185,7 @@ export class AddressManager {
     return learnt;
   }
 
-  /** Our user added a peer. Its address goes to disk at once, since it may never tell us again. */
+  /** Flushes pending changes after the user added a pal, which may never send its address again. */
   befriended(): void {
     if (this.#cancelWrite !== undefined) this.#write();
   }
@@ -195,7 +195,7 @@ export class AddressManager {
     if (this.#cancelWrite !== undefined || this.#cancelTopicsWrite !== undefined) this.#write();
   }
 
-  /** Signs a new record, and again at half its life, so that no peer holds an expired one. */
+  /** Signs a new record, and schedules the next at half its lifetime, so that no peer holds an expired one. */
   #renew(): void {
     this.#record = this.#sign();
     this.#options.store.writeMeta(SEQ_KEY, new TextEncoder().encode(String(this.#lastSeq)));
@@ -228,7 +228,7 @@ export class AddressManager {
   }
 }
 
-/** The size of addresses in a record, each with the head of its text. */
+/** The encoded size of addresses in a record, with 3 bytes for the header of each string. */
 function byteLength(addresses: readonly string[]): number {
   return addresses.reduce((sum, address) => sum + Buffer.byteLength(address) + 3, 0);
 }

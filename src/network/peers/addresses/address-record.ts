@@ -1,10 +1,11 @@
 /**
- * Signed address records: where a peer says it can be dialled. Other peers pass them on, so each carries its own proof.
+ * Signed address records: where a peer says it can be dialled (docs/protocol/links.md#address-records). Other peers
+ * forward them, so each is self-certifying.
  *
  *     id 32 · signature 64 · [seq, expiresMs, dialable, addresses] as a payload (marks/payload.ts)
  *
- * The signature is Ed25519 over a domain tag and that payload. Later versions may add items, and other forms of
- * addresses. We leave those out, and pass the record on as it came.
+ * The signature is Ed25519 over a domain tag and that payload. Future versions may add items, and other forms of
+ * addresses. A reader ignores those, and forwards the record unchanged.
  */
 import * as z from 'zod/mini';
 import { concat } from '../../../base/util/concat.ts';
@@ -19,11 +20,14 @@ import { tupleOf } from '../../../base/util/zod-tuple.ts';
 
 /** Largest encoded record (our choice: eight addresses of about 40 characters fit). */
 export const MAX_RECORD_BYTES = 512;
-/** Addresses in one record (our choice). */
+/** The most addresses in one record (our choice). */
 export const MAX_RECORD_ADDRESSES = 8;
-/** The longest time until a record may expire (our choice). */
+/** The furthest in the future that a record may expire (our choice). */
 export const MAX_RECORD_LIFE_MS: number = 72 * 60 * 60 * 1000;
-/** How long ours last (our choice: a day less than allowed, because links tolerate a clock that is a day behind). */
+/**
+ * The lifetime of this node's records (our choice: a day below the maximum, because links tolerate a clock that is a
+ * day behind).
+ */
 export const RECORD_LIFE_MS: number = 48 * 60 * 60 * 1000;
 
 const DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/1 address record');
@@ -31,17 +35,17 @@ const STATED_AT: number = ID_BYTES + 64;
 
 export interface AddressRecord {
   readonly id: PeerId;
-  /** Rises with each record of this peer, and the highest counts. Never read it as a time. */
+  /** The sequence number, which rises with each record of this peer; the highest wins. Never read it as a time. */
   readonly seq: number;
-  /** Ms since 1970. */
+  /** When the record expires, in ms since 1970. */
   readonly expiresMs: number;
-  /** Best first, at most 8, without peer ids. */
+  /** The peer's addresses, best first: at most 8, without peer ids. */
   readonly addresses: readonly string[];
-  /** Whether strangers may dial these: not if all its links are carried. */
+  /** Whether strangers may dial the addresses. False if the peer has only relay addresses, or none. */
   readonly dialable: boolean;
 }
 
-/** Why we do not accept a record. Stable, for counting. */
+/** Why a record was refused. The strings are stable, for counters. */
 export type RecordReason = 'too-large' | 'malformed' | 'bad-signature' | 'expired' | 'too-far-ahead';
 
 export type ReadRecord =
@@ -53,7 +57,7 @@ const form = tupleOf(
   z.boolean(),
   z.array(z.string()).check(z.maxLength(MAX_RECORD_ADDRESSES)),
 );
-/** Later versions may add more. */
+/** The payload items that this release reads. Future versions may append more. */
 const KNOWN_ITEMS = 4;
 
 /**
@@ -98,7 +102,7 @@ export function readAddressRecord(bytes: Uint8Array, nowMs: number): ReadRecord 
   return { ok: true, record: { id, seq, expiresMs, dialable, addresses: addresses.filter(isAddress) } };
 }
 
-/** Why a record does not count at that time, or `undefined` if it does. */
+/** Why a record is invalid at `nowMs`, or `undefined` if its expiry is acceptable. */
 export function untimelyReason(
   { expiresMs }: Pick<AddressRecord, 'expiresMs'>,
   nowMs: number,

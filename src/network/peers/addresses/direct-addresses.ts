@@ -1,4 +1,7 @@
-/** Where others can dial this node without a carrier. Shell: it listens, and asks the home router for a port. */
+/**
+ * The addresses at which others can dial this node without a relay. Opens the listeners, requests port mappings from
+ * the home router, and reports changes. I/O adapter.
+ */
 import { isCodeLocal } from '#platform';
 import { lazily } from '../../../base/util/lazy-import.ts';
 import type { Store } from '../../../store/store.ts';
@@ -13,10 +16,10 @@ const load = /* @__PURE__ */ lazily(() => import('./listening-chunk.ts'));
 
 export interface DirectAddressesConfig {
   readonly listen: readonly string[];
-  /** Whether to listen on a port of our own choice. */
+  /** Whether to listen on a port that the node chooses itself. */
   readonly listensByDefault: boolean;
   readonly announce: readonly string[];
-  /** Whether to ask the home router for a port. */
+  /** Whether to request a port mapping from the home router. */
   readonly asksRouter: boolean;
 }
 
@@ -24,18 +27,18 @@ export class DirectAddresses {
   readonly #config: DirectAddressesConfig;
   readonly #changed: () => void;
   readonly #listening: string[] = [];
-  /** Set if the node listens. */
+  /** The router's port mappings. Undefined unless the node listens. */
   #portMappings: PortMappings | undefined;
   #direct: readonly string[] = [];
   #isSettled = false;
 
-  /** @param changed called when others can dial us elsewhere, after {@link settle} */
+  /** @param changed called when the direct addresses change, after {@link settle} */
   constructor(config: DirectAddressesConfig, changed: () => void) {
     this.#config = config;
     this.#changed = changed;
   }
 
-  /** Where others can dial us, best first. */
+  /** This node's direct addresses, best first. */
   get direct(): readonly string[] {
     return this.#direct;
   }
@@ -47,7 +50,7 @@ export class DirectAddresses {
   /** @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED` */
   async listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
-    // A page cannot listen for WebSockets, which is the default.
+    // A page skips the default listener, because it cannot listen for WebSockets.
     if ((isCodeLocal && listensByDefault) || listen.length > 0) await this.#listen(links, store);
     this.#direct = this.#directNow();
   }
@@ -64,20 +67,20 @@ export class DirectAddresses {
         listening[place] = now;
         this.refresh();
       };
-      // Pals may dial this one at once, and ask for doors.
+      // Pals may dial this address at once and ask for a reservation, so it is recorded before the next one opens.
       listening.push(
         await (listen.length === 1 ? listenAt(links, store, address, moved) : links.listen(address, moved)),
       );
     }
   }
 
-  /** Others know where we are. From now on, they hear of changes. */
+  /** Call this once the first addresses are announced. Starts port mapping and the reporting of changes. */
   settle(): void {
     this.#isSettled = true;
     if (this.#config.asksRouter) this.#portMappings?.open(this.#listening, (isNews) => this.refresh(isNews));
   }
 
-  /** Looks whether we are elsewhere. @param isNews whether our user should know in any case */
+  /** Recomputes the addresses, and reports a change. @param isNews report even if the addresses are the same */
   refresh(isNews: boolean = false): void {
     const direct = this.#directNow();
     if (!this.#isSettled || (!isNews && direct.join() === this.#direct.join())) return;
@@ -85,18 +88,18 @@ export class DirectAddresses {
     this.#changed();
   }
 
-  /** Somebody dialled us directly. */
+  /** Records a direct inbound link from `host`, which may prove a port mapping. */
   inboundFrom(host: string): void {
     this.#portMappings?.inboundFrom(host);
   }
 
-  /** @param all our addresses, with those at carriers */
+  /** Classifies this node's reachability. @param all its addresses, including relay addresses */
   reachAt(all: readonly string[]): Reach {
     const sure = all.filter((address) => !this.#mayBeFirewalled(address));
     return reachOf(sure, all, this.#listening.length > 0 ? this.#portMappings!.answer : 'not-listening');
   }
 
-  /** Whether everybody who can dial that address can dial us, too, so that we need no carrier there. */
+  /** Whether everybody who can dial `address` can also dial this node directly, so that a relay there adds nothing. */
   covers(address: string): boolean {
     const networkOf = (each: string): string | undefined => privateNetworkOf(parseAddress(each).host);
     const isSure = (own: string): boolean =>
@@ -104,7 +107,7 @@ export class DirectAddresses {
     return this.#direct.some((own) => networkOf(own) === networkOf(address) && isSure(own));
   }
 
-  /** Tells nobody of changes any more. */
+  /** Stops reporting changes. */
   leave(): void {
     this.#isSettled = false;
   }
@@ -115,7 +118,7 @@ export class DirectAddresses {
 
   #directNow(): readonly string[] {
     const { announce } = this.#config;
-    // A server with a public name need not tell the world what it is called at home.
+    // A node with announced addresses, such as a public name, does not reveal its LAN addresses.
     const own = announce.length === 0 ? this.#listening.flatMap(localAddresses) : this.#listening;
     return [...announce, ...(this.#portMappings?.addresses ?? []), ...own];
   }

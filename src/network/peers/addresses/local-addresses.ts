@@ -1,14 +1,17 @@
-/** Where others in the same networks can dial an address that we listen on. Shell. */
+/** Expands wildcard listening addresses into the interface addresses that others can dial. I/O adapter. */
 import { localHosts } from '#platform';
 import { hostPrefix, isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import { isRelayAddress } from '../../../transport/address/relay-address.ts';
 
-/** Our choice: a record has room for eight addresses, two of which may be doors at carriers. */
+/** The most IPv4 addresses to announce (our choice: a record holds eight addresses, and two may be relay addresses). */
 const MAX_IPV4_HOSTS = 4;
-/** One for the world, and one for the network at home. */
+/** The most IPv6 addresses to announce: one global, and one for the LAN. */
 const MAX_IPV6_HOSTS = 2;
 
-/** `0.0.0.0` and `::` stand for this computer's address in each of its networks. The latter has both kinds. */
+/**
+ * The dialable forms of a listening address. `0.0.0.0` expands to this computer's IPv4 address in each network, and
+ * `::` to its addresses of both families.
+ */
 export function localAddresses(listening: string): readonly string[] {
   const { url, host, port } = parseAddress(listening);
   if (isDialable(parseAddress(url)) || port === 0) return [url];
@@ -25,15 +28,14 @@ export function localAddresses(listening: string): readonly string[] {
 }
 
 /**
- * Whether only our own network may reach us at this address: routers at home let nobody else in at IPv6 addresses, and
- * do not say so.
- * @param named addresses that our user chose
+ * Whether an address may be reachable only from the LAN: home routers silently block inbound IPv6.
+ * @param named addresses that the user chose, which are assumed to work
  */
 export function mayBeFirewalled(address: string, named: readonly string[]): boolean {
   return isIpv6(parseAddress(address).host) && !isRelayAddress(address) && !named.includes(address);
 }
 
-/** Drops each `0.0.0.0` whose port is also to be opened at `[::]`, which serves both kinds. */
+/** Drops each `0.0.0.0` whose port is also to be opened at `[::]`, which is dual-stack. */
 export function withoutRedundantIpv4(listen: readonly string[]): readonly string[] {
   const places = listen.map((address) => parseAddress(address));
   return listen.filter((_, i) => {

@@ -1,11 +1,11 @@
-/** Has the home router forward the ports that we listen on. Shell. */
+/** NAT port mapping: asks the home router to forward the ports that this node listens on. I/O adapter. */
 import { openPort } from '#platform';
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { PortMappingStatus } from './reachability.ts';
 
 export class PortMappings {
   answer: PortMappingStatus = 'not-asked';
-  /** Where others can dial us, by the address that we listen on. */
+  /** The external address of each mapping, by listening address. */
   readonly #forwarded = new Map<string, string>();
   #closings: readonly (() => Promise<void>)[] = [];
   #isProven = false;
@@ -15,27 +15,30 @@ export class PortMappings {
     this.#openPort = open;
   }
 
-  /** Addresses at which the router says that others can dial us. */
+  /** The external addresses that the router claims to forward. */
   get addresses(): readonly string[] {
     return [...this.#forwarded.values()];
   }
 
-  /** Whether nobody from elsewhere has come in yet. Routers promise more than they do. */
+  /** Whether the address is a mapping that no public host has used yet. Routers report mappings that do not work. */
   isUnproven(address: string): boolean {
     return !this.#isProven && this.addresses.includes(address);
   }
 
-  /** Somebody dialled us directly. */
+  /** Records a direct inbound link. One from a public host proves the mappings. */
   inboundFrom(host: string): void {
     if (this.#forwarded.size > 0 && host !== '' && privateNetworkOf(host) === undefined) this.#isProven = true;
   }
 
-  /** @param changed called after each answer. `isNews`: it is another one than before */
+  /**
+   * Requests a mapping for each listening address.
+   * @param changed called after each answer of the router. `isNews`: the status differs from before
+   */
   open(listening: readonly string[], changed: (isNews: boolean) => void): void {
     this.#closings = listening.flatMap((address) => {
       const { scheme, port = 0 } = parseAddress(address);
       if (port === 0) return [];
-      // At the UDP port of a WebSocket address, pals ask how others see them.
+      // A WebSocket address also needs its UDP port, where this node serves STUN.
       const closing = this.#openPort(port, scheme === 'rtc' ? ['udp'] : ['tcp', 'udp'], (open) => {
         const before = this.answer;
         const isShared = open !== undefined && privateNetworkOf(open.host) !== undefined;
@@ -55,7 +58,7 @@ export class PortMappings {
   }
 }
 
-/** The address that others dial, with the fingerprint behind it, if there is one. */
+/** A listening address with the mapping's external host and port. Any fingerprint in its path stays. */
 function addressAt(listening: string, { host, port }: { readonly host: string; readonly port: number }): string {
   return parseAddress(listening).url.replace(/^([^:]+:\/\/)[^/]+/, `$1${host}:${port}`);
 }

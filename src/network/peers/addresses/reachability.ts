@@ -1,18 +1,18 @@
-/** Says in plain words who can reach this node, and what would help. */
+/** Classifies this node's reachability for `node.reach`, with advice in plain words for the user. */
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import { isRelayAddress } from '../../../transport/address/relay-address.ts';
 
-/** The home router's answer to our question for a port. We only ask if we listen. */
+/** The result of requesting a port mapping, which only a listening node does. `shared`: carrier-grade NAT. */
 export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed' | 'shared';
 
-/** Who can reach a node. See `HearsayNode.reach`. */
+/** The reachability of a node. See `HearsayNode.reach`. */
 export interface Reach {
   /**
-   * `anybody`: everywhere. `through-friends`: everywhere, because friends carry its links. `network`: only in its own
-   * network. `nobody`: it has to dial others.
+   * The scope from which the node can be dialled. `anybody`: everywhere. `through-friends`: everywhere, through pals
+   * that act as relays. `network`: only its own network. `nobody`: it has to dial others.
    */
   readonly who: 'anybody' | 'through-friends' | 'network' | 'nobody';
-  /** The same in a sentence, and what would help. */
+  /** A sentence for the user that explains `who`, and says what would help. */
   readonly text: string;
   /**
    * Whether your friends get your messages while this node is offline, and what would help. Absent without an open
@@ -31,8 +31,9 @@ const HELP: Readonly<Record<PortMappingStatus, string>> = {
 };
 
 /**
- * @param sure where others can dial us, without addresses at which a router may stop them
- * @param all with those. They count where there are no others, as on a server with IPv6 alone
+ * Classifies reachability from this node's addresses.
+ * @param sure the addresses that no home router's firewall is likely to block
+ * @param all every address. These count if `sure` has only loopback, as on a server with IPv6 alone
  */
 export function reachOf(sure: readonly string[], all: readonly string[], router: PortMappingStatus): Reach {
   const networkOf = (address: string): string | undefined => privateNetworkOf(parseAddress(address).host);

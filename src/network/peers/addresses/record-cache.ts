@@ -1,20 +1,20 @@
 /**
- * Reads address records and remembers the good ones. Members of a topic name each other all the time, and checking a
- * signature costs more than everything else we do with a message.
+ * An LRU cache of verified address records. Members of a topic send each other's records all the time, and checking a
+ * signature costs more than all other work on a message.
  */
 import { Buffer } from '#platform';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { MAX_RECORD_BYTES, readAddressRecord, untimelyReason } from './address-record.ts';
 import type { AddressRecord, ReadRecord } from './address-record.ts';
 
-/** Records remembered, those read last (our choice: twice `limits.maxAddressRecords`, 1 MiB at most). */
+/** The most records in the cache (our choice: twice `limits.maxAddressRecords`, 1 MiB at most). */
 export const MAX_KNOWN_RECORDS = 1_000;
 
 export class AddressRecordCache {
-  /** By their bytes, least recently read first. */
+  /** Verified records by their bytes, least recently read first. */
   readonly #known = new Map<string, AddressRecord>();
 
-  /** As {@link readAddressRecord}. Reading a good record again gives the same object. */
+  /** A cached {@link readAddressRecord}. Reading a valid record again gives the same object. */
   read(bytes: Uint8Array, nowMs: number): ReadRecord {
     if (bytes.length > MAX_RECORD_BYTES) return { ok: false, reason: 'too-large' };
     const key = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');

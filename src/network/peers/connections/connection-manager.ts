@@ -1,16 +1,19 @@
 /**
- * All that a node knows of others, and the only place that decides whom it dials, when, and how. Pure.
+ * The connection manager: the state machine that decides when to dial pals and other needed peers, where to reserve
+ * relays, and when to hole-punch. Overlays and explicit calls such as `Peers.connect` also dial, by themselves.
  *
- *   - Pals and other peers that we need are dialled until there is a link, and again when it is lost: almost at once,
- *     then less and less often, until a link holds for 5 s. After a link that broke sooner, without a goodbye, the
- *     redial comes no later than if it had held that long.
- *   - The more pals are missing, the less often we dial each. Strangers are counted apart, so that they do not keep us
- *     from our pals.
- *   - We ask the pals that we have in common where a missing pal is, or a peer that an app needs. Both sides ask when
- *     they connect to such a pal. So if both have moved, the one that connects later finds the other.
- *   - While others cannot dial us, two peers that we dialled let them call us.
- *   - A carried link moves to a direct connection, if there is a way.
- *   - The side that dialled ends a link, a second after its last use.
+ *   - Pals and other needed peers are dialled until there is a link, and again when it is lost, with exponential
+ *     back-off that resets once a link holds for 5 s. After a link that broke sooner, without a goaway, the redial
+ *     comes no later than if it had held that long.
+ *   - The more pals are missing, the less often each is dialled. Strangers are counted separately, so that they do not
+ *     slow the dials of pals.
+ *   - Mutual pals are asked for the address of a missing pal, or of a peer that an app needs. Both sides ask when they
+ *     connect to such a pal. So if both have moved, the one that connects later finds the other.
+ *   - While others cannot dial this node, it holds reservations at two relays that it dialled.
+ *   - A relayed link becomes direct if hole punching succeeds.
+ *   - The side that dialled closes a link, a second after its last use.
+ *
+ * Sans-I/O.
  */
 import { assertNever } from '../../../base/errors.ts';
 import { isPeerId } from '../../../base/ids.ts';
@@ -32,19 +35,19 @@ import type {
   LinkReason,
 } from './peer-state.ts';
 
-/** The addresses of a peer may change as often as it likes, but we act on that no more often than this (our choice). */
+/** The least time between two redials that a peer triggers by changing its addresses (our choice). */
 const ADDRESS_REDIAL_MS = 10_000;
 /** How long an unused link stays: another topic may ask over it, and our watches end first (our choice). */
 const LINGER_MS = 1_000;
-/** Between two rounds of questions for missing pals, ± 50 % (our choice: as for the probes of a topic). */
+/** The interval between two rounds of Find requests for missing pals, ± 50 % (our choice: as for a topic's probes). */
 const FIND_INTERVAL_MS = 60_000;
-/** Pals that we ask one peer for at once (our choice). Chance gives each its turn. */
+/** The most missing pals to ask one peer about at once (our choice). Larger sets are sampled at random. */
 const MAX_SOUGHT = 16;
-/** Our choice: one carrier may be away. */
+/** Relays at which to hold a reservation (our choice: two, so that one may be offline). */
 const MAX_RESERVATIONS = 2;
-/** The first wait after a door was lost, or did not open, and the longest. Who refused is asked again after that. */
+/** The back-off after a reservation was lost or failed to open. A relay that refused is asked again after `max`. */
 const RESERVATION_RETRY_MS = { first: 1_000, max: 30 * 60_000 };
-/** After this many losses, an invite does not wait for the door any more. */
+/** After this many lost reservations at one relay, an invite no longer waits for a relay address. */
 const MAX_AWAITED_LOSSES = 3;
 const MAX_HOLE_PUNCH_DELAY_MS = 24 * 60 * 60_000;
 
@@ -52,25 +55,25 @@ export class ConnectionManager {
   readonly #options: ConnectionManagerOptions;
   readonly #random: Random;
   readonly #peers = new Map<PeerId, PeerState>();
-  /** Needed addresses. */
+  /** Dial targets that are addresses rather than peer ids, such as bootstrap nodes. */
   readonly #addressTargets = new Map<string, DialTarget>();
-  /** The oldest link first. */
+  /** Peers with a link, the oldest link first. */
   readonly #linked = new Set<PeerState>();
-  /** Peers that let others call us, or are to. */
+  /** Peers at which this node has a reservation, open or pending. */
   readonly #relays = new Set<PeerState>();
-  /** Targets of searches under way, even if nothing needs them any more. */
+  /** Targets of pending searches, even if nothing needs them any more. */
   readonly #searches = new Set<string>();
   #effects: ConnectionEffect[] = [];
   #nowMs = 0;
-  /** When the shell's timer fires. */
+  /** When the timer that was last set fires. */
   #timerMs = Infinity;
-  /** Nothing is due before. What was called off may leave it too early. */
+  /** A lower bound on the next deadline. A cancelled action may leave it too early. */
   #earliestMs = Infinity;
-  /** How many pals and strangers we dial, when we last counted. */
+  /** How many pals and strangers were being dialled at the last timer, which scales the back-off. */
   #dialCounts = { pals: 0, strangers: 0 };
-  /** When we ask for missing pals again. */
+  /** When the next round of Find requests is due. */
   #roundMs = Infinity;
-  /** The peer to which we look for a direct way. One at a time, since that sends packets to several addresses. */
+  /** The peer of the current hole-punching attempt. One at a time, since each sends packets to several addresses. */
   #holePunching: PeerId | undefined;
 
   constructor(options: ConnectionManagerOptions, random: Random) {
@@ -92,17 +95,17 @@ export class ConnectionManager {
     return known !== undefined && known.isPal && known.hasAddedUs;
   }
 
-  /** Peers with a link that are at needed addresses. */
+  /** Linked peers that are at addresses which the user named, such as bootstrap nodes. */
   get named(): readonly PeerId[] {
     return [...this.#linked].flatMap(({ peer }) => (this.#isNamed(peer) ? peer : []));
   }
 
-  /** Where others can dial us through carriers. */
+  /** The relay addresses of this node's open reservations. */
   get relayAddresses(): readonly string[] {
     return [...this.#relays].flatMap(({ reservation }) => reservation?.address ?? []);
   }
 
-  /** Whether we are about to have a door: `undefined` if we asked nobody yet. */
+  /** Whether a reservation is opening or will be retried soon. `undefined` if none is opening or due for a retry. */
   get isReservationPending(): boolean | undefined {
     const failed = [...this.#linked].filter(({ next }) => next?.how === 'door');
     if ([...this.#relays].some(({ reservation }) => reservation?.address === undefined)) return true;
@@ -121,7 +124,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Advances the machine by one input. The shell must perform every returned effect, in order. `nowMs` never goes back.
+   * Advances the machine by one input. The caller must perform every returned effect, in order. `nowMs` never goes
+   * back.
    */
   step(input: ConnectionInput, nowMs: number): readonly ConnectionEffect[] {
     this.#effects = [];
@@ -171,14 +175,14 @@ export class ConnectionManager {
     }
   }
 
-  // Whom we need.
+  // Needs.
 
   #onPalChanged({ type, peer }: PalsEvent): void {
     const known = this.#stateOf(peer);
     const wasWanted = isWanted(known);
     if (type === 'near' || type === 'away') known.hasAddedUs = type === 'near';
     else known.isPal = type === 'meet';
-    // It may think otherwise now of what it refused.
+    // The change may make the peer accept what it refused, so a planned retry need not wait.
     if (known.next?.how !== 'dial') known.next = undefined;
     if (!wasWanted && known.isPal) this.#search(known);
     if (type === 'part') this.#releaseIfUnwanted(known);
@@ -196,7 +200,7 @@ export class ConnectionManager {
     entry.reasons.add(why);
     if (wasWanted) return;
     this.#search(entry);
-    // Two tabs in a group may know each other only through the friend who let both in.
+    // Ask pals for the address: two tabs in a group may know each other only through the pal that invited both.
     if (isPeerId(target) && !this.#isLinked(target)) for (const other of this.#linked) this.#ask(other.peer, [target]);
   }
 
@@ -206,7 +210,7 @@ export class ConnectionManager {
     if (entry !== undefined) this.#releaseIfUnwanted(entry);
   }
 
-  /** A reason for the link is gone. */
+  /** Stops dialling a target once no reason for a link is left. */
   #releaseIfUnwanted(entry: DialTarget): void {
     if (isWanted(entry)) return;
     this.#addressTargets.delete(entry.target);
@@ -235,7 +239,7 @@ export class ConnectionManager {
     this.#emit({ type: 'Search', target: entry.target });
   }
 
-  /** Whether there is room for one more link. Strangers get half of the searches, and their links give way. */
+  /** Whether `maxLinks` allows another dial. Strangers get half of the slots, and unneeded links can be evicted. */
   #mayDial(entry: DialTarget): boolean {
     const room = this.#options.limits.maxLinks / (isStranger(entry) ? 2 : 1) - this.#searches.size;
     if (this.#linked.size < room) return true;
@@ -252,8 +256,8 @@ export class ConnectionManager {
     this.#searches.delete(target);
     const entry: DialTarget | undefined = this.#addressTargets.get(target) ?? this.#peers.get(target as PeerId);
     if (entry === undefined || !isWanted(entry)) return;
-    // A name may move, and the login page of a hotel that answers in place of a node goes away. But neither happens
-    // soon. Where a node answered before, its proxy answers for the moment of a restart.
+    // Use the longest back-off if only a foreign service ever answered: a name may move and a captive portal goes away,
+    // but neither happens soon. Where a node answered before, it is probably its proxy during a restart.
     if (isForeign && entry.peer === undefined) entry.failures = Infinity;
     entry.peer = peer ?? entry.peer;
     // The link may be gone already.
@@ -268,7 +272,7 @@ export class ConnectionManager {
     this.#search(known);
   }
 
-  /** Dials whoever is missing: searches may have failed only because we were offline. */
+  /** Redials all missing targets after a wake-up: searches may have failed only because this node was offline. */
   #onWoken(): void {
     for (const entry of this.#dialled()) {
       entry.failures = 0;
@@ -282,7 +286,7 @@ export class ConnectionManager {
     this.#askLater();
   }
 
-  // The life of a link.
+  // The life cycle of a link.
 
   #onLinked(known: PeerState, address: string | undefined, isCarried: boolean): void {
     const { reservation, peer } = known;
@@ -290,7 +294,7 @@ export class ConnectionManager {
     known.link = Object.assign(known.link ?? {}, { address, isCarried, failures: 0 });
     known.next = undefined;
     this.#linked.add(known);
-    // It may have restarted, and forgotten its promise.
+    // Renew the reservation, because the relay may have restarted and forgotten it.
     if (reservation !== undefined && reservation.at === address) this.#emit({ type: 'Reserve', peer });
     else if (address !== undefined) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
@@ -302,9 +306,9 @@ export class ConnectionManager {
     known.link = known.next = undefined;
     this.#linked.delete(known);
     if (known.reservation?.address === undefined) this.#dropReservation(known);
-    // A link that held restarts the backoff. So does one that broke early, but only from the time when it would have
-    // held. Then a bad line is redialled within seconds, and pretending to have one gains a peer nothing: it could as
-    // well keep the link. Letting us in and sending us away is not a success.
+    // A link that held resets the back-off. So does one that broke early, but only from the time when it would have
+    // held. Then a flaky connection is redialled within seconds, and faking one gains a peer nothing: it could as well
+    // keep the link. A peer that accepts and then sends goaway does not reset the back-off.
     const mayRestart = restartMs === this.#nowMs || isBroken;
     for (const entry of this.#dialled()) {
       if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;
@@ -312,14 +316,14 @@ export class ConnectionManager {
         mayRestart &&
         restartMs + this.#capMs(entry, 'dial', 0) < this.#nowMs + this.#capMs(entry, 'dial', entry.failures);
       if (restarts) entry.failures = 0;
-      // The node at this address is full, so we leave it alone for a while. Pals are redialled as usual.
+      // The node at this address is full, so it gets the longest back-off. Pals are redialled as usual.
       if (reason === CROWDED && entry !== known) entry.failures = Infinity;
       this.#backOff(entry, 'lost', restarts ? restartMs : this.#nowMs);
     }
     this.#changed(known);
   }
 
-  // Where missing pals are. We ask only pals that added us, too, since others do not answer.
+  // Find requests for missing pals. Only mutual pals are asked, since others do not answer.
 
   #missing(): readonly PeerId[] {
     const all = [...this.#peers.values()].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
@@ -342,7 +346,7 @@ export class ConnectionManager {
     if (missing.length > 0) this.#askLater();
   }
 
-  // Better ways: doors while others cannot dial us, and direct connections in place of carried links.
+  // Relay reservations while others cannot dial this node, and hole punching for relayed links.
 
   #planRelaysAndHolePunches(): void {
     const { canMeet, self, isUseful } = this.#options;
@@ -350,7 +354,7 @@ export class ConnectionManager {
       const { link, next, peer } = known;
       if (link === undefined || next !== undefined) continue;
       if (link.isCarried) {
-        // The smaller id begins.
+        // The peer with the smaller id makes the offer.
         if (canMeet && self < peer && this.isMutual(peer) && this.#holePunching !== peer)
           this.#plan(known, 'direct', undefined, link.failures);
       } else if (
@@ -372,7 +376,7 @@ export class ConnectionManager {
 
   #onReservationOpened(known: PeerState, address: string): void {
     const { reservation } = known;
-    // It took so long that we asked again meanwhile, or do not want it any more.
+    // Drop a reservation that opened so late that it was requested again meanwhile, or is no longer wanted.
     if (reservation === undefined || reservation.address !== undefined || !address.startsWith(`${reservation.at}/`))
       this.#emit({ type: 'DropReservation', address });
     else {
@@ -382,10 +386,10 @@ export class ConnectionManager {
     this.#changed(known);
   }
 
-  /** We ask again soon, or much later if the peer refused. */
+  /** Plans the retry of a reservation: soon, or much later if the relay refused. */
   #onReservationClosed(known: PeerState, address: string | undefined, why: 'refused' | 'broken'): void {
     const { reservation, link } = known;
-    // If the link broke, we may have asked twice.
+    // The addresses must match: after a broken link, there may be answers to two requests.
     if (reservation !== undefined && reservation.address === address) {
       known.reservation = undefined;
       this.#relays.delete(known);
@@ -420,7 +424,7 @@ export class ConnectionManager {
     this.#planRelaysAndHolePunches();
   }
 
-  // Time.
+  // Timers.
 
   #onTimerFired(): void {
     this.#timerMs = this.#earliestMs = Infinity;
@@ -444,7 +448,7 @@ export class ConnectionManager {
     else this.#planRelaysAndHolePunches();
   }
 
-  /** The next step comes after a random time between two thirds of the cap and the cap. */
+  /** Plans a target's next action, with jitter: after a random time between two thirds of the cap and the cap. */
   #plan(
     entry: DialTarget,
     how: NextAction['how'],
@@ -465,8 +469,8 @@ export class ConnectionManager {
     if (how === 'dial') return backoff(redialFirstMs, failures, redialMaxMs * crowd);
     if (how === 'end') return LINGER_MS;
     if (how === 'door') return backoff(RESERVATION_RETRY_MS.first, failures, RESERVATION_RETRY_MS.max);
-    // Seven of ten pairs of homes find a direct way, and nearly all of these at the first try (arXiv 2510.27500). The
-    // second try comes soon, for those that had bad luck, and later ones are rare.
+    // Hole punching succeeds for seven of ten pairs of homes, nearly always at the first attempt (arXiv 2510.27500). So
+    // the second attempt comes soon, in case of bad luck, and later ones are rare.
     return Math.min(MAX_HOLE_PUNCH_DELAY_MS, directAfterMs * Math.max(1, 4 ** failures / 2));
   }
 
@@ -474,7 +478,7 @@ export class ConnectionManager {
     this.#earliestMs = Math.min(this.#earliestMs, atMs);
   }
 
-  // The table.
+  // The table of peers.
 
   #stateOf(peer: PeerId): PeerState {
     const known = this.#peers.get(peer) ?? {
@@ -491,7 +495,7 @@ export class ConnectionManager {
     return known;
   }
 
-  /** After a change that may end what we had with the peer. */
+  /** Updates reservations and plans after a change of a peer's state, and forgets a peer that has no state left. */
   #changed(known: PeerState): void {
     if (!this.#mayRelay(known)) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
@@ -508,7 +512,7 @@ export class ConnectionManager {
     return peer !== undefined && this.#peers.get(peer)?.link !== undefined;
   }
 
-  /** Everything that we dial now, or later. */
+  /** All wanted peers without a link, and all address targets. */
   #dialled(): readonly DialTarget[] {
     const peers = [...this.#peers.values()].filter((known) => isWanted(known) && known.link === undefined);
     return [...peers, ...this.#addressTargets.values()];
@@ -527,7 +531,7 @@ function isWanted(entry: DialTarget | PeerState): boolean {
   return entry.reasons.size > 0 || ('isPal' in entry && entry.isPal);
 }
 
-/** No pal, and not at an address that our user named. */
+/** Whether a target is a peer that is no pal. An address that the user named is never a stranger. */
 function isStranger(entry: DialTarget | PeerState): boolean {
   return 'isPal' in entry && !entry.isPal;
 }

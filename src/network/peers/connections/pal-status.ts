@@ -1,29 +1,30 @@
-/** Says what comes next for a pal, for people and programs. Pure. */
+/** A pal's link state and next planned connection attempt, for status output. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { PeerState, NextAction } from './peer-state.ts';
 
 export interface PalLinkStatus {
   readonly peer: PeerId;
   readonly link: 'direct' | 'carried' | 'none';
-  /** How long it has been so, as far as this node knows. Absent if there was no link yet. */
+  /** How long the link has been up or down, as far as this node knows. Absent if there was no link yet. */
   readonly forSeconds?: number;
-  /** Absent if nothing is to be done, or a search is under way. */
+  /** The next planned attempt. Absent if none is planned, or a search is pending. */
   readonly next?: {
     /**
-     * dial: to have a link. ask-friends: the same, but we know no address, and ask pals that we have in common. door:
-     * to let others call us through the pal. direct: to do without the carrier of the link.
+     * dial: dial the pal. ask-friends: no address is known, so ask mutual pals for one. door: request a relay
+     * reservation at the pal. direct: hole-punch, to replace the relayed link.
      */
     readonly how: 'dial' | 'ask-friends' | 'door' | 'direct';
     readonly inSeconds: number;
-    /** How often it did not work so far. */
+    /** How many attempts have failed so far. */
     readonly failures: number;
     readonly why?: NonNullable<NextAction['why']>;
   };
 }
 
 /**
- * @param nowMs by the clock of the table
- * @param reachedMs how long ago we last reached the peer, as the address book has it. `undefined`: never
+ * Summarises the connection manager's state of a pal.
+ * @param nowMs the time on the connection manager's monotonic clock
+ * @param reachedMs how long ago the peer was last reached, by the address book. `undefined` if never
  */
 export function palLinkStatus(
   { peer, link, sinceMs, next, failures }: PeerState,

@@ -1,87 +1,89 @@
-/** What a node knows of others, what can happen to that, and what follows. Pure. */
+/** The connection manager's state for each peer, and its inputs and effects. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { PalsEvent } from '../../../pals/core/types.ts';
 
-/** Why we need a link, beside pals: an app watches or pokes the peer, or our user named it or the address. */
+/**
+ * Why a link is needed, apart from being pals: an app watches or pokes the peer, or the user named it or its address.
+ */
 export type LinkReason = 'request' | 'bootstrap' | symbol;
 
-/** The next step towards a link, or a better one. */
+/** The next planned action for a dial target. */
 export interface NextAction {
   /**
-   * dial: to have a link. door: others cannot dial us, and the peer may let them call us through it. direct: to do
-   * without the carrier of the link. end: nobody uses the link.
+   * dial: open a link. door: request a relay reservation at the peer, because others cannot dial this node. direct:
+   * hole-punch, to replace a relayed link. end: close a link that nobody uses.
    */
   readonly how: 'dial' | 'door' | 'direct' | 'end';
   readonly atMs: number;
   /**
-   * no-answer: a search found nobody. lost: the link ended. full: all links of this node are needed. refused: the peer
-   * gives us no door. broken: its door does not work.
+   * Why the last attempt failed. no-answer: no address answered. lost: the link ended. full: all links of this node are
+   * needed. refused: the peer refused a reservation. broken: the reservation failed.
    */
   readonly why?: 'no-answer' | 'lost' | 'full' | 'refused' | 'broken';
 }
 
-/** Something that we dial until there is a link: a peer, or whoever is at an address. */
+/** A peer or an address that is dialled until there is a link. */
 export interface DialTarget {
   /** A peer id, or an address. */
   readonly target: string;
-  /** For an address: the peer that it names, or the last one found there. */
+  /** The target's peer. For an address: the peer that it names, or the last one found there. */
   peer: PeerId | undefined;
   readonly reasons: Set<LinkReason>;
-  /** Since the backoff last restarted: searches that found nobody, and links that did not hold. */
+  /** Failed searches and short-lived links since the back-off was last reset. */
   failures: number;
   next: NextAction | undefined;
 }
 
-/** All that we know of another node. Its addresses are in the address book, which also has those of strangers. */
+/** The connection manager's state of one peer. The peer's addresses are in the address book. */
 export interface PeerState extends DialTarget {
   readonly peer: PeerId;
-  /** Our user added it. */
+  /** Whether the user added this peer. */
   isPal: boolean;
-  /** It added our user. */
+  /** Whether this peer added the user. */
   hasAddedUs: boolean;
   link: LinkState | undefined;
-  /** Since when there is a link, or none any more. */
+  /** When the link last came up or went down. */
   sinceMs: number | undefined;
-  /** How others call us through it. Outlives the link. */
+  /** This node's relay reservation at the peer. It outlives the link. */
   reservation: Reservation | undefined;
-  /** When new addresses last began a search. */
+  /** When a change of the peer's addresses last triggered a search. */
   nudgedMs: number;
 }
 
 interface LinkState {
-  /** Where we dialled the peer. Undefined if it dialled us, or will soon be somewhere else. */
+  /** The address at which this node dialled the peer. Undefined for inbound links and short-lived LAN addresses. */
   readonly address: string | undefined;
   readonly isCarried: boolean;
-  /** Doors that we lost there, or tries to find a direct way. */
+  /** Lost reservations on a direct link, or failed hole-punching attempts on a relayed one. */
   failures: number;
 }
 
 interface Reservation {
-  /** Where the peer listens. */
+  /** The relay's own address. */
   readonly at: string;
-  /** Where others dial us. Undefined until it is open. */
+  /** The relay address at which others dial this node. Undefined until the reservation is open. */
   readonly address: string | undefined;
 }
 
-/** Something that happened. */
+/** An input of the connection manager. */
 export type ConnectionInput =
   | { readonly type: 'PalChanged'; readonly change: PalsEvent }
   /** Keep a link to a peer, or to the node at an address. `peer`: the one that the target names, if any. */
   | { readonly type: 'Needed'; readonly target: string; readonly peer: PeerId | undefined; readonly why: LinkReason }
   | { readonly type: 'Released'; readonly target: string; readonly why: LinkReason }
-  /** Something here, or the peer, stopped using the link. */
+  /** A local user of the link, or the peer, stopped using it. */
   | { readonly type: 'Unused'; readonly peer: PeerId }
-  /** There is a link, or it goes on over another connection. `address`: where we dialled, if the peer stays there. */
+  /** A link came up or migrated. `address`: the dialled address, unless it is short-lived. */
   | {
       readonly type: 'Linked';
       readonly peer: PeerId;
       readonly address: string | undefined;
       readonly isCarried: boolean;
     }
-  /** From now on the peer answers questions. */
+  /** The pals agent has sent its hello on the new link, so the peer now answers Find requests. */
   | { readonly type: 'Greeted'; readonly peer: PeerId }
-  /** `isBroken`: nobody ended the link. */
+  /** The link went down. `isBroken`: it failed, and neither side closed it. */
   | { readonly type: 'LinkLost'; readonly peer: PeerId; readonly reason: string; readonly isBroken: boolean }
   /** A `Search` is over. `peer`: the one that answered. `isForeign`: only something other than hearsay did. */
   | {
@@ -92,39 +94,39 @@ export type ConnectionInput =
     }
   /** We learned new addresses of the peer. */
   | { readonly type: 'AddressesChanged'; readonly peer: PeerId }
-  /** Others can dial us elsewhere now. */
+  /** This node's direct addresses have changed. */
   | { readonly type: 'Moved' }
-  /** This computer was asleep until now, or is in another network. */
+  /** This machine woke from sleep or changed networks. */
   | { readonly type: 'Woken' }
-  /** Others can dial us at `address`, through that peer. */
+  /** The reservation at `peer` is open, and others can dial this node at `address`. */
   | { readonly type: 'ReservationOpened'; readonly peer: PeerId; readonly address: string }
-  /** An `Reserve` failed, or the door at `address` is gone. */
+  /** A `Reserve` failed, or the reservation with the relay address `address` was lost. */
   | {
       readonly type: 'ReservationClosed';
       readonly peer: PeerId;
       readonly address: string | undefined;
       readonly why: 'refused' | 'broken';
     }
-  /** A `HolePunch` is over. If it succeeded, the link has moved. */
+  /** A `HolePunch` is over. If it succeeded, the link has migrated. */
   | { readonly type: 'HolePunchEnded'; readonly peer: PeerId }
   | { readonly type: 'TimerFired' };
 
-/** Something the shell must now do. */
+/** An effect that the connection manager asks its driver to perform. */
 export type ConnectionEffect =
   /** Dial the addresses of a peer, or those that an address stands for, until one answers. */
   | { readonly type: 'Search'; readonly target: string }
   /** There is a link to the node at a needed address. */
   | { readonly type: 'Found'; readonly address: string; readonly peer: PeerId }
-  /** End a link that nobody uses, if we dialled it. The other side does the same with those that it dialled. */
+  /** Close an unused link, if this node dialled it. The other side closes the links that it dialled. */
   | { readonly type: 'End'; readonly peer: PeerId }
-  /** Ask a pal where another one is. */
+  /** Ask the pal `at` for the address record of `sought`. */
   | { readonly type: 'Find'; readonly at: PeerId; readonly sought: PeerId }
-  /** Ask a peer to let others call us through it, and wait for them there. If there is a door, only ask. */
+  /** Request a relay reservation at the peer, and listen there. If one is open already, only renew it. */
   | { readonly type: 'Reserve'; readonly peer: PeerId }
   | { readonly type: 'DropReservation'; readonly address: string }
-  /** Others can dial us through other carriers than before. */
+  /** This node's relay addresses have changed. */
   | { readonly type: 'RelayAddressesChanged' }
-  /** Try once to move a carried link to a direct connection. */
+  /** Make one hole-punching attempt, to turn a relayed link into a direct one. */
   | { readonly type: 'HolePunch'; readonly peer: PeerId }
   /** Set the core's only timer, replacing an earlier one. */
   | { readonly type: 'SetTimer'; readonly delayMs: number };
@@ -132,10 +134,10 @@ export type ConnectionEffect =
 export interface ConnectionManagerOptions {
   readonly self: PeerId;
   readonly limits: Pick<NodeLimits, 'directAfterMs' | 'maxMissingPals' | 'maxLinks' | 'redialFirstMs' | 'redialMaxMs'>;
-  /** Whether pals may see our addresses, so that we can find direct ways. */
+  /** Whether hole punching is possible and allowed. It reveals this node's IP addresses to pals. */
   readonly canMeet: boolean;
   /** Whether a topic of ours, or the peer itself, uses the link to it. */
   isUsed(peer: PeerId): boolean;
-  /** Whether a door at this address lets more people call us. */
+  /** Whether a relay at this address would make this node reachable for more peers. */
   isUseful(address: string): boolean;
 }

@@ -1,4 +1,4 @@
-/** Dials one peer at all the addresses that we have for it, several at a time. */
+/** Dials one peer at all its known addresses, with Happy Eyeballs. */
 import { localHosts, pageHost } from '#platform';
 import { HearsayError } from '../../../base/errors.ts';
 import type { ErrorCode } from '../../../base/errors.ts';
@@ -8,7 +8,7 @@ import { splitByLikelihood } from '../../../transport/address/dial-order.ts';
 import { firstToAnswer } from '../../../transport/happy-eyeballs.ts';
 import type { Links } from '../../../transport/links/links.ts';
 
-/** How long we remember this computer's addresses, in ms (our choice). They only say which address to try first. */
+/** How long this computer's IP addresses are cached (our choice). They affect only the order of dials. */
 const HOSTS_MS = 5_000;
 let hosts: readonly string[] = [];
 let askedMs = -Infinity;
@@ -29,14 +29,14 @@ export async function connectPeer(
     links.connect(formatAddress(parseAddress(address).url, peer), options);
   const page = pageHost();
   const [near, far] = splitByLikelihood(addresses, page === undefined ? [...ownHosts(), '127.0.0.1'] : [page]);
-  // A browser may ask the user before it dials far ones. It must not do so for nothing.
+  // A browser may prompt the user before it dials another private network, so it tries `far` only after `near`.
   const rounds = page === undefined ? [[...near, ...far]] : [near, far];
   const errors: unknown[] = [];
   for (const round of rounds) {
     const found = await firstToAnswer(round, dial).catch((error: AggregateError) => void errors.push(...error.errors));
     if (found !== undefined || links.isUp(peer)) return;
   }
-  // An address that we cannot dial is no reason if the peer could have answered at another.
+  // Report an unsupported address only if no address could be dialled at all.
   const dialled = errors.filter((error) => !hasCode(error, 'HEARSAY_NOT_SUPPORTED'));
   const answered = dialled.find((error) => error instanceof HearsayError && !hasCode(error, 'HEARSAY_UNREACHABLE'));
   throw (
@@ -51,7 +51,10 @@ export async function connectPeer(
   );
 }
 
-/** Cached, because many joining peers cause hundreds of dials a second. Fake timers can set the clock back. */
+/**
+ * This computer's IP addresses, cached because many joining peers cause hundreds of dials a second. The cache also
+ * expires if the clock goes back, as under fake timers.
+ */
 function ownHosts(): readonly string[] {
   const nowMs = performance.now();
   if (Math.abs(nowMs - askedMs) > HOSTS_MS) [hosts, askedMs] = [localHosts(), nowMs];

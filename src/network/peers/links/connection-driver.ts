@@ -1,4 +1,4 @@
-/** Does what the table of people decides, and tells it how that went. Shell. */
+/** Drives the connection manager: performs its effects, and feeds the results back as inputs. I/O adapter. */
 import { nextTurn } from '#platform';
 import { reservationIdOf, secretFor } from '../../relay/relay-protocol.ts';
 import { relayListenAddress } from '../../relay/relay-client.ts';
@@ -12,7 +12,7 @@ import type { Listening } from '../../../transport/transport.ts';
 import type { ConnectionEffect, ConnectionInput } from '../connections/peer-state.ts';
 import type { ConnectionManager } from '../connections/connection-manager.ts';
 
-/** How long an invite waits for our first door. */
+/** How long an invite waits for this node's first relay address. */
 const RESERVATION_WAIT_MS = 10_000;
 
 export interface ConnectionDriverPort {
@@ -22,22 +22,22 @@ export interface ConnectionDriverPort {
   readonly links: Pick<AnyLinks, 'disconnect' | 'isDialled' | 'isUp' | 'openDoor' | 'search'>;
   /** There is a link to the node at an address that our user named. */
   found(peer: PeerId, address: string): void;
-  /** Asks a peer where another one is. */
+  /** Asks the peer `at` for the address record of `sought`. */
   find(at: PeerId, sought: PeerId): void;
-  /** Asks a peer to let others call us there. Pass its answer to {@link ConnectionDriver.answered}. */
+  /** Requests a relay reservation with the id `call`. Pass the answer to {@link ConnectionDriver.answered}. */
   requestReservation(peer: PeerId, call: string): void;
   relayAddressesChanged(): void;
-  /** Tries once to move the link to a direct connection. Resolves when that is over. */
+  /** Makes one hole-punching attempt. Resolves when it is over, whether it succeeded or not. */
   holePunch(peer: PeerId): Promise<void>;
 }
 
 export class ConnectionDriver {
-  /** The clock of the table. */
+  /** The connection manager's monotonic clock. */
   readonly now: () => number;
   readonly #port: ConnectionDriverPort;
-  /** Doors at which we wait, by the address for others. */
+  /** The listeners of open reservations, by relay address. */
   readonly #relayListeners = new Map<string, Listening>();
-  /** See {@link until}. */
+  /** The conditions of pending {@link until} calls, checked after each input. */
   readonly #waiting = new Set<() => void>();
   readonly #inputs: ConnectionInput[] = [];
   #isStepping = false;
@@ -49,7 +49,7 @@ export class ConnectionDriver {
     this.now = monotonicClock(port.clock);
   }
 
-  /** Something happened. */
+  /** Feeds an input to the connection manager. Inputs that effects cause are queued, so it is never re-entered. */
   dispatch(input: ConnectionInput): void {
     if (this.#isClosed) return;
     this.#inputs.push(input);
@@ -64,10 +64,10 @@ export class ConnectionDriver {
     for (const check of this.#waiting) check();
   }
 
-  /** A peer answered our wish for a door. `refused`: why not, if it refused. */
+  /** A relay answered a reservation request. `refused`: the reason, if it refused. */
   answered(peer: PeerId, refused: string | undefined): void {
     if (refused === undefined) return void this.#listenAtRelay(peer);
-    // Without an answer, its line or ours may have broken.
+    // `unreachable` means that no answer came, perhaps because the link broke. It is no refusal, so retry soon.
     this.dispatch({
       type: 'ReservationClosed',
       peer,
@@ -76,7 +76,7 @@ export class ConnectionDriver {
     });
   }
 
-  /** Resolves when something holds, or after 10 s. */
+  /** Resolves when the condition holds, when the driver closes, or after 10 s. */
   until(holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
@@ -91,7 +91,7 @@ export class ConnectionDriver {
     });
   }
 
-  /** Does nothing more, and leaves all doors. */
+  /** Stops the driver, and closes the listeners of all reservations. */
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer();
@@ -105,7 +105,7 @@ export class ConnectionDriver {
       case 'Search':
         return void this.#search(effect.target);
       case 'Found':
-        // Our user may have asked just now, and gets no event before the call returns.
+        // Deferred, because the user may have named the address just now, and gets no event before that call returns.
         return void nextTurn(() => port.links.isUp(effect.peer) && port.found(effect.peer, effect.address));
       case 'End':
         return port.links.isDialled(effect.peer) ? port.links.disconnect(effect.peer, 'unneeded') : undefined;
@@ -135,7 +135,7 @@ export class ConnectionDriver {
     this.dispatch({ type: 'Searched', target, ...(await this.#port.links.search(target)) });
   }
 
-  /** Waits at the door that the peer promised, until it is lost. */
+  /** Listens through the reservation that the relay granted, and reports when it is lost. */
   async #listenAtRelay(peer: PeerId): Promise<void> {
     const { people, links, identity } = this.#port;
     const reservation = people.get(peer)?.reservation;
@@ -143,7 +143,7 @@ export class ConnectionDriver {
     const opening = links.openDoor(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
     const listening = await opening.catch((error: HearsayError) => error);
     if (listening instanceof HearsayError) {
-      // If the link to the peer broke, we may have asked twice. Then the first answer opens the door.
+      // After a broken link, two requests may be answered. Then the first answer opens the listener.
       const isOpening = listening.code === 'HEARSAY_PORT_IN_USE';
       return isOpening
         ? undefined

@@ -1,10 +1,11 @@
 /**
- * Which addresses from other peers we dial, so that nobody can use us to attack others.
+ * Vets addresses that come from other peers, so that nobody can use this node for request forgery (SSRF) or to flood a
+ * victim. The rules for such dials:
  *
  *   - None on private networks (our machine, our home, our company), also not through a name that leads there. The
  *     exceptions are a network on which our user named an address to listen on, to announce or to start from, or on
  *     which we reached a pal; and an address at which we reached that very peer before.
- *   - On private networks, no path: a request for it could be an order to a printer or a router there.
+ *   - On private networks, no path: a request for it could be a command to a printer or a router there.
  *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand records
  *     that name one victim would make us flood it. On hosts that our user named, we count each port by itself, because
  *     many peers may run there.
@@ -18,16 +19,16 @@ import { pathSuffixIn } from '../../../transport/address/relay-address.ts';
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;
-/** Addresses whose network we remember, the newest (our choice: about as many as 500 records name). */
+/** The most addresses whose private network is cached (our choice: about as many as 500 records name). */
 const MAX_KNOWN = 1_000;
 /**
- * Hosts whose dials we count, and hosts that were named, the newest (our choice: ten times as many as a topic dials in
+ * The most hosts whose dials are counted, and the most trusted hosts (our choice: ten times as many as a topic dials in
  * a minute).
  */
 const MAX_HOSTS = 1_000;
 /**
- * Dials a minute of one host that a pal names, at addresses where we never reached it (our choice: about as many as
- * redials begin in the first minute).
+ * Dials a minute of one host that a pal names, at addresses where the pal was never reached (our choice: about as many
+ * as the back-off allows in the first minute).
  */
 const MAX_DIALS_FOR_PAL = 10;
 
@@ -45,11 +46,11 @@ export interface DialGuardOptions {
 export class DialGuard {
   readonly #options: DialGuardOptions;
   readonly #networks = new Set<PrivateNetwork>();
-  /** Named longest ago first. */
+  /** Trusted hosts from {@link named}, least recently named first. */
   readonly #hosts = new Set<string>();
   /**
-   * By address. Members of a topic name each other all the time, and finding the network takes longer than the rest of
-   * the work on a record.
+   * A cache of each address's private network. Members of a topic send each other's records all the time, and
+   * classifying an address takes longer than the rest of the work on a record.
    */
   readonly #known = new Map<string, PrivateNetwork | undefined>();
   /** Times of the dials in the last minute, by host, least recently dialled first. */
@@ -59,7 +60,7 @@ export class DialGuard {
     this.#options = options;
   }
 
-  /** Our user named these addresses, as ours or to start from, or we reached a pal there. */
+  /** Trusts the hosts and private networks of addresses that the user named, or at which a pal was reached. */
   named(addresses: readonly string[]): void {
     for (const address of addresses) {
       const { host } = parseAddress(address);
@@ -71,13 +72,13 @@ export class DialGuard {
     keepNewest(this.#hosts, MAX_HOSTS);
   }
 
-  /** Whether we may dial a stranger's address, as far as its text tells. */
+  /** Whether a stranger's address is on an allowed network, judged without resolving its name. */
   allows(address: string): boolean {
     return this.#allowsNetwork(this.#networkOf(address));
   }
 
   /**
-   * Whether to dial an address that our user did not name, to find that peer. We dial pals on private networks, too.
+   * Whether to dial an address that the user did not name, to reach `peer`. Pals may be dialled on private networks.
    */
   vet(peer: PeerId | undefined, address: string): Vetted {
     const { isPal, hasWorked, discover } = this.#options;
@@ -88,7 +89,7 @@ export class DialGuard {
         ? { ok: true, admits: (ip) => isHarmless(address, ip) }
         : { ok: false };
     }
-    // A member of a group is often no pal, and our user named no address in the network at home.
+    // An address that worked stays allowed: a group member on the LAN is often no pal, and the LAN may be untrusted.
     if (discover && peer !== undefined && hasWorked(peer, address))
       return isHarmless(address, host) && this.#take(this.#keyOf(address))
         ? { ok: true, admits: (ip) => isHarmless(address, ip) }
@@ -98,13 +99,13 @@ export class DialGuard {
       : { ok: false };
   }
 
-  /** Whether we may dial the address now. A yes counts as a dial. */
+  /** Whether a stranger's address may be dialled now. A yes counts against the host's rate limit. */
   take(address: string): boolean {
     const { host } = parseAddress(address);
     return isHarmless(address, host) && this.#allowsHost(host) && this.#take(this.#keyOf(address));
   }
 
-  /** The same for an IP address that a name resolved to, because a thousand names may lead to one host. */
+  /** Like {@link take}, for an IP address that a name resolved to, because a thousand names may lead to one host. */
   takeResolved(ip: string): boolean {
     return this.#allowsHost(ip) && (this.#hosts.has(ip) || this.#take(ip));
   }
@@ -143,12 +144,12 @@ export class DialGuard {
 }
 
 /**
- * Whether the address is public, or has no path but that of a door.
- * @param host its own, or what its name resolved to
+ * Whether an address is public, or has no path other than a relay or LAN suffix.
+ * @param host the address's host, or the IP address that it resolved to
  */
 function isHarmless(address: string, host: string): boolean {
   const { url, scheme } = parseAddress(address);
-  // The path of such an address stays here: it is the fingerprint that we expect, or a multiaddr.
+  // The path of these schemes is never sent: it is the expected fingerprint, or a multiaddr.
   if (scheme === 'rtc' || scheme === 'libp2p') return true;
   const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
   return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;

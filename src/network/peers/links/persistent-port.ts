@@ -1,17 +1,17 @@
-/** Listens on a port that the node chooses once and keeps, so that pals find it again. */
+/** Listens on a port that the node chooses once and saves, so that its address survives a restart. */
 import type { Store } from '../../../store/store.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 import type { Links } from '../../../transport/links/links.ts';
 
 const PORT_KEY = 'port';
-/** A port that the system chooses. */
+/** Matches an address with port 0, which leaves the choice of port to the operating system. */
 const ANY = /^ws:\/\/(.+):0$/;
 
 type PortStore = Pick<Store, 'readMeta' | 'writeMeta'>;
 
 /**
- * Listens on all networks of this computer, IPv4 and IPv6.
- * @returns where, or nothing if it does not let us, as in a browser
+ * Listens on all interfaces, IPv4 and IPv6.
+ * @returns the listening address, or none if listening is impossible, as in a browser
  */
 export async function listenOnPersistentPort(
   links: Pick<Links, 'listen'>,
@@ -29,7 +29,7 @@ export async function listenOnPersistentPort(
   return address === undefined ? [] : [address];
 }
 
-/** Listens where the user said. If that leaves the port to us, it is the same each time. */
+/** Listens on an address that the user gave. A `ws://` address with port 0 gets the same port at each start. */
 export async function listenAt(
   links: Pick<Links, 'listen'>,
   store: PortStore,

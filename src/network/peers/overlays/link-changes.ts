@@ -1,8 +1,10 @@
-/** Tells agents of this node which peers have a link. Pals uses it, under the name `links`. */
+/**
+ * The local source `links`, which tells agents of this node when links come up and go down. The pals agent watches it.
+ */
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import type { PeerId } from '../../../base/ids.ts';
 
-/** The name under which agents watch it. */
+/** The name under which agents watch {@link LinkChangeSource}. */
 export const LINKS = 'links';
 /** Watch this path to get all connected peers, then each change, as facts of the mark `link`. */
 const PEERS_PATH = '/peers';
@@ -16,7 +18,7 @@ export class LinkChangeSource implements LocalSource {
   readonly #peers: () => readonly PeerId[];
   readonly #watchers = new Set<LocalWatcher>();
 
-  /** @param peers those with a link now */
+  /** @param peers lists the peers that have a link now */
   constructor(peers: () => readonly PeerId[]) {
     this.#peers = peers;
   }

@@ -1,6 +1,7 @@
 /**
- * The bytes of overlay messages (src/network/hyparview/messages.ts): a payload that is a map. docs/protocol/topics.md has the
- * table. On the wire a contact is its signed address record. We do not name peers without one to others.
+ * The wire encoding of overlay messages (src/network/hyparview/messages.ts), as CBOR maps; see
+ * docs/protocol/topics.md#overlays. On the wire a contact is its signed address record, so contacts without one are
+ * left out.
  */
 import { Buffer } from '#platform';
 import * as z from 'zod/mini';
@@ -56,22 +57,22 @@ export type WireOverlayMessage =
       readonly contacts: readonly Uint8Array[];
     };
 
-/** These are about no topic. `Seek` asks for others that ask, and `Strangers` names some of them. */
+/** Rendezvous messages, which belong to no topic. `Seek` asks for other seekers, and `Strangers` names some. */
 export type StrangersMessage =
   { readonly type: 'Seek' } | { readonly type: 'Strangers'; readonly contacts: readonly Uint8Array[] };
 
-/** In place of a topic's name, in messages about none. */
+/** The topic name in rendezvous messages, which belong to no topic. */
 export const NO_TOPIC: string = '00'.repeat(TOPIC_NAME_BYTES);
 
-/** `isUnknown`: it is of a type that we do not know. */
+/** The result of {@link decodeOverlay}. `isUnknown`: the message has a type that this release does not know. */
 export type DecodedOverlay =
   { readonly ok: true; readonly message: WireOverlayMessage } | { readonly ok: false; readonly isUnknown: boolean };
 
-/** Reads a record. `undefined` if we cannot use it. */
+/** Verifies an address record. Returns `undefined` if it is invalid or cannot be dialled. */
 export type CheckRecord = (record: Uint8Array) => OverlayContact | undefined;
 
 const U32 = 2 ** 32 - 1;
-/** A walk may claim this many hops. The core believes fewer. */
+/** The largest TTL that decodes. The core caps it further, at `activeWalkHops`. */
 const MAX_TTL_HOPS = 255;
 const ID_BYTES = 32;
 
@@ -90,7 +91,7 @@ const message = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('Neighbor'),
     generation,
-    // What a later version asks for with another priority, we grant if there is room.
+    // An unknown priority from a newer version counts as `low`, which is granted only if there is room.
     priority: z.pipe(
       z.string(),
       z.transform((priority) => PRIORITIES.find((known) => known === priority) ?? 'low'),
@@ -115,13 +116,16 @@ const typed = z.object({ type: z.string() });
 /** The newest record of a contact, if it has one. */
 export type RecordOf = (contact: OverlayContact) => Uint8Array | undefined;
 
-/** `undefined` for a ForwardJoin whose joiner has no record, because no peer could dial it. */
+/**
+ * Encodes an overlay message.
+ * @returns `undefined` for a ForwardJoin whose joiner has no record, because no peer could dial it
+ */
 export function encodeOverlay(given: OverlayMessage, recordOf: RecordOf): Uint8Array | undefined {
   const wire = onWire(given, recordOf);
   return wire && encodePayload(wire);
 }
 
-/** Checks the form only. Never throws. */
+/** Decodes an overlay message and checks its shape, but not its records. Never throws. */
 export function decodeOverlay(bytes: Uint8Array): DecodedOverlay {
   const decoded = decodePayload(bytes);
   const given = decoded.ok ? decoded.value : undefined;
@@ -135,16 +139,19 @@ export function encodeStrangers(given: StrangersMessage): Uint8Array {
   return encodePayload(given);
 }
 
-/** Checks the form only. Never throws. @returns `undefined` for what only later versions understand */
+/**
+ * Decodes a rendezvous message, but does not check its records. Never throws.
+ * @returns `undefined` for anything else, which may be from a newer version
+ */
 export function decodeStrangers(bytes: Uint8Array): StrangersMessage | undefined {
   const decoded = decodePayload(bytes);
   return strangersMessage.safeParse(decoded.ok ? decoded.value : undefined).data;
 }
 
 /**
- * Turns records into contacts for the core, and leaves out those that we cannot use.
- * A peer that joins without a usable record counts as a leaf, whatever it claims, because no peer could dial it.
- * `undefined` for the ForwardJoin of such a peer.
+ * Turns records into contacts for the core, and leaves out those that we cannot use. A peer that joins without a usable
+ * record counts as a leaf, whatever it claims, because no peer could dial it. Returns `undefined` for the ForwardJoin
+ * of such a peer.
  */
 export function checkedOverlay(from: PeerId, wire: WireOverlayMessage, check: CheckRecord): OverlayMessage | undefined {
   switch (wire.type) {

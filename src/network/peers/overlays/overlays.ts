@@ -1,6 +1,7 @@
 /**
- * The overlays of all topics that run here, and the messages of other nodes to them. Shell. For a topic that does not
- * run here we decline, as a full overlay would. So a peer learns only about topics that it can name.
+ * Runs the HyParView overlays of all open topics, and routes peers' messages to them
+ * (docs/protocol/topics.md#overlays). A request for an unknown topic is declined exactly as a full overlay would
+ * decline it, so a peer learns only about topics that it can name. I/O adapter.
  */
 import { monotonicClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -35,7 +36,7 @@ import { SharedTimers } from './shared-timers.ts';
 import { Rendezvous } from './rendezvous.ts';
 import type { OverlayChange, TopicOverlay, TopicOverlayPort } from './topic-overlay.ts';
 
-/** HyParView. A page that only gossips among pals never waits for it. */
+/** Loads HyParView on demand. A page that only gossips among pals never waits for it. */
 const loadOverlay = /* @__PURE__ */ lazily(() => import('./topic-overlay.ts'));
 
 export interface OverlaysPort {
@@ -43,16 +44,15 @@ export interface OverlaysPort {
   readonly clock: Clock;
   readonly random: Random;
   readonly limits: Pick<NodeLimits, 'maxOverlayMessages'>;
-  /** The network's id. */
   readonly network: string;
   /** Whether to dial members that we only learn of. */
   readonly discover: boolean;
   readonly overlay?: OverlayChoice | undefined;
   readonly addresses: AddressManager;
   readonly links: AnyLinks;
-  /** Peers with a link that are at addresses that our user named. */
+  /** Linked peers at addresses that the user named, such as bootstrap nodes. */
   hosts(): readonly PeerId[];
-  /** We no longer need the link to that peer. */
+  /** A topic no longer needs the link to the peer. */
   released(peer: PeerId): void;
   /** We joined a topic. */
   opened(): void;
@@ -64,13 +64,13 @@ export interface OverlaysPort {
   misbehaved(peer: PeerId, reason: string): void;
 }
 
-/** We count a peer's messages over this time. */
+/** The window of the per-peer rate limit on overlay messages. */
 const WINDOW_MS = 10_000;
-/** Names of topics that we declined on one link (our choice: more than anybody runs topics). */
+/** The most declined topic names to remember for one link (our choice: more than anybody runs topics). */
 const MAX_DECLINED = 256;
-/** Topics for which `maxOverlayMessages` are enough (our choice). */
+/** The rate limit grows by `maxOverlayMessages` for each this many topics (our choice). */
 const TOPICS_PER_BUDGET = 100;
-/** A peer that sends this many times as much as we take loses its link (our choice). */
+/** A peer that exceeds the rate limit by this factor is disconnected (our choice). */
 const DISCONNECT_FACTOR = 10;
 
 /** The name under which agents watch the overlays. */
@@ -87,18 +87,18 @@ interface RunningOverlay {
 
 export class Overlays implements LocalSource {
   readonly #port: OverlaysPort;
-  /** By topic. */
+  /** The running overlays, by the topic's name on the wire. */
   readonly #running = new Map<string, RunningOverlay>();
   readonly #rendezvous: Rendezvous;
   readonly #timers: SharedTimers;
-  /** What each peer with a link calls topics that it asked for and that did not run here. */
+  /** For each linked peer, its names for the topics that it asked to join and that were not open here. */
   readonly #declined = new Map<PeerId, Set<string>>();
-  /** Messages of each peer with a link, since `sinceMs`. */
+  /** Each linked peer's message count in its current rate-limit window. */
   readonly #counts = new Map<PeerId, { sinceMs: number; count: number }>();
-  /** Dials under way. */
+  /** Pending dials, by peer. */
   readonly #dials = new Map<PeerId, Promise<void>>();
   readonly #now: () => number;
-  /** Set by {@link load}. */
+  /** The lazily loaded class. Undefined until {@link load} resolves. */
   #TopicOverlay: typeof TopicOverlay | undefined;
   #closed = false;
 
@@ -114,7 +114,7 @@ export class Overlays implements LocalSource {
     this.#TopicOverlay ??= (await loadOverlay()).TopicOverlay;
   }
 
-  /** Begins {@link load} beside other downloads. The caller that needs the code reports a failure. */
+  /** Starts {@link load} in parallel with other downloads. The caller that needs the code reports a failure. */
   preload(): void {
     this.load().catch(() => undefined);
   }
@@ -123,7 +123,7 @@ export class Overlays implements LocalSource {
    * Joins a topic, after {@link load}. If others cannot dial us, we join as a leaf.
    * @param changed called for each neighbour that comes or goes
    * @param isOpen whether strangers may join
-   * @returns says goodbye to the neighbours
+   * @returns a function that leaves the topic
    */
   join(
     name: string,
@@ -179,7 +179,7 @@ export class Overlays implements LocalSource {
     return Array.from(this.#running, ([topic, { overlay }]) => ({ topic, isAlone: overlay.isAlone }));
   }
 
-  /** A peer with a link seems to be in the topic. @param topic its name on the wire */
+  /** Joins or probes a topic through a linked peer that seems to be a member. @param topic its name on the wire */
   memberAt(topic: string, peer: PeerId): void {
     this.#running.get(topic)?.overlay.hostUp(peer);
   }
@@ -212,8 +212,9 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Whether we take another message from the peer. Counts it.
-   * @param bytes of a message that may be longer than those of overlays. It counts as several of them.
+   * Counts a message against the peer's rate limit. Disconnects a peer that is far above the limit.
+   * @param bytes the size of a message that may be longer than an overlay message, and then counts as several
+   * @returns whether to process the message
    */
   admits(peer: PeerId, bytes = 0): boolean {
     const nowMs = this.#now();
@@ -228,7 +229,7 @@ export class Overlays implements LocalSource {
     return false;
   }
 
-  /** A message of a peer. Never throws. @param name what the peer calls the topic */
+  /** Handles an overlay message. Never throws. @param name the peer's name for the topic */
   received(peer: PeerId, name: string, payload: Uint8Array): void {
     if (!this.admits(peer)) return;
     if (name === NO_TOPIC) return this.#onStrangers(peer, decodeStrangers(payload));
@@ -245,7 +246,7 @@ export class Overlays implements LocalSource {
     if (message !== undefined) running.overlay.received(peer, message);
   }
 
-  /** There is a link to a peer, and it answers. */
+  /** A link is up, and the pals agent has sent its hello on it. */
   linkUp(peer: PeerId): void {
     for (const { overlay } of this.#running.values()) overlay.linkUp(peer);
     this.#rendezvous.linkUp();
@@ -264,7 +265,8 @@ export class Overlays implements LocalSource {
   }
 
   recordChanged(record: Uint8Array): void {
-    // A node with several devices opens its groups before it listens. Two leaves would never become neighbours.
+    // A leaf becomes a member once it has an address: a node with several devices opens its groups before it listens,
+    // and two leaves would never become neighbours.
     const isDialable = this.#port.addresses.own.length > 0;
     for (const { overlay, wish } of this.#running.values())
       overlay.recordChanged(record, isDialable && wish === 'member');
@@ -272,8 +274,8 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Declines at once, so that the peer need not wait. We do not know the topic, so we send its name back. If the topic
-   * opens here while the link lasts, we ask the peer.
+   * Declines a request for an unknown topic at once, so that the peer need not wait. The reply echoes the peer's name
+   * for the topic. If the topic opens here while the link lasts, this node asks the peer in turn.
    */
   #decline(peer: PeerId, name: string, { type, ...message }: WireOverlayMessage): void {
     const generation = 'generation' in message ? message.generation : 0;
@@ -305,7 +307,7 @@ export class Overlays implements LocalSource {
       clock,
       isTarget,
       isSeeking: () => this.#port.discover && open().length > 0,
-      // Nodes of the first version would end the link.
+      // Nodes of link protocol v1 would close the link on a Seek.
       hosts: () => this.#hosts().filter((peer) => links.versionOf(peer) > FIRST_VERSION),
       recordOf: (peer) => {
         const { record } = addresses.contact(peer);
@@ -342,7 +344,7 @@ export class Overlays implements LocalSource {
       : links.send(peer, encodeMessage({ type: 'Overlay', topic: name, payload }));
   }
 
-  /** Many topics may need the same peer at once. */
+  /** Dials a contact. Topics that need the same peer at once share one dial. */
   #dial(contact: OverlayContact): Promise<void> {
     const { links, addresses, discover } = this.#port;
     const { peer } = contact;

@@ -1,6 +1,6 @@
 /**
- * Finds members of our open topics through nodes that are in none of them, and introduces peers that look for such
- * members. Shell.
+ * Rendezvous for open topics: finds members through nodes that need not be in any of the topics, and introduces other
+ * seekers to each other. A stranger is a seeker that such a node has introduced. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -10,7 +10,7 @@ import type { OverlayContact } from '../../hyparview/messages.ts';
 
 export interface RendezvousPort {
   readonly clock: Clock;
-  /** Whether a topic is open here that wants strangers. */
+  /** Whether this node has an open topic for which it wants introductions. */
   isSeeking(): boolean;
   /** Peers with a link that may know others: bootstrap nodes and pals. */
   hosts(): readonly PeerId[];
@@ -18,25 +18,25 @@ export interface RendezvousPort {
   isTarget(peer: PeerId): boolean;
   /** The record of a peer, if others can dial it there. */
   recordOf(peer: PeerId): Uint8Array | undefined;
-  /** `undefined`: asks for strangers. */
+  /** Sends a Strangers message with these records, or a Seek if `strangers` is `undefined`. */
   send(peer: PeerId, strangers: readonly Uint8Array[] | undefined): void;
-  /** Tries somebody in all open topics. */
+  /** Probes an introduced peer in all open topics. */
   meet(stranger: OverlayContact): void;
 }
 
-/** Several topics often open at once, and one question is enough for all (our choice). */
+/** The delay before a Seek. Several topics often open at once, and one Seek covers all (our choice). */
 const SEEK_AFTER_MS = 1_000;
-/** Strangers that wait to be tried (our choice: eight nodes may introduce us at once). */
+/** The most strangers that wait for a probe (our choice: eight nodes may introduce peers at once). */
 const MAX_WAITING = 64;
-/** Nodes of which we know that they introduce peers (our choice: more than anybody names). */
+/** The most nodes to remember as introducers (our choice: more than anybody configures). */
 const MAX_INTRODUCERS = 256;
 
 export class Rendezvous {
   readonly #port: RendezvousPort;
   readonly #introductions = new Introductions();
-  /** Hosts that know on this link what we look for. */
+  /** Peers that have received a Seek on their current link. */
   readonly #asked = new Set<PeerId>();
-  /** Whether the next question goes to all hosts. */
+  /** Whether the next Seek goes to all hosts, including those in `#asked`. */
   #isAnew = false;
   readonly #introducers = new Set<PeerId>();
   readonly #waiting: OverlayContact[] = [];
@@ -51,7 +51,7 @@ export class Rendezvous {
     return this.#introducers.has(peer);
   }
 
-  /** There is another topic, or others can dial us elsewhere: all hosts are to introduce us anew. */
+  /** Schedules a new Seek to all hosts, because a topic opened or this node's addresses changed. */
   seekAnew(): void {
     this.#isAnew = true;
     this.#once(this.#seek, SEEK_AFTER_MS);
@@ -66,7 +66,7 @@ export class Rendezvous {
     this.#introductions.left(peer);
   }
 
-  /** A peer asks for strangers. */
+  /** Handles a peer's Seek. */
   sought(peer: PeerId): void {
     const { isTarget, recordOf, send } = this.#port;
     this.#introductions.seeks(peer, recordOf(peer) !== undefined, isTarget(peer));
@@ -74,7 +74,7 @@ export class Rendezvous {
     if (!this.#timers.has(this.#introduce)) this.#introduce();
   }
 
-  /** A peer names strangers. @returns why we ignore some */
+  /** Handles a Strangers message. @returns the reason, if some of its contacts are ignored */
   told(from: PeerId, strangers: readonly OverlayContact[]): 'unasked-strangers' | 'too-many-strangers' | undefined {
     if (!this.#asked.has(from)) return 'unasked-strangers';
     this.#introducers.add(from);
@@ -91,7 +91,7 @@ export class Rendezvous {
 
   readonly #seek = (): void => {
     if (!this.#port.isSeeking()) return;
-    // Not before: their answers to the last question may still come.
+    // `#asked` is cleared only now, because answers to the previous Seek may arrive until then.
     if (this.#isAnew) this.#asked.clear();
     this.#isAnew = false;
     for (const host of this.#port.hosts()) {
@@ -117,7 +117,7 @@ export class Rendezvous {
     if (this.#waiting.length > 0) this.#once(this.#probeNext, PROBE_STRANGER_MS);
   };
 
-  /** Does something soon, unless it is planned already. */
+  /** Schedules an action, unless it is scheduled already. */
   #once(act: () => void, delayMs: number): void {
     if (this.#timers.has(act)) return;
     const cancel = this.#port.clock.after(delayMs, () => {

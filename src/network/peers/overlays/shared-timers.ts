@@ -1,12 +1,15 @@
 /**
- * The longer timers of all topics. Those that are due at about the same time fire together, so that a node with many
- * topics wakes up rarely, and its messages share frames. Shell.
+ * Timer coalescing for all topics. Long timers that are due at about the same time fire together, so that a node with
+ * many topics wakes rarely, and its messages share frames. I/O adapter.
  */
 import { monotonicClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
 
-/** How late a timer may be, in ms, and how long it is at least (our choice: topics shuffle once a minute). */
+/**
+ * The width of a bucket, and so the most that a timer is late. Timers up to this long are not coalesced (our choice:
+ * topics shuffle once a minute).
+ */
 const BUCKET_MS = 10_000;
 
 interface TimerBucket {
@@ -17,9 +20,9 @@ interface TimerBucket {
 export class SharedTimers implements Pick<Clock, 'after'> {
   readonly #clock: Clock;
   readonly #now: () => number;
-  /** Nodes that started together must not wake up together. */
+  /** A random offset of the buckets, so that nodes that started together do not wake together. */
   readonly #phaseMs: number;
-  /** By number. */
+  /** Pending buckets, by their index on the time axis. */
   readonly #buckets = new Map<number, TimerBucket>();
 
   constructor(clock: Clock, random: Random) {

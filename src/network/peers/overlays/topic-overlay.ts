@@ -1,6 +1,6 @@
 /**
- * Runs the overlay of one topic: the HyParView core with its timers and dials, and the topic's address book with its
- * probes. Shell.
+ * Runs one topic's overlay: drives the HyParView core with timers and dials, and maintains and probes the topic's
+ * address book. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { assertNever } from '../../../base/errors.ts';
@@ -38,52 +38,52 @@ export interface TopicOverlayPort {
   readonly self: PeerId;
   readonly clock: Pick<Clock, 'after'>;
   readonly random: Random;
-  /** Members outside the views. */
+  /** The topic's address book: known members beyond the two views. */
   readonly book: ContactBook;
   /** Whether only those who were given the topic's name know it, as in a group. */
   readonly isPrivate?: boolean;
-  /** Ms. Never goes back. */
+  /** Monotonic time in ms. */
   now(): number;
-  /** @returns `false` without a link */
+  /** Sends a message. @returns `false` if there is no link to the peer */
   send(peer: PeerId, message: OverlayMessage): boolean;
   /** Resolves when there is a link to the peer. Rejects if it cannot be reached. */
   dial(contact: OverlayContact): Promise<void>;
-  /** We no longer need the link to that peer. */
+  /** This overlay no longer needs the link to the peer. */
   released(peer: PeerId): void;
   /** Peers with a link that may be in the topic: bootstrap nodes and pals. */
   hosts(): readonly PeerId[];
-  /** Whether the peer tells us by itself if it opens a topic that it declined on this link. */
+  /** Whether the peer takes the initiative if it opens a topic that it declined on this link. */
   remembers(peer: PeerId): boolean;
   /** A peer with its newest record. */
   contactOf(peer: PeerId): OverlayContact;
   /** Whether we know an address of that peer. */
   isDialable(peer: PeerId): boolean;
-  /** Peers told us about members. */
+  /** Stores the address records of members that peers have named. */
   learned(contacts: readonly OverlayContact[]): void;
-  /** We changed the book. */
+  /** The address book has changed and should be saved. */
   bookChanged(): void;
   changed(change: OverlayChange): void;
-  /** A message changed nothing. */
+  /** Reports a message that the core ignored. */
   ignored(peer: PeerId, reason: string): void;
 }
 
 export class TopicOverlay {
   readonly #port: TopicOverlayPort;
   readonly #core: HyParView;
-  /** Peers whose links we need: neighbours, and those we ask. The core bounds both. */
+  /** Peers whose links this overlay needs: neighbours, and peers with a pending request. The core bounds both. */
   readonly #used = new Set<PeerId>();
   readonly #timers = new Set<() => void>();
-  /** The message that each dial under way is for. All are to peers in `#used`. */
+  /** The message that waits for each pending dial. All dials are to peers in `#used`. */
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
-   * Peers that do not know the topic: the latest. What we ask them must not depend on our neighbours. Or they could
-   * name somebody to us, and see whether we stop asking.
+   * The latest peers that did not know the topic. Requests to them must not depend on this node's neighbours, or they
+   * could introduce a peer and see whether the requests stop.
    */
   readonly #outside = new Set<PeerId>();
-  /** Members that we lost, and have not heard since: the latest. */
+  /** The latest members that were lost or unreachable, and have sent nothing since. Probes prefer them. */
   readonly #lost = new Set<PeerId>();
   readonly #inputs: OverlayInput[] = [];
-  /** Neighbours that the current step has brought for the first time. */
+  /** First-time neighbours of a private topic, collected during the current step for `#nameAbsent`. */
   readonly #newcomers: PeerId[] = [];
   #stepping = false;
 
@@ -101,7 +101,7 @@ export class TopicOverlay {
     return this.#used.has(peer);
   }
 
-  /** @param record our own */
+  /** Starts the overlay and joins it. @param record this node's address record */
   start(role: OverlayRole, record: Uint8Array): void {
     this.#step({ type: 'Started', role, record });
     this.#join();
@@ -119,12 +119,12 @@ export class TopicOverlay {
     keepNewest(this.#outside, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
   }
 
-  /** Most of what that neighbour sends is of no use. */
+  /** Replaces a neighbour that sends mostly useless messages. */
   dismiss(peer: PeerId): void {
     this.#step({ type: 'Dismissed', peer });
   }
 
-  /** These neighbours pass nothing on, the oldest first. */
+  /** Replaces one of these neighbours, oldest first, which forward nothing. Only if the active view is full. */
   replaceOne(peers: readonly PeerId[]): void {
     this.#step({ type: 'SilenceNoticed', peers });
   }
@@ -135,8 +135,8 @@ export class TopicOverlay {
   }
 
   /**
-   * There is a link to a bootstrap node, or a peer with a link asked for the topic before it was open here. It may know
-   * a part of the topic that we do not.
+   * Joins or probes through a linked peer: a bootstrap node, or a peer that asked for the topic before it was open
+   * here. The peer may know a part of the topic that this node does not.
    */
   hostUp(peer: PeerId): void {
     const contact = this.#port.contactOf(peer);
@@ -144,12 +144,12 @@ export class TopicOverlay {
     this.#step(joins ? { type: 'JoinRequested', contacts: [contact] } : { type: 'ProbeRequested', contact });
   }
 
-  /** There is a link to a peer. It may be in the topic by now. */
+  /** Asks a newly linked peer again if it declined before, because it may have opened the topic since. */
   linkUp(peer: PeerId): void {
     if (this.#outside.has(peer)) this.hostUp(peer);
   }
 
-  /** Tries somebody who looks for members of topics, perhaps of this one. */
+  /** Perhaps probes a stranger from rendezvous, which may be a member of this topic. */
   meet(contact: OverlayContact): void {
     if (shouldProbeStranger(this.#core.activeView.length, this.#port.random))
       this.#step({ type: 'ProbeRequested', contact });
@@ -161,7 +161,7 @@ export class TopicOverlay {
     this.#step({ type: 'LinkLost', peer });
   }
 
-  /** Says goodbye and stops. */
+  /** Disconnects from all neighbours, and stops all timers. */
   leave(): void {
     this.#step({ type: 'LeaveRequested' });
     for (const cancel of this.#timers) cancel();
@@ -258,7 +258,10 @@ export class TopicOverlay {
     }
   }
 
-  /** The views hold no offline member. A newcomer who knew only this node would never find them once it is gone. */
+  /**
+   * Sends a newcomer known members that are not neighbours. The views hold no offline member, so a newcomer that knew
+   * only this node would never find them once this node is gone.
+   */
   #nameAbsent(newcomer: PeerId): void {
     const { self, random } = this.#port;
     const absent = this.#known().filter(({ peer, record }) => record !== undefined && !this.#core.isNeighbor(peer));
@@ -273,7 +276,7 @@ export class TopicOverlay {
     if (fresh.length > 0) this.#port.bookChanged();
   }
 
-  /** Asks peers that may be in the topic. At most half of them have a link already. */
+  /** Starts a Join through linked hosts and entries of the address book. Hosts fill at most half of the list. */
   #join(): void {
     const { random } = this.#port;
     const open = this.#port.hosts().filter((peer) => !this.#outside.has(peer) || !this.#port.remembers(peer));

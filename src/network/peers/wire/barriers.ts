@@ -1,6 +1,6 @@
 /**
- * Barriers between two nodes. One asks, and the other answers once it has worked off everything that came before and
- * its watches on the asker are answered. Shell.
+ * Barriers between two nodes. One node asks, and the other acknowledges once it has processed all earlier messages and
+ * its own watches on the asker are answered. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -12,10 +12,10 @@ import type { PeerSession } from './session.ts';
 export interface BarriersPort {
   readonly clock: Clock;
   readonly limits: NodeLimits;
-  /** A barrier within this node: calls back once all events that wait now are done. */
+  /** A local barrier: calls back once all events that are queued now have been processed. */
   barrier(done: () => void): void;
   send(peer: PeerId, message: NodeMessage): void;
-  /** A barrier that we asked for has ended. */
+  /** An outgoing barrier has completed or failed. */
   ended(peer: PeerId, session: PeerSession): void;
 }
 
@@ -26,7 +26,7 @@ export class Barriers {
     this.#port = port;
   }
 
-  /** Asks the peer. Calls `done` with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`. */
+  /** Sends a barrier. Calls `done` when it completes, or with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`. */
   ask(peer: PeerId, session: PeerSession, done: (error?: HearsayError) => void): void {
     const number = session.number();
     const { pokeTimeoutMs } = this.#port.limits;
@@ -49,14 +49,14 @@ export class Barriers {
     this.#port.barrier(() => this.#port.send(peer, { type: 'Barrier', number }));
   }
 
-  /** The peer asks. If it asks again before we answer, one answer covers both. */
+  /** Handles a peer's Barrier. If another arrives before the acknowledgement, one acknowledgement covers both. */
   asked(peer: PeerId, session: PeerSession, number: number): void {
     session.asked = number;
     session.isDrained = false;
     if (!session.isDraining) this.#drain(peer, session);
   }
 
-  /** Runs one barrier at a time, however often the peer asks. */
+  /** Drains the local event queue for a peer's barrier. Runs once at a time, however often the peer asks. */
   #drain(peer: PeerId, session: PeerSession): void {
     const number = session.asked;
     session.isDraining = true;
@@ -69,7 +69,7 @@ export class Barriers {
     });
   }
 
-  /** Answers the peer if nothing is left to wait for. */
+  /** Acknowledges the peer's barrier if nothing is left to wait for. */
   check(peer: PeerId, session: PeerSession): void {
     const { asked } = session;
     if (asked === undefined || !session.isDrained || [...session.watches.values()].some(({ answered }) => !answered))
@@ -78,7 +78,7 @@ export class Barriers {
     this.#port.send(peer, { type: 'BarrierAck', number: asked });
   }
 
-  /** The peer answers that barrier, and so the ones before it. */
+  /** Handles a BarrierAck, which also covers all earlier barriers. */
   answered(session: PeerSession, number: number): void {
     if (!session.barriers.has(number)) return;
     for (const [each, barrier] of [...session.barriers]) {

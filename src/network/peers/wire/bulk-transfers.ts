@@ -1,14 +1,15 @@
 /**
- * Large answers. Whoever asks names the parcel that it waits for, and only the peer that it asked can send it. Parcels
- * travel beside the frames of a link, and whoever gives one here has sealed it. Shell.
+ * Bulk transfers: large responses, such as file chunks, that bypass the frames of a link. The requester allocates a
+ * transfer number, and accepts data for it only from the peer that it asked. The link does not encrypt this data, so
+ * the sender must have encrypted it. I/O adapter.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
 
-/** Gets a parcel piece by piece. `form` is the sender's word for how it is sealed. */
+/** Receives a bulk transfer piece by piece. `form` is the sender's code for how the data is encrypted. */
 export type PieceReceiver = (piece: Uint8Array, leftBytes: number, form: number) => void;
 
-/** The label of a parcel: its number, and its form. */
+/** The offset of `form` in a transfer's label, after the 4 bytes of the transfer number. */
 const FORM_AT = 4;
 
 export class BulkTransfers {
@@ -20,7 +21,7 @@ export class BulkTransfers {
     this.#links = links;
   }
 
-  /** Waits for a parcel until {@link forget}. @returns its number, for the question */
+  /** Awaits a transfer from a peer until {@link forget}. @returns the transfer number, to put into the request */
   expect(from: PeerId, take: PieceReceiver): number {
     this.#last = (this.#last + 1) >>> 0;
     this.#awaited.set(this.#last, { from, take });
@@ -31,12 +32,12 @@ export class BulkTransfers {
     this.#awaited.delete(number);
   }
 
-  /** Whether too much waits for that peer to read it. */
+  /** Whether the link to the peer is congested. */
   isFull(peer: PeerId): boolean {
     return this.#links.congested(peer);
   }
 
-  /** Answers a question. */
+  /** Sends encrypted data under the transfer number that the peer's request named. */
   send(to: PeerId, number: number, form: number, parts: readonly Uint8Array[]): void {
     const label = new Uint8Array(FORM_AT + 1);
     new DataView(label.buffer).setUint32(0, number);
@@ -44,12 +45,12 @@ export class BulkTransfers {
     this.#links.sendParcel(to, label, parts);
   }
 
-  /** Whether a friend carries the link to that peer. */
+  /** Whether the link to the peer is relayed. */
   isCarried(peer: PeerId): boolean {
     return this.#links.isCarried(peer);
   }
 
-  /** A piece came. Nobody may wait for it any more. */
+  /** Passes a piece to its receiver. Drops it if no such transfer is awaited from this peer. */
   received(from: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void {
     if (label.length <= FORM_AT) return;
     const awaited = this.#awaited.get(new DataView(label.buffer, label.byteOffset).getUint32(0));

@@ -1,15 +1,13 @@
-/**
- * Where the facts and rumors of a peer's subscription go: over its link, unless it reads too slowly.
- */
+/** Writes the facts and rumors of a remote subscription to the subscriber's link, and reports backpressure. */
 import type { OutgoingFact } from '../../../runtime/host/subscriptions/outgoing-fact.ts';
 import type { FactSink, Unsent } from '../../../runtime/host/subscriptions/subscriber.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { encodeMessage, factHead, rumorsHead } from './messages.ts';
 
 export interface LinkSender {
-  /** A message, in one part or two. `false`: there is no link. */
+  /** Sends a message, in one part or two. @returns `false` if there is no link */
   send(peer: PeerId, bytes: Uint8Array, rest?: Uint8Array): boolean;
-  /** Past its buffer bound: nothing that can wait is sent. */
+  /** Whether the link's send buffer is above its bound. Then nothing that can wait is sent. */
   congested(peer: PeerId): boolean;
 }
 
@@ -20,10 +18,10 @@ export class FactWriter implements FactSink {
   readonly #sub: number;
   readonly #port: LinkSender;
   readonly #isClosed: () => boolean;
-  /** The head of its facts. It changes only with the mark, which is hardly ever. */
+  /** The mark for which `#head`, the encoded header of facts, is cached. The mark hardly ever changes. */
   #mark: string | undefined;
   #head: Uint8Array = NONE;
-  /** Made with the first rumors, because most topics are quiet. */
+  /** The encoded header of Rumors messages. Built on first use, because most topics are quiet. */
   #rumorsHead: Uint8Array | undefined;
 
   /** @param isClosed whether we must stop sending */
@@ -36,7 +34,7 @@ export class FactWriter implements FactSink {
 
   fact({ mark, payload }: OutgoingFact): Unsent | undefined {
     if (this.#port.congested(this.#peer)) return 'slow-reader';
-    // Too large for any link. The host reports that to the agent.
+    // The fact is too large for any link. The host reports that to the agent.
     if (payload === undefined) return 'too-large';
     if (mark !== this.#mark) this.#head = factHead(this.#sub, mark);
     this.#mark = mark;

@@ -1,7 +1,7 @@
 /**
- * The messages between two nodes, and their bytes. docs/protocol/topics.md has the table. Fixed binary layouts: a type
- * byte, then fields in order; strings and byte runs carry their length. Later versions may add types, and fields behind
- * the last one, unless that is the rest of the message. Decoding never throws.
+ * The messages between two nodes, and their codec (docs/protocol/topics.md#node-messages). Fixed binary layouts: a type
+ * byte, then fields in order; strings and byte runs carry their length. Future versions may add types, and fields
+ * behind the last one, unless that is the rest of the message. Decoding never throws.
  */
 import { Buffer } from '#platform';
 import { ID_BYTES } from '../../../base/ids.ts';
@@ -10,11 +10,14 @@ import { TextCache } from '../../../marks/text-cache.ts';
 import { MAX_NAME_BYTES } from '../../../marks/names.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
-/** The side that asks chooses `sub` and `number`: from 0 to 2^32 - 1, and different from its others that are open. */
+/**
+ * A message between two nodes. The requester chooses `sub` and `number`: from 0 to 2^32 - 1, and unique among its open
+ * requests.
+ */
 export type NodeMessage =
   /** Subscribe: `topic` names the agent, see `topicOf`. Answered by WatchAck. */
   | { readonly type: 'Watch'; readonly sub: number; readonly topic: string; readonly path: string }
-  /** `refused` is "" when accepted. */
+  /** The answer to a Watch. `refused` is "" when accepted. */
   | { readonly type: 'WatchAck'; readonly sub: number; readonly refused: string }
   | { readonly type: 'Fact'; readonly sub: number; readonly mark: string; readonly payload: Uint8Array }
   | { readonly type: 'Kick'; readonly sub: number; readonly reason: string }
@@ -26,42 +29,42 @@ export type NodeMessage =
       readonly mark: string;
       readonly payload: Uint8Array;
     }
-  /** `refused` is "" when accepted. */
+  /** The answer to a Poke. `refused` is "" when accepted. */
   | { readonly type: 'PokeAck'; readonly number: number; readonly refused: string }
-  /** A signed address record of the sender. */
+  /** A signed address record: the sender's own, or the answer to a Find. */
   | { readonly type: 'Record'; readonly record: Uint8Array }
-  /** Asks to be told when everything we said so far was worked off and every watch on us is answered. */
+  /** Requests a BarrierAck once the receiver has processed all earlier messages, and its watches are answered. */
   | { readonly type: 'Barrier'; readonly number: number }
   | { readonly type: 'BarrierAck'; readonly number: number }
   /** A message of a topic's overlay: see src/network/hyparview/messages.ts. */
   | { readonly type: 'Overlay'; readonly topic: string; readonly payload: Uint8Array }
-  /** Where is that peer? The answer, if there is one, is its Record. */
+  /** Asks for a peer's address. The answer, if there is one, is that peer's Record. */
   | { readonly type: 'Find'; readonly peer: PeerId }
-  /** News of that subscription, in the form of the exchange: rumors, offers, losses. */
+  /** A frame of the exchange (src/runtime/exchange) for a subscription: rumors, offers and losses. */
   | { readonly type: 'Rumors'; readonly sub: number; readonly records: Uint8Array }
-  /** Answers to rumors: requests and acknowledgements. */
+  /** The subscriber's answers to Rumors: requests and acknowledgements. */
   | { readonly type: 'Receipts'; readonly sub: number; readonly records: Uint8Array };
 
 export type Decoded =
   { readonly ok: true; readonly message: NodeMessage } | { readonly ok: false; readonly reason: string };
 
-/** The reason for a message of a type that we do not know. It is no fault: later versions have more types. */
+/** The reason for a message of an unknown type. It is no protocol violation: newer versions have more types. */
 export const UNKNOWN_TYPE = 'unknown-type';
 
 /**
- * Length of a topic's name in messages. Every poke has one, so it is only half of an HMAC. Nobody can guess that
- * either.
+ * Length of a topic's name in messages. Every poke has one, so the HMAC is truncated to half, which is still too long
+ * to guess.
  */
 export const TOPIC_NAME_BYTES = 16;
 
 const utf8 = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-/** Nearly all messages have a mark, and most have the same few. */
+/** A cache of decoded marks. Nearly all messages have a mark, and most have the same few. */
 const knownMarks = /* @__PURE__ */ new TextCache(decodeText);
 
 /** Longest reason, in bytes of UTF-8 (our choice). */
 const MAX_REASON_BYTES = 256;
 const MAX_RECORD_BYTES = 512;
-/** Largest message of an overlay: eight records, and as much around them as one more takes (our choice). */
+/** Largest overlay message: eight address records, and the size of a ninth for the other fields (our choice). */
 export const MAX_OVERLAY_BYTES: number = 9 * MAX_RECORD_BYTES;
 
 const TYPES = [
@@ -84,7 +87,7 @@ const TYPE_BYTE: Readonly<Record<NodeMessage['type'], number>> = Object.freeze(
   Object.fromEntries(TYPES.map((type, index) => [type, index + 1])) as Record<NodeMessage['type'], number>,
 );
 
-/** Cuts reasons that are too long. Callers check all other lengths. */
+/** Encodes a message. Truncates reasons that are too long; callers check all other lengths. */
 export function encodeMessage(message: NodeMessage): Uint8Array {
   switch (message.type) {
     case 'Watch':
@@ -123,17 +126,17 @@ export function encodeMessage(message: NodeMessage): Uint8Array {
   }
 }
 
-/** The beginning of a `Fact`, before the payload. All facts of one mark to one subscriber share it. */
+/** The encoded header of a `Fact`, before the payload. All facts of one mark to one subscriber share it. */
 export function factHead(sub: number, mark: string): Uint8Array {
   return concat(head('Fact', sub), text(mark, 1));
 }
 
-/** The beginning of each `Rumors` to one subscriber. */
+/** The encoded header of every `Rumors` message to one subscriber. */
 export function rumorsHead(sub: number): Uint8Array {
   return head('Rumors', sub);
 }
 
-/** Never throws. The caller decides what a bad message costs its sender. */
+/** Decodes a message. Never throws: the caller decides what a bad message costs its sender. */
 export function decodeMessage(bytes: Uint8Array): Decoded {
   const reader = new MessageReader(bytes);
   const type = TYPES[reader.u8() - 1];
@@ -179,7 +182,10 @@ function readBody(type: NodeMessage['type'], reader: MessageReader): NodeMessage
   }
 }
 
-/** After a fault it gives empty values, and `wrong` holds the first fault. So callers need not check each step. */
+/**
+ * A cursor over a message. After an error it returns empty values and `wrong` holds the first error, so callers need
+ * not check each read.
+ */
 class MessageReader {
   wrong: string | undefined;
   readonly #bytes: Uint8Array;
@@ -229,7 +235,7 @@ class MessageReader {
     return at < 0 ? '' : Buffer.from(this.#bytes.subarray(at, at + length)).toString('hex');
   }
 
-  /** Steps over the next bytes. @returns where they begin, or -1 */
+  /** Advances by `length` bytes. @returns their offset, or -1 after an error */
   #take(length: number): number {
     const at = this.#at;
     if (this.wrong === undefined && at + length <= this.#bytes.length) {
@@ -264,7 +270,7 @@ function text(value: string, lengthBytes: 1 | 2): Uint8Array {
   );
 }
 
-/** Cuts a reason to what fits, at a character. */
+/** Truncates a reason to `MAX_REASON_BYTES`, at a character boundary. */
 function clip(reason: string): string {
   if (Buffer.byteLength(reason) <= MAX_REASON_BYTES) return reason;
   return Buffer.from(reason)

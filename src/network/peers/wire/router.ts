@@ -1,6 +1,7 @@
 /**
- * Watches and pokes across links: what we asked of peers, and what they asked of us. Shell, but it touches no socket
- * itself. A watch stands until it is kicked or left: a no may be followed by a yes, and a new link asks again.
+ * Routes node messages, and tracks watches and pokes across links in both directions. It touches no socket itself. A
+ * watch lasts until it is kicked or left: a refusal may be followed by an acceptance, and each new link sends the watch
+ * again.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -28,7 +29,10 @@ export interface MessageRouterPort {
   want(peer: PeerId, wanted: boolean): void;
   /** The peer broke the protocol. */
   misbehaved(peer: PeerId, reason: string): void;
-  /** @param topic `undefined` if it does not run here. It may start while the watch waits for its turn */
+  /**
+   * A peer watches a local agent.
+   * @param topic resolves the topic, or gives `undefined` if it is not open here. It may open while the watch is queued
+   */
   watched(topic: () => string | undefined, subscriber: Subscriber, answer: (refused?: string) => void): void;
   poked(
     topic: string | undefined,
@@ -37,20 +41,20 @@ export interface MessageRouterPort {
     payload: Uint8Array,
     answer: (refused?: string) => void,
   ): void;
-  /** The peer sent a message of a type that we do not know, of so many bytes. */
+  /** The peer sent a message of an unknown type, `bytes` long. */
   unknown(peer: PeerId, bytes: number): void;
   record(peer: PeerId, record: Uint8Array): void;
-  /** @param name what the peer calls the topic */
+  /** The peer sent an overlay message. @param name the peer's name for the topic */
   overlay(peer: PeerId, name: string, payload: Uint8Array): void;
-  /** The peer asks where another one is. */
+  /** The peer asks for the address record of `sought`. */
   find(peer: PeerId, sought: PeerId): void;
-  /** Calls back once all events that wait now are done. */
+  /** A local barrier: calls back once all events that are queued now have been processed. */
   barrier(done: () => void): void;
 }
 
 /**
- * Address records that we take from a peer on one link, besides those we asked for (our choice: it sends one on
- * connect, and one a day or for each change). Each costs us a signature check.
+ * The most unsolicited address records from a peer on one link (our choice: it sends one on connect, and one a day or
+ * for each change). Each costs a signature check.
  */
 const MAX_RECORDS_PER_LINK = 1_000;
 
@@ -72,7 +76,7 @@ export class MessageRouter {
     });
   }
 
-  /** Subscribes. */
+  /** Subscribes to a path of a peer's agent, now or as soon as there is a link. */
   watch(peer: PeerId, topic: string, path: string, watcher: Watcher): RemoteWatch {
     if (this.#closed) return { receipts: () => undefined, end: () => undefined };
     const session = this.#session(peer);
@@ -91,14 +95,14 @@ export class MessageRouter {
     };
   }
 
-  /** Ends the link to a peer that uses up what others need. */
+  /** Disconnects a peer that uses up resources which others need, and reports it as misbehaving. */
   disconnect(peer: PeerId, reason: string): void {
     this.#port.misbehaved(peer, reason);
   }
 
   /**
-   * One command. `answer` is called once: accepted (`undefined`), or why not; `unreachable` when there was no link or
-   * no answer in time.
+   * Sends a poke. `answer` is called once: with `undefined` if accepted, else with the reason, which is `unreachable`
+   * if there was no link or no answer in time.
    */
   poke(
     peer: PeerId,
@@ -130,7 +134,7 @@ export class MessageRouter {
     this.#send(peer, { type: 'Record', record });
   }
 
-  /** Asks a peer where another one is. The answer, if there is one, is a record. */
+  /** Asks a peer for the address record of `sought`. The peer may not answer. */
   find(peer: PeerId, sought: PeerId): void {
     const session = this.#sessions.get(peer);
     if (session?.up !== true) return;
@@ -145,7 +149,7 @@ export class MessageRouter {
   }
 
   /**
-   * Calls back once the peer has worked off everything that we sent so far, and the watches of both sides on each other
+   * Calls back once the peer has processed everything that we sent so far, and the watches of both sides on each other
    * are answered. Fails with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`, and with `HEARSAY_CLOSED` when the node closes.
    */
   barrier(peer: PeerId, done: (error?: HearsayError) => void): void {
@@ -154,8 +158,8 @@ export class MessageRouter {
   }
 
   /**
-   * Sends everything that waited for the link. Pokes go first, because a gesture among them may be what lets our
-   * watches in.
+   * Sends everything that waited for the link. Pokes go first, because a pals gesture among them may be what authorises
+   * the watches.
    */
   linkUp(peer: PeerId): void {
     if (this.#closed) return;
@@ -167,8 +171,8 @@ export class MessageRouter {
   }
 
   /**
-   * Ends the peer's subscriptions, and answers our pokes on their way with `unreachable`. Our watches stand, and go out
-   * again on the next link.
+   * Ends the peer's subscriptions, and fails the pokes in flight with `unreachable`. Outgoing watches remain, and are
+   * sent again on the next link.
    */
   linkDown(peer: PeerId): void {
     const session = this.#sessions.get(peer);
@@ -190,12 +194,12 @@ export class MessageRouter {
     this.#tidy(peer, session);
   }
 
-  /** The link to the peer has room again. */
+  /** Resumes the peer's subscriptions, because its link is no longer congested. */
   drained(peer: PeerId): void {
     for (const subscriber of [...(this.#sessions.get(peer)?.subscribers.values() ?? [])]) subscriber.drained();
   }
 
-  /** Looks again at watches that we refused: of one peer, or of all. Only a yes is sent. */
+  /** Re-evaluates refused watches of a topic, from one peer or from all. Only acceptances are sent. */
   reconsider(topic: string, paths?: readonly string[], only?: PeerId): void {
     for (const peer of only === undefined ? [...this.#sessions.keys()] : [only]) {
       const session = this.#sessions.get(peer);
@@ -206,7 +210,7 @@ export class MessageRouter {
     }
   }
 
-  /** One message of a peer. Never throws. */
+  /** Decodes and dispatches one message from a peer. Never throws. */
   received(peer: PeerId, bytes: Uint8Array): void {
     if (this.#closed) return;
     const decoded = decodeMessage(bytes);
@@ -214,11 +218,11 @@ export class MessageRouter {
     if (!decoded.ok) return this.#port.misbehaved(peer, decoded.reason);
     const session = this.#session(peer);
     this.#received(peer, session, decoded.message);
-    // Whoever reads rumors copies what it keeps. A long message came in lent bytes, put together from several frames.
+    // A long message was reassembled in a pooled buffer. Readers of rumors copy what they retain, so it can go back.
     if (decoded.message.type === 'Rumors') giveBack(bytes.buffer);
   }
 
-  /** Ends everything without a word to the peers, because the links are closing. */
+  /** Ends all watches, pokes and barriers without notifying the peers, because the links are closing. */
   close(): void {
     this.#closed = true;
     for (const [peer, session] of [...this.#sessions]) {
@@ -264,7 +268,7 @@ export class MessageRouter {
     }
   }
 
-  /** Reads a frame of the exchange. */
+  /** Runs a reader of an exchange frame, and disconnects the peer if the frame is malformed. */
   #guard(peer: PeerId, read: () => void): void {
     try {
       read();
@@ -342,7 +346,7 @@ export class MessageRouter {
   #onWatchAck(peer: PeerId, session: PeerSession, sub: number, refused: string): void {
     const watch = session.watches.get(sub);
     if (watch === undefined) return;
-    // After a no only a yes is news, on this link and on the next.
+    // After a refusal, only an acceptance is reported to the watcher, on this link and on the next.
     const isNews = !watch.refused || refused === '';
     if (watch.answered && !(watch.refused && isNews)) return;
     watch.answered = true;
@@ -395,14 +399,14 @@ export class MessageRouter {
     return session;
   }
 
-  /** Asks for a link, again for each new watch and poke, because the peer may have become warm. */
+  /** Requests a link to the peer. Repeated for each new watch and poke until the link is up. */
   #wants(peer: PeerId, session: PeerSession): void {
     if (session.wanted && session.up) return;
     session.wanted = true;
     this.#port.want(peer, true);
   }
 
-  /** Gives up the link if we ask nothing of the peer, and forgets the session if nothing is left of it. */
+  /** Releases the link if no request to the peer is open, and forgets the session if it holds nothing. */
   #tidy(peer: PeerId, session: PeerSession): void {
     const wanted = session.pokes.size > 0 || [...session.watches.values()].some((watch) => !watch.refused);
     if (!wanted && session.wanted) {

@@ -1,4 +1,4 @@
-/** Everything that is open between us and one peer. State only; the router decides. */
+/** The open watches, pokes and barriers between this node and one peer. State only; router.ts has the logic. */
 import type { HearsayError } from '../../../base/errors.ts';
 import type { FactBacklog } from '../../../runtime/host/subscriptions/backlog.ts';
 import type { Subscriber } from '../../../runtime/host/subscriptions/subscriber.ts';
@@ -7,20 +7,20 @@ import type { NodeMessage } from './messages.ts';
 
 export type WatchMessage = Extract<NodeMessage, { type: 'Watch' }>;
 
-/** One of our watches. */
+/** A watch that this node has on the peer. */
 export interface OutgoingWatch {
   readonly topic: string;
   readonly path: string;
   readonly watcher: Watcher;
-  /** On this link. */
+  /** Whether the peer has answered the watch on the current link. */
   answered: boolean;
-  /** The last answer was no. It stands all the same: a yes may follow. */
+  /** Whether the last answer was a refusal. The watch remains, because an acceptance may follow. */
   refused: boolean;
 }
 
-/** One of our pokes. */
+/** A poke from this node that awaits its answer. */
 export interface OutgoingPoke {
-  /** Waits for a link. `undefined` once sent. */
+  /** The encoded poke while it waits for a link. `undefined` once sent. */
   message: Uint8Array | undefined;
   readonly answer: (refused: string | undefined) => void;
   readonly cancel: () => void;
@@ -28,13 +28,13 @@ export interface OutgoingPoke {
 
 /** A barrier that we asked for. */
 export interface OutgoingBarrier {
-  /** Only the first call counts. */
+  /** Completes or fails the barrier. Only the first call counts. */
   finish(error?: HearsayError): void;
-  /** By the peer. We still work off our own events from before the answer. */
+  /** Whether the peer has acknowledged. The barrier completes once earlier local events are processed, too. */
   answered: boolean;
 }
 
-/** Exists while there is a link or anything is open. */
+/** The state shared with one peer. It exists while there is a link or an open request. */
 export class PeerSession {
   up = false;
   wanted = false;
@@ -48,7 +48,7 @@ export class PeerSession {
   /** Facts that wait for the peer to read. Made with its first subscription. */
   backlog: FactBacklog | undefined;
   /**
-   * Watches of the peer that stand or are still to be answered, also those it left meanwhile: they wait in an agent's
+   * The peer's watches that are active or unanswered. One that the peer has left counts while it waits in an agent's
    * queue.
    */
   watchesServed = 0;
@@ -56,17 +56,17 @@ export class PeerSession {
   pokesServed = 0;
   /** Address records that came over this link. */
   records = 0;
-  /** How many peers we asked for on this link. */
+  /** Find requests sent on this link. Each allows the peer one more address record. */
   finds = 0;
-  /** The last barrier that the peer asked for. */
+  /** The number of the peer's latest barrier, until it is acknowledged. */
   asked: number | undefined;
-  /** The events before a barrier are being worked off. */
+  /** Whether the local events before the peer's barrier are being processed. */
   isDraining = false;
-  /** The events before `asked` are done. Only watches may still be unanswered. */
+  /** Whether the local events before the barrier `asked` are processed. Only watches may still be unanswered. */
   isDrained = false;
   #last: number;
 
-  /** @param last the number before the first one; tests come near the end */
+  /** @param last the number before the first one. Tests use it to start near the wrap-around */
   constructor(last = 0) {
     this.#last = last;
   }
@@ -78,7 +78,7 @@ export class PeerSession {
     return this.#last;
   }
 
-  /** Nothing is open in either direction. A watch may come, and be refused, before we take the link as up. */
+  /** Whether nothing is open in either direction. Refused watches count, since one may arrive before `up` is set. */
   get isIdle(): boolean {
     const isAsking = this.watches.size + this.pokes.size + this.barriers.size > 0;
     return !isAsking && this.watchesServed + this.pokesServed + this.refused.size === 0;

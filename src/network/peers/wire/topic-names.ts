@@ -1,7 +1,7 @@
 /**
- * Names topics in messages. A name is made of the topic, its sender and its receiver. So only a node that knows the
- * topic can make or recognise it: a peer learns nothing of topics that it does not know, and cannot use our names
- * itself.
+ * Blinded topic names for messages. A name is an HMAC of sender and receiver, keyed with the topic, so only a node that
+ * knows the topic can make or recognise it. A peer learns nothing about other topics, and cannot replay this node's
+ * names as its own.
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import { ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
@@ -9,20 +9,20 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { TOPIC_NAME_BYTES } from './messages.ts';
 
-/** Names that we remember of one peer. Our choice: more than anybody runs topics. Past it we make them again. */
+/** The most names cached for one peer (our choice: more than anybody runs topics). A full cache is cleared. */
 const MAX_KNOWN = 4_096;
 /**
- * Peers whose names we remember, the newest. Our choice: far more than have a link. The others are those that we only
+ * The most peers with cached names (our choice: far more than have a link). The others are peers that this node only
  * tried to reach.
  */
 export const MAX_PEERS = 4_096;
 
-/** The names between us and one peer. */
+/** The cached names between this node and one peer. */
 interface Names {
-  /** By topic. */
+  /** This node's name for each topic. `theirs` holds the peer's. */
   readonly ours: Map<string, string>;
   readonly theirs: Map<string, string>;
-  /** The topics of `theirs`. */
+  /** The inverse of `theirs`: the topic for each of the peer's names. */
   readonly topics: Map<string, string>;
 }
 
@@ -60,22 +60,22 @@ export class TopicNames {
     return name;
   }
 
-  /** @returns the topic that the peer means; `undefined` if it does not run here */
+  /** Resolves a peer's name for a topic. @returns `undefined` if the topic is not open here */
   read(peer: PeerId, name: string): string | undefined {
     const { theirs, topics } = this.#between(peer);
     const known = topics.get(name);
     if (known !== undefined) return known;
-    // Peers ask most for what we just opened.
+    // Search the newest topics first, because peers ask most for a topic that just opened.
     return [...this.#running()].reverse().find((topic) => !theirs.has(topic) && this.by(peer, topic) === name);
   }
 
-  /** @returns the topic for which we used this name: a peer that does not know the topic can only send it back */
+  /** Resolves one of this node's own names, which a peer that does not know the topic echoes in its refusal. */
   returned(peer: PeerId, name: string): string | undefined {
     for (const [topic, ours] of this.#between(peer).ours) if (ours === name) return topic;
     return undefined;
   }
 
-  /** The link to the peer is gone. */
+  /** Drops the cached names of a peer whose link is down. */
   forget(peer: PeerId): void {
     this.#names.delete(peer);
   }
