@@ -1,43 +1,24 @@
-/** Checks that PROTOCOL.md and its pages describe all that goes over the wire. The tests read the sources as text. */
+/** Checks that PROTOCOL.md and its pages describe all that goes over the wire. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from '@jest/globals';
+import ts from 'typescript';
 import { ACK, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from '../../src/network/peers/wire/messages.ts';
 import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
+import { GESTURE, HELLO, REDEEM } from '../../src/pals/messages.ts';
+import { SUBPROTOCOL } from '../../src/transport/ws/options.ts';
+import { FORBIDDEN } from '../../src/wrapper/core/audience.ts';
+import { declaration, find, membersOf, pathsIn, ROOT, sources, stringsAssigned, stringsIn, stringsPassed } from '../support/sources.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const pages = ['PROTOCOL.md', ...readdirSync(join(ROOT, 'docs/protocol')).map((page) => `docs/protocol/${page}`)];
 const protocol = pages.map((page) => readFileSync(join(ROOT, page), 'utf8')).join('\n');
-const sources = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' }).filter((name) =>
-  name.endsWith('.ts'),
-);
-
-function source(file: string): string {
-  return readFileSync(join(ROOT, 'src', file), 'utf8');
-}
-
-/** All sources of a room, joined. */
-function room(name: string): string {
-  return sources
-    .filter((file) => file.startsWith(`${name}/`))
-    .map(source)
-    .join('\n');
-}
 
 /** All different matches of the pattern's first group. */
 function words(text: string, pattern: RegExp): string[] {
   return [...new Set([...text.matchAll(pattern)].map(([, word = '']) => word))];
-}
-
-/** The members of a union of strings. */
-function union(file: string, name: string): string[] {
-  const [, body = ''] =
-    new RegExp(`export type ${name} =([^;]*);`).exec(source(file).replace(/\/\*\*.*?\*\//gs, '')) ?? [];
-  return words(body, /'([a-z-]+)'/g);
 }
 
 function isNamed(word: string): boolean {
@@ -53,8 +34,7 @@ function unnamed(all: readonly string[]): string[] {
 }
 
 describe('node messages', () => {
-  const [, table = ''] = /const TYPES = \[([^\]]*)\]/.exec(source('network/peers/wire/messages.ts')) ?? [];
-  const types = words(table, /'(\w+)'/g);
+  const types = stringsIn(declaration('src/network/peers/wire/messages.ts', 'TYPES'));
 
   test('every message type has a row with its byte', () => {
     expect(types.length).toBeGreaterThanOrEqual(10);
@@ -64,12 +44,10 @@ describe('node messages', () => {
   test('the row of every message names its fields, in order', () => {
     const section = protocol.split('\n## Node messages\n')[1]?.split('\n## ')[0] ?? '';
     const rows = [...section.matchAll(/^\| `(\w+)` \| \d+ \| ([^|]*) \|/gm)];
-    const [, declared = ''] =
-      /export type NodeMessage =(.*?);\n\n/s.exec(source('network/peers/wire/messages.ts')) ?? [];
-    const fields = declared
-      .split("readonly type: '")
-      .slice(1)
-      .map((each) => [each.split("'")[0], words(each, /readonly (\w+): /g)]);
+    const fields = find([declaration('src/network/peers/wire', 'NodeMessage')], ts.isTypeLiteralNode).map((message) => [
+      ...stringsAssigned([message], 'type'),
+      membersOf(message).filter((name) => name !== 'type'),
+    ]);
     expect(fields).toHaveLength(types.length);
     expect(rows.map(([, type, cell = '']) => [type, words(cell, /`(\w+)`/g)])).toEqual(fields);
   });
@@ -98,7 +76,8 @@ describe('node messages', () => {
   });
 
   test('every fault of a malformed message is listed', () => {
-    const faults = words(source('network/peers/wire/messages.ts'), /(?:reason: |wrong \?\?= )'([a-z0-9-]+)'/g);
+    const codec = sources('src/network/peers/wire/messages.ts');
+    const faults = [...stringsAssigned(codec, 'reason'), ...stringsAssigned(codec, 'wrong')];
     expect(faults).toHaveLength(4);
     expect(unnamed([...faults, UNKNOWN_TYPE])).toEqual([]);
     expect(decodeMessage(Uint8Array.of(1))).toEqual({
@@ -108,13 +87,13 @@ describe('node messages', () => {
   });
 
   test('every fault of records is listed', () => {
-    const faults = words(room('runtime/exchange'), /new RangeError\('([^']+)'\)/g);
+    const faults = stringsPassed(sources('src/runtime/exchange'), ['RangeError']);
     expect(faults.length).toBeGreaterThan(5);
     expect(unnamed(faults)).toEqual([]);
   });
 
   test('every breach of the protocol is listed', () => {
-    const breaches = words(room('network/peers'), /misbehaved\(peer, '([a-z-]+)'\)/g);
+    const breaches = stringsPassed(sources('src/network/peers'), ['misbehaved', '#misbehaved'], 1);
     expect(breaches.length).toBeGreaterThan(0);
     expect(unnamed(breaches)).toEqual([]);
   });
@@ -122,37 +101,35 @@ describe('node messages', () => {
 
 describe('reasons', () => {
   const unions = [
-    ['of a payload', 'marks/payload-decode.ts', 'PayloadReason'],
-    ['of a rumor', 'marks/rumor-format.ts', 'RumorFault'],
-    ['of a frame', 'transport/channel/frames.ts', 'FrameFault'],
-    ['of an address record', 'network/peers/addresses/address-record.ts', 'RecordReason'],
-    ['of a gesture', 'pals/core/gestures.ts', 'GestureRefusal'],
-    ['of an overlay message that changes nothing', 'network/hyparview/messages.ts', 'IgnoredReason'],
-    ['of a redemption', 'pals/invite-table.ts', 'TokenRefusal'],
+    ['of a payload', 'src/marks', 'PayloadReason'],
+    ['of a rumor', 'src/marks', 'RumorFault'],
+    ['of a frame', 'src/transport/channel', 'FrameFault'],
+    ['of an address record', 'src/network/peers/addresses', 'RecordReason'],
+    ['of a gesture', 'src/pals/core', 'GestureRefusal'],
+    ['of an overlay message that changes nothing', 'src/network/hyparview', 'IgnoredReason'],
+    ['of a redemption', 'src/pals', 'TokenRefusal'],
   ] as const;
 
-  test.each(unions)('every reason %s is listed', (_what, file, name) => {
-    const reasons = union(file, name);
+  test.each(unions)('every reason %s is listed', (_what, folder, name) => {
+    const reasons = stringsIn(declaration(folder, name));
     expect(reasons.length).toBeGreaterThan(2);
     expect(unnamed(reasons)).toEqual([]);
   });
 
   test('every reason that ends a handshake is listed', () => {
-    const reasons = ['handshake.ts', 'hello.ts'].flatMap((file) =>
-      words(source(`transport/channel/${file}`), /(?:reason: |failed\(|refused\()'([a-z-]+)'/g),
-    );
+    const handshake = sources('src/transport/channel/handshake.ts', 'src/transport/channel/hello.ts');
+    const reasons = [...stringsAssigned(handshake, 'reason'), ...stringsPassed(handshake, ['failed', 'refused'])];
     expect(reasons.length).toBeGreaterThan(7);
     expect(unnamed(reasons)).toEqual([]);
   });
 
   test('every reason for refusing a peer is listed', () => {
+    const code = sources('src/network/peers', 'src/runtime/host', 'src/wrapper', 'src/pals');
     const refusals = [
-      ...words(
-        room('network/peers') + room('runtime/host'),
-        /(?:answer\(|answer\?\.\(|refused: |refuse\()'([a-z-]+)'/g,
-      ),
-      ...words(room('wrapper') + room('pals'), /(?:refuse\(|FORBIDDEN = )'([a-z-]+)'/g),
-    ];
+      ...stringsPassed(code, ['answer', 'refuse', '#refuse']),
+      ...stringsAssigned(code, 'refused'),
+      FORBIDDEN,
+    ].filter((reason) => /^[a-z-]+$/.test(reason));
     expect(refusals.length).toBeGreaterThan(8);
     // Only our own process gets these.
     const local = ['bad-list', 'no-such-agent', 'no-such-path', 'too-many-blocked', 'too-many-lists', 'unreachable'];
@@ -163,26 +140,23 @@ describe('reasons', () => {
 describe('names', () => {
   test('every domain tag of the wire is named', () => {
     // The test vectors cover the tags that the code puts together from a version and a use.
-    const used = sources.flatMap((file) => words(source(file), /['"`](hearsay\/\d[a-z -]*)(?:\\0|['"`])/g));
+    const texts = [...find(sources('src'), ts.isStringLiteralLike), ...find(sources('src'), ts.isTemplateHead)];
+    const used = texts.flatMap((node) => {
+      const [tag = '', ...rest] = node.text.split('\0');
+      return /^hearsay\/\d[a-z -]*$/.test(tag) && (rest.length > 0 || !ts.isTemplateHead(node)) ? tag : [];
+    });
     expect(used.length).toBeGreaterThan(10);
     const missing = unnamed(used).filter((tag) => !protocol.includes(`"${tag}"`));
     // Only a node itself makes these, for the certificates of its transports.
-    expect(missing).toEqual(['hearsay/1 transport', 'hearsay/1 rtc']);
+    expect(new Set(missing)).toEqual(new Set(['hearsay/1 transport', 'hearsay/1 rtc']));
   });
 
   test('every built-in mark on the wire is listed', () => {
-    const marks = [
-      ...words(source('pals/messages.ts'), /export const (?:GESTURE|HELLO|REDEEM) = '([a-z-]+)'/g),
-      'gossip-rumor',
-      'gossip-config',
-    ];
-    expect(marks).toHaveLength(5);
-    expect(unnamed(marks)).toEqual([]);
+    expect(unnamed([GESTURE, HELLO, REDEEM, 'gossip-rumor', 'gossip-config'])).toEqual([]);
   });
 
   test('the WebSocket subprotocol is listed', () => {
-    const [subprotocol = ''] = words(source('transport/ws/ws.ts'), /const SUBPROTOCOL = '([^']+)'/g);
-    expect(isNamed(subprotocol)).toBe(true);
+    expect(isNamed(SUBPROTOCOL)).toBe(true);
   });
 });
 
@@ -194,6 +168,7 @@ describe('documents', () => {
     ...pages,
     'SECURITY.md',
     'README.md',
+    'test/README.md',
     'test/attacks.md',
     'test/rules.md',
     ...readdirSync(join(ROOT, 'docs'))
@@ -201,10 +176,7 @@ describe('documents', () => {
       .map((name) => `docs/${name}`),
   ])('every file that %s names exists', (name) => {
     const named = words(readFileSync(join(ROOT, name), 'utf8'), /`([\w./-]+\.ts)`/g);
-    const existing = [
-      ...sources.map((file) => `src/${file}`),
-      ...readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' }).map((file) => `test/${file}`),
-    ];
+    const existing = [...pathsIn('src'), ...pathsIn('test')];
     expect(named.filter((file) => !existing.some((path) => path === file || path.endsWith(`/${file}`)))).toEqual([]);
   });
 

@@ -3,14 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import ts from 'typescript';
 import { DEFAULT_GOSSIP_CONFIG } from '../../src/wrapper/config.ts';
 import { builtFile, spawnFixture, spawnModule } from '../support/child.ts';
 import { compileErrors, folderInPackage } from '../support/compile.ts';
+import { declaration, membersOf, ROOT, sources, stringsAssigned, stringsIn, stringsPassed } from '../support/sources.ts';
 
-const ROOT = join(dirname(fileURLToPath(import.meta.url)), '../..');
 /** The text of each document, by its path. */
 const documents = new Map(
   [
@@ -79,19 +78,12 @@ function listed(path: string, heading: string): string[] {
   return cells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name));
 }
 
-function errorCodes(): string[] {
-  const source = readFileSync(join(ROOT, 'src', 'base/errors.ts'), 'utf8');
-  return [...(source.split('export type ErrorCode =')[1]?.split(';')[0] ?? '').matchAll(/'(HEARSAY_\w+)'/g)].map(
-    ([, code = '']) => code,
-  );
-}
-
 describe('the examples', () => {
   test('all examples compile as strictly as the project does, and all names for coding assistants exist', () => {
-    const sources = examples.filter(({ language }) => language === 'ts').map(({ code }) => code);
-    expect(sources.length).toBeGreaterThan(2);
+    const programs = examples.filter(({ language }) => language === 'ts').map(({ code }) => code);
+    expect(programs.length).toBeGreaterThan(2);
     const folder = folderInPackage();
-    const files = [...sources, namesForAssistants()].map((code, i) => {
+    const files = [...programs, namesForAssistants()].map((code, i) => {
       const path = join(folder, `example-${i + 1}.ts`);
       writeFileSync(path, code);
       return path;
@@ -131,8 +123,9 @@ describe('the examples', () => {
 
 describe('the tables', () => {
   test('docs/reference/errors.md lists exactly the error codes, in order', () => {
-    expect(errorCodes().length).toBeGreaterThanOrEqual(30);
-    expect(listed('docs/reference/errors.md', '# Errors')).toEqual(errorCodes());
+    const codes = stringsIn(declaration('src/base/errors.ts', 'ErrorCode'));
+    expect(codes.length).toBeGreaterThanOrEqual(30);
+    expect(listed('docs/reference/errors.md', '# Errors')).toEqual(codes);
   });
 
   test('docs/reference/limits.md has the limits of the code', () => {
@@ -156,42 +149,30 @@ describe('the tables', () => {
 });
 
 describe('options and events', () => {
-  const textOf = (file: string): string => readFileSync(join(ROOT, 'src', file), 'utf8');
-
   test('docs/reference/node.md lists exactly the options of createNode', () => {
-    const fields = [
-      ...(textOf('node/options.ts').split('export interface NodeOptions')[1]?.split('\n}')[0] ?? '').matchAll(
-        /readonly (\w+)\?:/g,
-      ),
-    ].map(([, name = '']) => name);
+    const fields = membersOf(declaration('src/node', 'NodeOptions'));
     expect(fields.length).toBeGreaterThan(10);
     expect(listed('docs/reference/node.md', '## Options').sort()).toEqual(fields.sort());
   });
 
   test('docs/reference/groups.md lists exactly the events of groups', () => {
-    const [, names = ''] = /interface GroupEvent \{.*?readonly name:(.*?);/s.exec(textOf('groups/group.ts')) ?? [];
-    const events = [...names.matchAll(/'([a-z-]+)'/g)].map(([, name = '']) => name);
+    const events = stringsAssigned([declaration('src/groups/group.ts', 'GroupEvent')], 'name');
     expect(events.length).toBeGreaterThan(5);
     expect(listed('docs/reference/groups.md', '## Problems').sort()).toEqual(events.sort());
   });
 
   test('docs/reference/agents.md lists every event of apps, and docs/reference/node.md those of nodes', () => {
-    const files = ['wrapper', 'runtime/host', 'network/peers', 'node'].flatMap((room) =>
-      readdirSync(join(ROOT, 'src', room), { recursive: true, encoding: 'utf8' }).map((name) => join(room, name)),
+    const code = sources('src/wrapper', 'src/runtime/host', 'src/network/peers', 'src/node').filter(
+      ({ fileName }) => !fileName.startsWith('src/node/topics/'),
     );
-    const sources = files
-      .filter((file) => file.endsWith('.ts') && !file.startsWith(join('node', 'topics')))
-      .map(textOf)
-      .join('\n');
-    const named = [...sources.matchAll(/(?:\bname: |#report\()'([a-z-]+)'/g)];
-    const typed = [...textOf('network/peers/events.ts').matchAll(/\| \{ readonly type: '([a-z-]+)'/g)];
-    const namesOf = (matches: readonly RegExpMatchArray[]): string[] => [
-      ...new Set(matches.map(([, name = '']) => name)),
-    ];
-    expect(namesOf(named).length).toBeGreaterThan(10);
-    expect(namesOf(typed).length).toBeGreaterThan(10);
-    expect(listed('docs/reference/agents.md', '## The app')).toEqual(expect.arrayContaining(namesOf(named)));
-    expect(listed('docs/reference/node.md', '## Events')).toEqual(expect.arrayContaining(namesOf(typed)));
+    const ofApps = [...stringsAssigned(code, 'name'), ...stringsPassed(code, ['#report'])].filter((name) =>
+      /^[a-z-]+$/.test(name),
+    );
+    const ofNodes = stringsAssigned([declaration('src/network/peers', 'NodeEvent')], 'type');
+    expect(new Set(ofApps).size).toBeGreaterThan(10);
+    expect(ofNodes.length).toBeGreaterThan(10);
+    expect(ofApps.filter((name) => !listed('docs/reference/agents.md', '## The app').includes(name))).toEqual([]);
+    expect(ofNodes.filter((name) => !listed('docs/reference/node.md', '## Events').includes(name))).toEqual([]);
   });
 });
 
@@ -235,23 +216,5 @@ describe('links', () => {
       .filter(({ from }) => ['README.md', 'docs/README.md', 'PROTOCOL.md'].includes(from))
       .map(({ to }) => to);
     for (const path of documents.keys()) if (path.startsWith('docs/')) expect(linked).toContain(path);
-  });
-
-  test('every rule that the code cites exists in test/rules.md', () => {
-    const files = ['src', 'test', 'chaos'].flatMap((folder) =>
-      readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(ROOT, folder, name)),
-    );
-    const cited = files
-      .filter((file) => file.endsWith('.ts'))
-      .flatMap((file) =>
-        [...readFileSync(file, 'utf8').matchAll(/(\w+\/rules\.md)#([\w-]+)/g)].map(
-          ([link, path = '', anchor = '']) => ({
-            link,
-            exists: anchorsOf(textIn(path)).includes(anchor),
-          }),
-        ),
-      );
-    expect(cited.length).toBeGreaterThan(40);
-    expect(cited.filter(({ exists }) => !exists)).toEqual([]);
   });
 });

@@ -13,6 +13,9 @@ const TIERS = {
     /^node:(fs|net|tls|https?|dgram|dns)\b/,
     /^(hearsay|ws|level|libp2p)\b/,
     /^src\/(index\.ts|node\/|tools\/sim\/|transport\/(ws|rtc)\/)/,
+    // Simulations: many random runs, or several members or nodes that talk to each other.
+    /\.property\.test\.ts$/,
+    /^test\/(groups\/support\/|transport\/links\/link-nodes)/,
   ],
   unit: [/\.test\.ts$/],
 };

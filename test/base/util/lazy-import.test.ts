@@ -1,10 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
+import ts from 'typescript';
 import { lazily } from '../../../src/base/util/lazy-import.ts';
 import { builtFile } from '../../support/child.ts';
+import { callsOf, sources } from '../../support/sources.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-lazily-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -22,11 +24,10 @@ test('code that could not be loaded is loaded by the next call, and then kept', 
 });
 
 test('parts are declared only at the top of modules, so their list does not grow with the nodes', () => {
-  const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'));
-  const lines = files.flatMap((file) => readFileSync(join('src', file), 'utf8').split('\n'));
-  const calls = lines.filter((line) => /\blazily[(<]/.test(line));
+  const calls = callsOf(sources('src'), 'lazily');
   expect(calls.length).toBeGreaterThan(10);
-  expect(calls.filter((line) => line.startsWith(' '))).toEqual([]);
+  const nested = calls.filter((call) => ts.findAncestor(call, (node) => ts.isFunctionLike(node) || ts.isClassLike(node)));
+  expect(nested.map((call) => call.getSourceFile().fileName)).toEqual([]);
 });
 
 test('a node and each transport start once there is room for their files, though they failed before', () => {
