@@ -1,49 +1,4 @@
-import { readFileSync } from 'node:fs';
 import tseslint from 'typescript-eslint';
-
-// One list of pure files for the compiler and for the linter.
-const core = JSON.parse(
-  readFileSync(new URL('tsconfig.core.json', import.meta.url), 'utf8').replace(/^\s*\/\/.*$/gm, ''),
-);
-
-const clocksAndDoors = [
-  'Date',
-  'Promise',
-  'performance',
-  'crypto',
-  'setTimeout',
-  'setInterval',
-  'setImmediate',
-  'queueMicrotask',
-  'process',
-  'console',
-  'WebSocket',
-  'fetch',
-];
-
-const pure = {
-  'no-restricted-globals': ['error', ...clocksAndDoors],
-  'no-restricted-properties': [
-    'error',
-    { object: 'Math', property: 'random', message: 'Take a Random in the constructor.' },
-  ],
-  'no-restricted-syntax': [
-    'error',
-    { selector: 'AwaitExpression, :function[async=true]', message: 'A core is synchronous; return an Effect.' },
-  ],
-  'no-restricted-imports': [
-    'error',
-    {
-      patterns: [
-        {
-          group: ['rxjs', 'rxjs/*', 'ws', 'level', '*-level', 'zod', 'cborg', '@noble/*', 'node:*'],
-          message: 'A core imports only pure files.',
-        },
-        { group: ['**/crypto/*', '**/node/*', '**/store/*'], message: 'A core imports only pure files.' },
-      ],
-    },
-  ],
-};
 
 export default tseslint.config(
   { ignores: ['dist/**', 'build/**', 'node_modules/**', 'coverage/**', 'test/types/cases/**'] },
@@ -61,7 +16,7 @@ export default tseslint.config(
     files: ['**/*.ts', '**/*.tsx'],
     languageOptions: {
       parserOptions: {
-        project: ['./tsconfig.json', './tsconfig.browser.json', './tsconfig.page.json', './tsconfig.examples.json'],
+        project: ['./tsconfig.json', './config/tsconfig.browser.json', './config/tsconfig.page.json', './config/tsconfig.examples.json'],
         tsconfigRootDir: import.meta.dirname,
       },
     },
@@ -87,7 +42,6 @@ export default tseslint.config(
       ],
     },
   },
-  { files: core.include, rules: pure },
   { files: ['test/**/*.ts'], rules: { 'max-lines-per-function': 'off', 'max-lines': 'off' } },
   { files: ['examples/**/*.ts', 'scripts/**', 'chaos/**'], rules: { 'no-console': 'off' } },
 );

@@ -38,7 +38,7 @@ const counted = ({ count, seed, durability }) => ({
 async function bundled(contents) {
   const { outputFiles } = await build({
     stdin: { contents, resolveDir: root },
-    tsconfig: `${root}tsconfig.browser.json`,
+    tsconfig: `${root}config/tsconfig.browser.json`,
     bundle: true,
     format: 'esm',
     write: false,
@@ -186,7 +186,7 @@ if (chosen === undefined) {
 const { values } = parseArgs({ args, options: chosen.options });
 // `npm run holds` builds once for all its runs.
 if (process.env.HEARSAY_IS_BUILT === undefined)
-  execSync('npm run --silent build && tsc -p tsconfig.chaos.json', {
+  execSync('npm run --silent build && tsc -p config/tsconfig.chaos.json', {
     cwd: root,
     stdio: ['ignore', 'ignore', 'inherit'],
   });

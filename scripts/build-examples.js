@@ -9,9 +9,9 @@ const SOURCES = [
   'examples',
   'package.json',
   'tsconfig.json',
-  'tsconfig.build.json',
-  'tsconfig.browser.json',
-  'tsconfig.examples.json',
+  'config/tsconfig.build.json',
+  'config/tsconfig.browser.json',
+  'config/tsconfig.examples.json',
 ];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -30,7 +30,7 @@ const isCurrent =
   SOURCES.every((path) => changedMs(root + path) < statSync(done).mtimeMs);
 if (!isCurrent) {
   try {
-    execSync('npm run --silent build && tsc -p tsconfig.examples.json', { cwd: root, stdio: 'inherit' });
+    execSync('npm run --silent build && tsc -p config/tsconfig.examples.json', { cwd: root, stdio: 'inherit' });
     writeFileSync(done, '');
   } catch (error) {
     process.exitCode = error.status ?? 1;

@@ -14,7 +14,7 @@ export async function buildPage(into) {
   await mkdir(into, { recursive: true });
   const { metafile } = await build({
     entryPoints: ['page.tsx', 'friend.tsx', 'page.css'].map((name) => source + name),
-    tsconfig: `${root}tsconfig.page.json`,
+    tsconfig: `${root}config/tsconfig.page.json`,
     absWorkingDir: root,
     outdir: into,
     bundle: true,
@@ -29,7 +29,7 @@ export async function buildPage(into) {
   // Apps copy this one beside their own page. A browser takes it as a plain script.
   await build({
     entryPoints: [{ in: `${root}src/groups/files/streaming/video-worker.ts`, out: 'film-worker' }],
-    tsconfig: `${root}tsconfig.page.json`,
+    tsconfig: `${root}config/tsconfig.page.json`,
     absWorkingDir: root,
     outdir: into,
     bundle: true,

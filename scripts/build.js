@@ -12,7 +12,7 @@ const root = new URL('..', import.meta.url);
 for (const folder of ['dist', 'build']) rmSync(new URL(folder, root), { recursive: true, force: true });
 try {
   // Both emit the files that they share, and in the same way.
-  for (const config of ['tsconfig.browser.json', 'tsconfig.build.json'])
+  for (const config of ['config/tsconfig.browser.json', 'config/tsconfig.build.json'])
     execSync(`tsc -p ${config}`, { cwd: fileURLToPath(root), stdio: 'inherit' });
   const dist = fileURLToPath(new URL('dist', root));
   removeComments(dist);

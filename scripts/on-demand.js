@@ -28,7 +28,7 @@ export const WITH_NODE = [
 export async function importsOfNode(extension) {
   const { metafile } = await build({
     entryPoints: ['src/index.ts'],
-    tsconfig: `${root}tsconfig.browser.json`,
+    tsconfig: `${root}config/tsconfig.browser.json`,
     absWorkingDir: root,
     bundle: true,
     packages: 'external',

@@ -61,7 +61,7 @@ async function chunksOf({ source, awaits }) {
   const { outputFiles, metafile } = await build({
     stdin: { contents: source, resolveDir: root },
     alias: { hearsay: `${root}src/index.ts` },
-    tsconfig: `${root}tsconfig.browser.json`,
+    tsconfig: `${root}config/tsconfig.browser.json`,
     absWorkingDir: root,
     bundle: true,
     splitting: true,

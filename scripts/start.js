@@ -8,7 +8,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const out = `${root}build/start`;
 const command = build({
   entryPoints: [`${root}src/tools/cli/bin.ts`],
-  tsconfig: `${root}tsconfig.build.json`,
+  tsconfig: `${root}config/tsconfig.build.json`,
   absWorkingDir: root,
   outdir: out,
   bundle: true,

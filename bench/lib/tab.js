@@ -35,7 +35,7 @@ export async function openTab(script) {
   if (chromium === undefined) return undefined;
   const { outputFiles } = await build({
     stdin: { contents: script, resolveDir: root },
-    tsconfig: `${root}tsconfig.browser.json`,
+    tsconfig: `${root}config/tsconfig.browser.json`,
     alias: { hearsay: `${root}src/index.ts` },
     bundle: true,
     minify: true,

@@ -58,7 +58,7 @@ async function run(one, seed) {
 }
 
 execFileSync('npm', ['run', '--silent', 'build'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
-execFileSync('npx', ['tsc', '-p', 'tsconfig.chaos.json'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
+execFileSync('npx', ['tsc', '-p', 'config/tsconfig.chaos.json'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
 const beganMs = Date.now();
 const isOver = () => Date.now() - beganMs >= minutes * 60_000;
 const results = new Map();

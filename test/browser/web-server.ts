@@ -20,7 +20,7 @@ export interface WebServer {
 const PAGE = '<!doctype html><style>input { width: 9em }</style><script type="module" src="/page.js"></script>';
 
 const OPTIONS = {
-  tsconfig: `${ROOT}tsconfig.browser.json`,
+  tsconfig: `${ROOT}config/tsconfig.browser.json`,
   alias: { hearsay: `${ROOT}src/index.ts` },
   bundle: true,
   format: 'esm',

@@ -27,7 +27,7 @@ test('a build has a command that runs, and ships neither comments in JavaScript 
   const { WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
   const checkout = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
   try {
-    for (const path of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'tsconfig.browser.json', 'scripts'])
+    for (const path of ['package.json', 'tsconfig.json', 'config', 'scripts'])
       cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
     symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'), 'junction');
     // Building the whole source takes a minute.

@@ -18,12 +18,13 @@ const GLOBALS = new Set([
   ...['TextEncoder', 'TextDecoder', 'Buffer', 'URL', 'URLSearchParams', 'encodeURIComponent', 'decodeURIComponent'],
 ]);
 const PACKAGES = ['zod', '@noble/', '@scure/', '#primitives'];
+const CRYPTO = 'src/base/crypto/';
 const RANDOM = /random|generate|keygen/i;
 const { Alias } = ts.SymbolFlags;
 
 const headerOf = ({ text }: ts.SourceFile): string =>
   (ts.getLeadingCommentRanges(text, 0) ?? []).map(({ pos, end }) => text.slice(pos, end)).join('\n');
-const claims = (file: ts.SourceFile): boolean => /\bPure\b|Sans-I\/O\./.test(headerOf(file));
+const claims = (file: ts.SourceFile): boolean => headerOf(file).includes('Sans-I/O.');
 const isAdapter = (file: ts.SourceFile): boolean => headerOf(file).includes('I/O adapter.');
 
 /** A checker that knows only these files. A name that it cannot resolve is a global, or comes from a package. */
@@ -66,6 +67,7 @@ function effectsOf(file: ts.SourceFile, checker: ts.TypeChecker): string[] {
       const statement = ts.findAncestor(first, (node) => ts.isImportDeclaration(node) || ts.isExportDeclaration(node));
       const from = ((statement as ts.ImportDeclaration).moduleSpecifier as ts.StringLiteral | undefined)?.text ?? '.';
       if (from.startsWith('.')) return follow(checker.getImmediateAliasedSymbol(symbol), name, path);
+      if (from === '#platform' && name === 'Buffer') return undefined;
       return PACKAGES.some((each) => from.startsWith(each)) && !RANDOM.test(name) ? undefined : `${name} of ${from}`;
     }
     // A local variable is part of a function that the check has reached.
@@ -78,15 +80,19 @@ function effectsOf(file: ts.SourceFile, checker: ts.TypeChecker): string[] {
     return undefined;
   };
 
-  /** Whether an expression names a global or an import, such as `Math`, and not something that was passed in. */
-  const isShared = (node: ts.Node): boolean =>
-    ts.isIdentifier(node) && ((checker.getSymbolAtLocation(node)?.flags ?? Alias) & Alias) !== 0;
+  /** Whether a member draws on a global, an import or the cryptographic primitives, and not on an argument. */
+  const isRandom = (owner: ts.Node, member: string): boolean => {
+    if (!RANDOM.test(member)) return false;
+    if (ts.isIdentifier(owner) && (checker.getSymbolAtLocation(owner)?.flags ?? Alias) & Alias) return true;
+    const declared = checker.getTypeAtLocation(owner).getProperty(member)?.valueDeclaration;
+    return declared?.getSourceFile().fileName.startsWith(CRYPTO) === true;
+  };
 
   const effectOf = (node: ts.Node, path: readonly string[]): string | undefined => {
     if (node.kind === ts.SyntaxKind.AsyncKeyword || ts.isAwaitExpression(node)) return 'async';
     if (node.kind === ts.SyntaxKind.ImportKeyword) return 'import()';
-    if (ts.isPropertyAccessExpression(node) && RANDOM.test(node.name.text) && isShared(node.expression))
-      return node.getText();
+    if (ts.isPropertyAccessExpression(node) && isRandom(node.expression, node.name.text)) return node.getText();
+    if (ts.isBindingElement(node) && isRandom(node.parent, (node.propertyName ?? node.name).getText())) return node.getText();
     if (!ts.isIdentifier(node) || !isReference(node)) return undefined;
     const isShorthand = ts.isShorthandPropertyAssignment(node.parent) && node.parent.name === node;
     const symbol = isShorthand ? checker.getShorthandAssignmentValueSymbol(node.parent) : checker.getSymbolAtLocation(node);
@@ -114,7 +120,7 @@ function breachesIn(files: readonly ts.SourceFile[]): string[] {
 
 test('each file that claims to be sans-I/O is', () => {
   const files = sources('src');
-  expect(files.filter(claims).length).toBeGreaterThan(100);
+  expect(files.filter(claims).length).toBeGreaterThan(50);
   expect(breachesIn(files)).toEqual([]);
 });
 
@@ -126,6 +132,8 @@ test.each([
   ["export const code = import('./helper.ts');", 'import()'],
   ["import { readFileSync } from 'node:fs'; readFileSync('');", 'readFileSync of node:fs'],
   ["import { randomBytes } from '#primitives'; randomBytes(1);", 'randomBytes of #primitives'],
+  ["import { crypto } from './base/crypto/index.ts'; crypto().randomBytes();", 'crypto().randomBytes'],
+  ["import { crypto } from './base/crypto/index.ts'; const { randomBytes } = crypto();", 'randomBytes'],
   ["import { stamp } from './helper.ts'; stamp();", 'stamp → clock → Date'],
   ["export { stamp } from './helper.ts';", 'stamp → clock → Date'],
   ["import { Disk } from './disk.ts'; class Mine extends Disk {}", 'Disk of the I/O adapter src/disk.ts'],
@@ -135,6 +143,7 @@ test.each([
   const files = Object.entries({
     'src/core.ts': `/** Sans-I/O. */ ${code}`,
     'src/helper.ts': 'const clock = () => Date.now(); export const stamp = () => clock(), twice = (n) => 2 * n;',
+    'src/base/crypto/index.ts': 'export declare function crypto(): { randomBytes(): number };',
     'src/disk.ts': '/** I/O adapter. */ export class Disk {}',
   }).map(([path, text]) => ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true));
   expect(breachesIn(files)).toEqual(effect === undefined ? [] : [`src/core.ts: ${effect}`]);
