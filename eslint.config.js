@@ -16,7 +16,12 @@ export default tseslint.config(
     files: ['**/*.ts', '**/*.tsx'],
     languageOptions: {
       parserOptions: {
-        project: ['./tsconfig.json', './config/tsconfig.browser.json', './config/tsconfig.page.json', './config/tsconfig.examples.json'],
+        project: [
+          './tsconfig.json',
+          './config/tsconfig.browser.json',
+          './config/tsconfig.page.json',
+          './config/tsconfig.examples.json',
+        ],
         tsconfigRootDir: import.meta.dirname,
       },
     },

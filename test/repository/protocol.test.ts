@@ -11,7 +11,17 @@ import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { GESTURE, HELLO, REDEEM } from '../../src/pals/messages.ts';
 import { SUBPROTOCOL } from '../../src/transport/ws/options.ts';
 import { FORBIDDEN } from '../../src/wrapper/core/audience.ts';
-import { declaration, find, membersOf, pathsIn, ROOT, sources, stringsAssigned, stringsIn, stringsPassed } from '../support/sources.ts';
+import {
+  declaration,
+  find,
+  membersOf,
+  pathsIn,
+  ROOT,
+  sources,
+  stringsAssigned,
+  stringsIn,
+  stringsPassed,
+} from '../support/sources.ts';
 
 const pages = ['PROTOCOL.md', ...readdirSync(join(ROOT, 'docs/protocol')).map((page) => `docs/protocol/${page}`)];
 const protocol = pages.map((page) => readFileSync(join(ROOT, page), 'utf8')).join('\n');
@@ -165,13 +175,13 @@ describe('documents', () => {
     'ARCHITECTURE.md',
     'BENCHMARKS.md',
     'CONTRIBUTING.md',
-    ...pages,
+    'PROTOCOL.md',
     'SECURITY.md',
     'README.md',
     'test/README.md',
     'test/attacks.md',
     'test/rules.md',
-    ...readdirSync(join(ROOT, 'docs'))
+    ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.md'))
       .map((name) => `docs/${name}`),
   ])('every file that %s names exists', (name) => {

@@ -8,7 +8,15 @@ import ts from 'typescript';
 import { DEFAULT_GOSSIP_CONFIG } from '../../src/wrapper/config.ts';
 import { builtFile, spawnFixture, spawnModule } from '../support/child.ts';
 import { compileErrors, folderInPackage } from '../support/compile.ts';
-import { declaration, membersOf, ROOT, sources, stringsAssigned, stringsIn, stringsPassed } from '../support/sources.ts';
+import {
+  declaration,
+  membersOf,
+  ROOT,
+  sources,
+  stringsAssigned,
+  stringsIn,
+  stringsPassed,
+} from '../support/sources.ts';
 
 /** The text of each document, by its path. */
 const documents = new Map(

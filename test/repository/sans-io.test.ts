@@ -92,10 +92,13 @@ function effectsOf(file: ts.SourceFile, checker: ts.TypeChecker): string[] {
     if (node.kind === ts.SyntaxKind.AsyncKeyword || ts.isAwaitExpression(node)) return 'async';
     if (node.kind === ts.SyntaxKind.ImportKeyword) return 'import()';
     if (ts.isPropertyAccessExpression(node) && isRandom(node.expression, node.name.text)) return node.getText();
-    if (ts.isBindingElement(node) && isRandom(node.parent, (node.propertyName ?? node.name).getText())) return node.getText();
+    if (ts.isBindingElement(node) && isRandom(node.parent, (node.propertyName ?? node.name).getText()))
+      return node.getText();
     if (!ts.isIdentifier(node) || !isReference(node)) return undefined;
     const isShorthand = ts.isShorthandPropertyAssignment(node.parent) && node.parent.name === node;
-    const symbol = isShorthand ? checker.getShorthandAssignmentValueSymbol(node.parent) : checker.getSymbolAtLocation(node);
+    const symbol = isShorthand
+      ? checker.getShorthandAssignmentValueSymbol(node.parent)
+      : checker.getSymbolAtLocation(node);
     return follow(symbol, node.text, path);
   };
 

@@ -26,7 +26,9 @@ test('code that could not be loaded is loaded by the next call, and then kept', 
 test('parts are declared only at the top of modules, so their list does not grow with the nodes', () => {
   const calls = callsOf(sources('src'), 'lazily');
   expect(calls.length).toBeGreaterThan(10);
-  const nested = calls.filter((call) => ts.findAncestor(call, (node) => ts.isFunctionLike(node) || ts.isClassLike(node)));
+  const nested = calls.filter((call) =>
+    ts.findAncestor(call, (node) => ts.isFunctionLike(node) || ts.isClassLike(node)),
+  );
   expect(nested.map((call) => call.getSourceFile().fileName)).toEqual([]);
 });
 
